@@ -84,7 +84,8 @@ impl Counter {
         Self(Method::Command { command: command.to_owned(), pointer: pointer.to_owned() })
     }
 
-    /// Counts with a function, which is not called before the first write of the client under test.
+    /// Counts with a function, which is not called before the first write of the client under test. The function may
+    /// depend on that client, for example to call an MCP tool in the session that the client has opened.
     pub fn custom<F>(count: impl Fn() -> F + Send + Sync + 'static) -> Self
     where
         F: Future<Output = Result<u64, String>> + Send + 'static,

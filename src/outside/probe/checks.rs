@@ -28,8 +28,8 @@ use super::trial::Role;
 use super::{Check, Error, Options};
 use crate::evidence::fields;
 
-/// How long the checks in the submodules pause between a response and the next request with the same key. A service may
-/// store its response only just after sending it.
+/// How long some checks, such as `changed-body`, pause before they reuse a key. A service may store its response only
+/// just after sending it.
 const STORE_WAIT: Duration = Duration::from_millis(100);
 /// How often a check is rerun to confirm its failure. Once is not enough, because a race does not happen on every try.
 const CONFIRMATIONS_MAX: usize = 2;
@@ -169,14 +169,12 @@ impl Runner<'_> {
 
 /// Steps that the checks in the submodules share.
 impl Runner<'_> {
-    /// Sends a trial's first request and waits for its effect. Returns whether it succeeded.
-    async fn send_first_request(&mut self, request: &Request) -> bool {
+    /// Sends a trial's first request. If the request succeeds, waits for its effect.
+    async fn send_first_request(&mut self, request: &Request) {
         self.send(Role::First, request).await;
-        let succeeded = self.trial.first().success().is_some();
-        if succeeded {
+        if self.trial.first_request_succeeded() {
             self.await_effect_or_distrust_count().await;
         }
-        succeeded
     }
 
     /// Stores the trial and starts an empty one. It first waits for one effect, provided that a request has succeeded.

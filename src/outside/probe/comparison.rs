@@ -9,12 +9,10 @@
 //! | `served_by` | a, b, c | a, d | *changed by a retry* |
 //! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
 //!
-//! [`Comparison::relation`] then compares two responses by three heuristics:
+//! [`Comparison::relation`] then compares two responses, mainly by their distinguishing fields.
 //!
-//! 1. A change in the top-level field `id` normally settles it: `{"id": 7}` and `{"id": 8}` are two orders.
-//! 2. Otherwise it looks at the distinguishing fields. The same `order_number` means the same order.
-//! 3. Unless those fields all agree, it also looks at the *object id*. That is a guess at the order's id: a field with
-//!    a name such as `order_id`, or else the `Location` header.
+//! A second clue is a response's *object id*, which is the probe's guess at the id of the order. The guess is the
+//! outermost field with a name such as `id` or `order_id`, or else the `Location` header.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -119,7 +117,7 @@ pub(super) struct Comparison {
 }
 
 impl Comparison {
-    /// `separate` are successes of separate operations, and `repeated` those of one operation.
+    /// Learns from the successful responses to several `separate` orders, and to one `repeated` order.
     pub(super) fn learn(separate: &[&Reply], repeated: &[&Reply]) -> Self {
         let mut changed_by_retry = BTreeSet::new();
         if let Some(first) = repeated.first() {
@@ -163,46 +161,50 @@ impl Comparison {
 
     /// Whether two responses describe the same result.
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
-        if one.fields.differs_at(&other.fields, ID_PATH) && !self.wraps_results() {
+        // `{"id": 7}` and `{"id": 8}` are two orders. The exception is a service that nests the order, as in
+        // `{"id": "msg_2", "order": {"id": 7}}`, because its top-level `id` may name only the message.
+        if one.fields.differs_at(&other.fields, ID_PATH) && !self.has_nested_order_id() {
             return Relation::Different;
         }
 
+        // In the examples, the distinguishing fields are `order_number` and `invoice_number`.
         let some_agree = self.distinguishing.iter().any(|path| one.fields.agrees_at(&other.fields, path));
         let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
-
-        // For example, both have `order_number` 7.
-        if some_agree && !some_differ {
-            return Relation::Same;
-        }
-        // For example, they have `order_number` 7 and 8. That means two orders, unless the object id shows otherwise.
-        if some_differ && !some_agree {
-            return if self.share_unique_object_id(one, other) { Relation::Same } else { Relation::Different };
-        }
-        // The fields conflict, as with one `order_number` but two values of `invoice_number`. An object id that names
-        // only the response cannot break the tie.
-        if some_agree && some_differ && self.object_id_is_per_response {
-            return Relation::Unclear;
-        }
-
-        // The distinguishing fields conflict or are missing, so the object id decides.
-        if self.share_unique_object_id(one, other) {
-            Relation::Same
-        } else if one.has_different_object_id(other) && !self.object_id_is_per_response {
-            Relation::Different
-        } else {
-            Relation::Unclear
+        match (some_agree, some_differ) {
+            // Both responses have order 7 and invoice 70.
+            (true, false) => Relation::Same,
+            // Order 7 with invoice 70, and order 8 with invoice 80. Only a shared object id outweighs that difference.
+            (false, true) => match self.relation_by_object_id(one, other) {
+                Relation::Same => Relation::Same,
+                Relation::Different | Relation::Unclear => Relation::Different,
+            },
+            // Order 7 with invoice 70, and order 7 with invoice 80. The object id breaks the tie if it names the order.
+            (true, true) => {
+                if self.object_id_is_per_response {
+                    Relation::Unclear
+                } else {
+                    self.relation_by_object_id(one, other)
+                }
+            }
+            // There is no distinguishing field to compare, so the object id is the only clue.
+            (false, false) => self.relation_by_object_id(one, other),
         }
     }
 
-    /// Whether a nested `id` identifies the order, as in `{"id": "msg_2", "order": {"id": 7}}`. A change in the
-    /// top-level `id` then proves nothing.
-    fn wraps_results(&self) -> bool {
+    fn has_nested_order_id(&self) -> bool {
         self.distinguishing.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH)
     }
 
-    /// An equal object id is evidence only if this service gives separate orders different object ids.
-    fn share_unique_object_id(&self, one: &Reply, other: &Reply) -> bool {
-        self.has_unique_object_ids && one.has_same_object_id(other)
+    fn relation_by_object_id(&self, one: &Reply, other: &Reply) -> Relation {
+        // Equal ids show one order, provided that separate orders get different ids.
+        if one.has_same_object_id(other) && self.has_unique_object_ids {
+            return Relation::Same;
+        }
+        // Different ids show two orders, unless even a retry of the same order gets a new id.
+        if one.has_different_object_id(other) && !self.object_id_is_per_response {
+            return Relation::Different;
+        }
+        Relation::Unclear
     }
 
     /// Whether two responses are equal, apart from the fields that a retry was seen to change.

@@ -134,7 +134,7 @@ pub(super) fn fails_without_count(check: Check, observations: &Observations) -> 
 ///
 /// Returns the key's position in the order of first use, starting at 0.
 pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -> Option<usize> {
-    let judge = Judge { observations, comparison: &observations.comparison(), trial, effects: None };
+    let judge = Judge { observations, comparison: &observations.comparison(), trial, counted_effects: None };
     let operations = trial.by_key();
     let duplicated =
         operations.iter().position(|operation| judge.narrowed_to(operation).ensure_no_duplicate().is_err());
@@ -154,7 +154,7 @@ fn judge_trials(check: Check, observations: &Observations, effects_of: impl Fn(&
     let comparison = &observations.comparison();
     let mut worst = Finding::new(Status::Skipped, "not run");
     for (index, trial) in trials.iter().enumerate().filter(|(_, trial)| trial.first().role != Role::Control) {
-        let judge = Judge { observations, comparison, trial, effects: effects_of(trial) };
+        let judge = Judge { observations, comparison, trial, counted_effects: effects_of(trial) };
         // If a trial has a control, that is the next trial. Checks without a control ignore this argument.
         let next_trial = trials.get(index + 1);
         let (Ok(finding) | Err(finding)) = judge.decide(check, next_trial);
@@ -172,7 +172,7 @@ struct Judge<'a> {
     comparison: &'a Comparison,
     trial: &'a Trial,
     /// The trial's number of effects. `None` without a reliable count.
-    effects: Option<u64>,
+    counted_effects: Option<u64>,
 }
 
 impl Judge<'_> {
@@ -217,7 +217,7 @@ impl Judge<'_> {
 
     /// Whether the trial had more than `limit` effects. `false` without a reliable count.
     fn counted_more_than(&self, limit: u64) -> bool {
-        self.effects.is_some_and(|effects| effects > limit)
+        self.counted_effects.is_some_and(|effects| effects > limit)
     }
 
     /// The response to the trial's first request, which must be a new, successful operation.
@@ -225,7 +225,7 @@ impl Judge<'_> {
         let first = self.trial.first();
         match first.success() {
             None => Err(self.new_operation_failed_finding()),
-            Some(_) if self.effects == Some(0) => Err(unknown(SUCCESS_NOT_COUNTED)),
+            Some(_) if self.counted_effects == Some(0) => Err(unknown(SUCCESS_NOT_COUNTED)),
             Some(reply) => Ok(reply),
         }
     }

@@ -160,7 +160,8 @@ impl Reply {
             && (self.retry_after.is_some() || matches!(self.status, Some(423 | 425)) || self.says_in_progress)
     }
 
-    /// False if the body cannot be decoded, or for a 301 or 302, which may lead to the result or to a login page.
+    /// False if the response cannot be interpreted. Examples are an undecodable body, an MCP result of an unknown type,
+    /// and a 301 or 302, which may lead to the result or to a login page.
     pub(super) fn is_readable(&self) -> bool {
         self.evidence.outcome != Outcome::Unreadable
     }

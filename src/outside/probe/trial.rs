@@ -177,6 +177,10 @@ impl Trial {
         &self.exchanges[0]
     }
 
+    pub(super) fn first_request_succeeded(&self) -> bool {
+        self.first().success().is_some()
+    }
+
     pub(super) fn last(&self) -> &Exchange {
         &self.exchanges[self.exchanges.len() - 1]
     }

@@ -3,6 +3,8 @@
 //! For example, a retry may run again because the service ignores keys, or because each of its workers has its own key
 //! store. Many more repeats show which: either all of them run, or only one for each worker. `judge::diagnosis` draws
 //! the conclusions.
+//!
+//! The [`Runner`] collects the requests of one experiment in `self.trial`, and then moves them to `self.observations`.
 
 use crate::probe::Check;
 use crate::probe::catalog::{
@@ -24,7 +26,8 @@ impl Runner<'_> {
         }
 
         let request = self.target.template.new_request();
-        if self.send_first_request(&request).await {
+        self.send_first_request(&request).await;
+        if self.trial.first_request_succeeded() {
             tokio::time::sleep(super::STORE_WAIT).await;
             for _ in 0..DIAGNOSIS_BURSTS {
                 self.send_burst(&request).await;

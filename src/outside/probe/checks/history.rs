@@ -84,8 +84,7 @@ impl<'a> Runner<'a> {
             self.retry_until_final(&template.request(operation)).await;
             if !self.observations.got_final_answer(self.trial.last()) {
                 // The key is stuck, which ends the history.
-                let effects_to_await = 0;
-                return self.finish_trial(Check::History, effects_to_await).await;
+                return self.store_trial_when_count_is_steady(Check::History).await;
             }
         }
         let effects_to_await = used_operations.len() as u64;

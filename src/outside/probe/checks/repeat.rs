@@ -119,7 +119,8 @@ impl Runner<'_> {
     pub(super) async fn volatile_headers(&mut self) {
         let template = &self.target.template;
         let operation = template.new_operation();
-        if self.send_first_request(&template.traced_request(&operation)).await {
+        self.send_first_request(&template.traced_request(&operation)).await;
+        if self.trial.first_request_succeeded() {
             self.retry_until_final(&template.traced_request(&operation).in_new_session()).await;
         }
         self.finish_single_operation_trial(Check::VolatileHeaders).await;
@@ -128,7 +129,8 @@ impl Runner<'_> {
     /// Retries with the same JSON members in another order.
     pub(super) async fn reordered_json(&mut self) {
         let mut request = self.target.template.new_request();
-        if self.send_first_request(&request).await {
+        self.send_first_request(&request).await;
+        if self.trial.first_request_succeeded() {
             // Give the service time to store its response and unlock the key. A refusal by the lock could otherwise be
             // mistaken for a refusal of the reordered JSON.
             sleep(STORE_WAIT).await;
@@ -143,7 +145,8 @@ impl Runner<'_> {
         let check = Check::SecondInstance;
         let second = &self.target.variants[&check];
         let request = self.target.template.new_request();
-        if self.send_first_request(&request).await {
+        self.send_first_request(&request).await;
+        if self.trial.first_request_succeeded() {
             self.retry_until_final(&second.request(&request.operation)).await;
         }
         self.finish_single_operation_trial(check).await;
@@ -180,7 +183,8 @@ impl Runner<'_> {
     /// Waits for `--retention` before the retry, to see whether the service still knows the key.
     pub(super) async fn retention(&mut self) {
         let request = self.target.template.new_request();
-        if self.send_first_request(&request).await {
+        self.send_first_request(&request).await;
+        if self.trial.first_request_succeeded() {
             self.stay_idle(std_duration(self.target.options.retention.unwrap_or_default())).await;
             self.retry_until_final(&request).await;
         }

@@ -1,4 +1,6 @@
 //! The `restart` check: completes a request, runs `--restart-command`, and retries to see whether the key survived.
+//!
+//! The [`Runner`] sends the requests, and collects them with their responses in `self.trial`.
 
 use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
@@ -36,8 +38,8 @@ impl fmt::Display for RestartError {
 impl Runner<'_> {
     pub(super) async fn restart(&mut self) {
         let request = self.target.template.new_request();
-        let succeeded = self.send_first_request(&request).await;
-        if succeeded {
+        self.send_first_request(&request).await;
+        if self.trial.first_request_succeeded() {
             // Effects are counted afresh after the restart, so late effects of earlier checks must be noticed now.
             self.verify_count_stays_still().await;
             // Retries end at a success, or at a refusal that waiting will not cure.

@@ -1,8 +1,10 @@
 //! Sends pairs of requests that a service must not mistake for a request and its retry.
 //!
-//! For example, one user sends an order, and another user sends an order under the same key. The second user must not
-//! get the first one's response. A *control* then sends the second request under a fresh key, to show that the service
-//! accepts it at all. The pair and the control are each one *trial*, whose effects are counted separately.
+//! For example, Ann sends an order, and Bob sends an order under the same key. Bob must not get Ann's response.
+//! A *control* then sends Bob's order under a fresh key, to show that the service accepts his order at all.
+//!
+//! That check has two *trials*, the pair and the control, whose effects are counted separately. The [`Runner`] adds
+//! every request to `self.trial`. Finishing a trial stores it under its check, and the next request starts a new trial.
 //!
 //! A service may store its response only just after sending it. The pause `STORE_WAIT` leaves time for that.
 
@@ -18,7 +20,8 @@ impl Runner<'_> {
     pub(super) async fn new_key(&mut self) {
         let template = &self.target.template;
         let request = template.new_request();
-        if self.send_first_request(&request).await {
+        self.send_first_request(&request).await;
+        if self.trial.first_request_succeeded() {
             // An earlier check measured the latency while the service may have been warming up. Keep the shorter time.
             self.observations.latency = self.observations.latency.min(self.trial.first().duration());
             let under_new_key = template.new_operation_with_payload_of(&request.operation);
@@ -28,25 +31,26 @@ impl Runner<'_> {
         self.finish_trial(Check::NewKey, expected_effects).await;
     }
 
-    /// Sends a request without a key. If that is accepted, sends `--other-data` without one too, because a service may
-    /// store both under one empty key, and lose the second.
+    /// Sends two different orders without a key. A faulty service stores both under the key "", and loses the second.
     pub(super) async fn missing_key(&mut self) {
         let template = &self.target.template;
         self.send(Role::First, &template.request(&template.new_operation().without_key())).await;
-        if self.trial.first().success().is_none() {
+        if !self.trial.first_request_succeeded() {
             return self.finish_single_operation_trial(Check::MissingKey).await;
         }
-        let Some(other_data) = self.target.variants.get(&Check::ChangedBody) else {
+        // The second order borrows the body that the user gave for the `changed-body` check, if there is one.
+        let Some(other_body) = self.target.variants.get(&Check::ChangedBody) else {
             return self.finish_single_operation_trial(Check::MissingKey).await;
         };
 
         self.count_until_effects_reach(1).await;
         sleep(STORE_WAIT).await;
-        self.send(Role::OtherBody, &other_data.request(&other_data.new_operation().without_key())).await;
+        self.send(Role::OtherBody, &other_body.request(&other_body.new_operation().without_key())).await;
         let expected_effects = self.trial.successes().count() as u64;
         self.finish_trial(Check::MissingKey, expected_effects).await;
 
-        self.send(Role::Control, &other_data.new_request()).await;
+        // The second trial is the control.
+        self.send(Role::Control, &other_body.new_request()).await;
         self.finish_single_operation_trial(Check::MissingKey).await;
     }
 
@@ -55,54 +59,51 @@ impl Runner<'_> {
     pub(super) async fn reuse_key(&mut self, check: Check, role: Role) {
         let variant = &self.target.variants[&check];
         let request = self.target.template.new_request();
-        if !self.send_first_request(&request).await {
+        self.send_first_request(&request).await;
+        if !self.trial.first_request_succeeded() {
             return self.finish_single_operation_trial(check).await;
         }
         sleep(STORE_WAIT).await;
 
-        // A service may show each user only their own orders. A variant with another user therefore needs a second
-        // count, which is read as that user. Its *baseline* is the value from which a trial's increase is measured.
-        let mut other_user_baseline = self.other_user_count(role).await;
+        // A service may show each user only their own orders, so Bob's orders are counted with his credentials.
+        if role == Role::OtherUser {
+            self.reset_other_users_baseline().await;
+        }
 
-        // For another body, a refusal is the correct response, so the probe does not retry. For another user or URL,
-        // it retries while the service says "come back later", to see how the request is handled in the end.
-        let should_stop = |exchange: &Exchange| role == Role::OtherBody || !exchange.is_temporary_error();
-        self.retry_within(role, &variant.request(&request.operation), self.lock_wait(), should_stop).await;
+        // Send the second request of the pair.
+        let under_used_key = variant.request(&request.operation);
+        let should_stop = |exchange: &Exchange| match role {
+            // The service should refuse another body, so there is no better response to wait for.
+            Role::OtherBody => true,
+            // Retry while the service says "come back later", to see how it handles the request in the end.
+            _ => !exchange.is_temporary_error(),
+        };
+        let time_limit = self.lock_wait();
+        self.retry_within(role, &under_used_key, time_limit, should_stop).await;
         let expected_effects = self.trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
-        self.finish_variant_trial(check, role, expected_effects, &mut other_user_baseline).await;
+        self.finish_variant_trial(check, role, expected_effects).await;
 
+        // The second trial is the control.
         self.send(Role::Control, &variant.new_request()).await;
         let expected_effects = self.trial.successes().count() as u64;
-        self.finish_variant_trial(check, role, expected_effects, &mut other_user_baseline).await;
+        self.finish_variant_trial(check, role, expected_effects).await;
     }
 
-    /// `None` if the variant does not change the user, or if the other user's count is unavailable.
-    async fn other_user_count(&self, role: Role) -> Option<u64> {
-        if role == Role::OtherUser { self.count_as_other_user().await } else { None }
-    }
-
-    /// Stores the trial with the increase of the other user's count, and resets the baseline for the next trial.
-    async fn finish_variant_trial(
-        &mut self,
-        check: Check,
-        role: Role,
-        expected_effects: u64,
-        other_user_baseline: &mut Option<u64>,
-    ) {
+    /// Waits for the expected effects, and stores the trial. If the variant has another user, also counts as that user.
+    async fn finish_variant_trial(&mut self, check: Check, role: Role, expected_effects: u64) {
         self.count_until_effects_reach(expected_effects).await;
-        self.trial.other_users_count_increase = match (*other_user_baseline, self.other_user_count(role).await) {
-            (Some(before), Some(after)) => after.checked_sub(before),
-            _ => None,
-        };
+        if role == Role::OtherUser {
+            self.trial.other_users_count_increase = self.other_users_increase_since_baseline().await;
+        }
         let is_effect_missing = self.effects().is_some_and(|effects| effects < expected_effects);
+        self.store_trial_when_count_is_steady(check).await;
 
-        // The effects were awaited above, so a missing one is not waited for again.
-        let effects_to_await = 0;
-        self.finish_trial(check, effects_to_await).await;
         if is_effect_missing {
             // The count itself may have stopped working. Test it by sending one more order.
             self.verify_count_rises().await;
         }
-        *other_user_baseline = self.other_user_count(role).await;
+        if role == Role::OtherUser {
+            self.reset_other_users_baseline().await;
+        }
     }
 }

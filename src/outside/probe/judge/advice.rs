@@ -55,7 +55,7 @@ pub(in crate::probe) enum Cause {
     ErrorReleasesKey,
     ShortRetention,
     /// A restarted or second instance does not know the keys.
-    LocalKeys,
+    KeysHeldInMemory,
     Unidentified,
 }
 
@@ -64,7 +64,7 @@ impl Cause {
     /// The first arm that fits decides, so a lost write in `user-scope` is not blamed on shared keys.
     pub(in crate::probe) const fn usual(defect: Defect, check: Check) -> Self {
         match (defect, check) {
-            (_, Check::SecondInstance) => Self::LocalKeys,
+            (_, Check::SecondInstance) => Self::KeysHeldInMemory,
             (Defect::StuckKey, Check::Replay) => Self::ResponseNeverStored,
             (Defect::StuckKey, Check::Disconnect | Check::AfterError) => Self::LockNotReleased,
             (Defect::StuckKey, Check::Concurrent) => Self::RefusalFreesOrOverwritesKey,
@@ -88,7 +88,7 @@ impl Cause {
             (_, Check::NewKey) => Self::KeyedByPayload,
             (_, Check::AfterError) => Self::ErrorReleasesKey,
             (_, Check::Retention) => Self::ShortRetention,
-            (_, Check::Restart) => Self::LocalKeys,
+            (_, Check::Restart) => Self::KeysHeldInMemory,
             (_, Check::MissingKey) => Self::SharedEmptyKey,
             (_, Check::Replay) => Self::KeyIgnored,
         }
@@ -141,7 +141,7 @@ impl Cause {
             Self::SharedState => "A request for one key overwrites the state of another key.",
             Self::ErrorReleasesKey => "The handler commits and then fails, and the failure releases the key.",
             Self::ShortRetention => "Keys expire or are evicted before the tested time.",
-            Self::LocalKeys => "Keys or locks are held in the memory of one process.",
+            Self::KeysHeldInMemory => "Keys or locks are held in the memory of one process.",
             Self::Unidentified => "The evidence does not point to a single cause.",
         }
     }
@@ -198,7 +198,9 @@ impl Cause {
             Self::SharedState => "Keep a separate record for each key, and no request state in shared variables.",
             Self::ErrorReleasesKey => "Roll back the effect with the key, or store the error and replay it.",
             Self::ShortRetention => "Keep keys for longer than any client or queue can retry.",
-            Self::LocalKeys | Self::SeparateStores => "Store and claim keys in the database that holds the effects.",
+            Self::KeysHeldInMemory | Self::SeparateStores => {
+                "Store and claim keys in the database that holds the effects."
+            }
             Self::Unidentified => "Fix any other cause first, then follow these requests through the service.",
         }
     }

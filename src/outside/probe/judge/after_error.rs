@@ -23,7 +23,6 @@ enum RetryOutcome {
 
 impl Judge<'_> {
     /// The first rule that applies gives the finding. `Err` is a finding too, so that `?` can return it early.
-    /// `self.effects` is the total of both requests, or `None` without a reliable count.
     pub(super) fn after_error(&self) -> RuleResult<Finding> {
         let first = self.trial.first();
         let retry = self.trial.last();
@@ -36,14 +35,14 @@ impl Judge<'_> {
 
         self.ensure_no_duplicate()?;
         // The rule above can miss partial writes. Suppose that the count is in rows, and a whole order has two rows.
-        // If each request writes one row and then fails, the count rises twice, but `self.effects` is only 1.
-        let both_wrote = self.effects.is_some() && first.has_raised_count() && retry.has_raised_count();
+        // If each request writes one row and then fails, the count rises twice, but `self.counted_effects` is only 1.
+        let both_wrote = self.counted_effects.is_some() && first.has_raised_count() && retry.has_raised_count();
         if both_wrote && retry.success().is_none() {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
         }
 
         let outcome = self.outcome_of_retry_after_error();
-        Ok(match (outcome, self.effects) {
+        Ok(match (outcome, self.counted_effects) {
             (RetryOutcome::StillPending, _) | (RetryOutcome::RefusedAsDone, Some(0)) => self.stuck_key_finding(),
             (RetryOutcome::Succeeded, Some(0)) => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
             _ => self.harmless_error(outcome),
@@ -70,7 +69,7 @@ impl Judge<'_> {
         let first = self.trial.first();
         let retry = self.trial.last();
         // Without a count, only a header such as `Idempotent-Replayed` shows that the retry did not write again.
-        if self.effects.is_none() && !retry.is_marked_replay() {
+        if self.counted_effects.is_none() && !retry.is_marked_replay() {
             return warn(DUPLICATES_UNTESTED);
         }
         if outcome == RetryOutcome::FailedAgain && got_other_error(first, retry) {
@@ -86,12 +85,12 @@ impl Judge<'_> {
         // A service that stores the error replays it to every later attempt. That deserves a warning if the operation
         // still has to be done.
         let is_error_replayed = retry.success().is_none() && retry.is_marked_replay();
-        if is_error_replayed && self.effects == Some(0) {
+        if is_error_replayed && self.counted_effects == Some(0) {
             return warn("the error had no effect but is replayed, so no retry can succeed");
         }
         // Without a count, go by whether the error invites a retry, as a `Retry-After` header or a 503 does.
         let invites_retry = first.is_temporary_error() || first.status() == Some(503);
-        if is_error_replayed && self.effects.is_none() && invites_retry {
+        if is_error_replayed && self.counted_effects.is_none() && invites_retry {
             return warn("a temporary error is replayed, so no retry can succeed");
         }
         pass(format!("no duplicate and no stuck key after {}", first.describe_status()))

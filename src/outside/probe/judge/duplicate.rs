@@ -24,7 +24,7 @@ impl Judge<'_> {
     /// Returns a failure as `Err`, so that `?` skips the caller's later rules.
     pub(super) fn ensure_no_duplicate(&self) -> RuleResult {
         let requests = self.trial.exchanges.len();
-        let Some(effects) = self.effects else {
+        let Some(effects) = self.counted_effects else {
             if self.has_clearly_different_results() || self.unclear_results_show_two_effects() {
                 return Err(fail(Defect::Duplicate, format!("{requests} requests with one key got different results")));
             }

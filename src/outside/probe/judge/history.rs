@@ -10,8 +10,8 @@
 //! - A *changed body* (`Role::OtherBody`): it sends another payload under a used key.
 //! - A *copy* (`Role::Copy`): it repeats a request that is still running.
 //!
-//! `self.effects` is the number of effects of the whole history, or `None` if they were not counted reliably. A rule
-//! returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
+//! `self.counted_effects` is the number of effects of the whole history, or `None` if they were not counted reliably. A
+//! rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::comparison::Relation;
@@ -33,7 +33,7 @@ impl Judge<'_> {
     /// The count does not say which operation had which effects. If there is a count, the new judge assumes one effect,
     /// so it can find fault only with the responses, as when they have two different ids.
     pub(super) fn narrowed_to<'a>(&'a self, operation: &'a Trial) -> Judge<'a> {
-        Judge { trial: operation, effects: self.effects.map(|_| 1), ..*self }
+        Judge { trial: operation, counted_effects: self.counted_effects.map(|_| 1), ..*self }
     }
 
     /// Applies the rules in the order of the harm that they find.
@@ -47,7 +47,7 @@ impl Judge<'_> {
     }
 
     fn ensure_no_operation_ran_twice(&self, operations: &[Trial]) -> RuleResult {
-        if let Some(effects) = self.effects
+        if let Some(effects) = self.counted_effects
             && effects > operations.len() as u64
         {
             return Err(fail(Defect::Duplicate, self.describe_count(effects, operations)));
@@ -72,7 +72,7 @@ impl Judge<'_> {
         if self.shares_a_result(operations) {
             return Err(fail(Defect::WrongReplay, "requests with different keys got the same result"));
         }
-        if let Some(effects) = self.effects
+        if let Some(effects) = self.counted_effects
             && effects < operations.len() as u64
         {
             let count = self.describe_count(effects, operations);
@@ -105,7 +105,7 @@ impl Judge<'_> {
 
         if rate_limited > 0 {
             warn(format!("{result}, but {rate_limited} of {requests} requests got 429 and tested nothing"))
-        } else if self.effects.is_none() && self.trial.has_role(Role::Abandoned) {
+        } else if self.counted_effects.is_none() && self.trial.has_role(Role::Abandoned) {
             warn(DUPLICATES_UNTESTED)
         } else if operations.iter().any(|operation| self.narrowed_to(operation).has_clearly_different_results()) {
             warn(format!("{result}, but a retry got a different body"))

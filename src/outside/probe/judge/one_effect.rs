@@ -12,7 +12,7 @@ impl Judge<'_> {
     /// Requires positive evidence: a count, replay markers, or equal responses that identify the operation.
     /// The caller has already ruled out a count above one.
     pub(super) fn ensure_one_effect_is_proven(&self) -> RuleResult {
-        if let Some(effects) = self.effects {
+        if let Some(effects) = self.counted_effects {
             return if effects == 0 { Err(unknown(SUCCESS_NOT_COUNTED)) } else { Ok(()) };
         }
 

@@ -8,8 +8,8 @@
 //! | `second_instance` | retries at another instance of the service. Later, it sends copies to both instances. |
 //! | `disconnect` | hangs up in the middle of the body or after it, and then retries. |
 //!
-//! One such experiment is a *trial*, and `self.trial` has its requests. `self.effects` is their number of effects, as
-//! measured by the user's `--count` request. It is `None` without a reliable count.
+//! One such experiment is a *trial*, and `self.trial` has its requests. `self.counted_effects` is their number of
+//! effects, as measured by the user's `--count` request. It is `None` without a reliable count.
 //!
 //! The last retry must get a *final answer*: either the result, "201, order 7", or the service's usual refusal, "409,
 //! already done". If it still gets "409, in progress", the key is *stuck*.
@@ -177,7 +177,7 @@ impl Judge<'_> {
     fn truncated_request_took_effect(&self) -> bool {
         let retry = self.trial.last();
         let got_replayed_success = retry.is_marked_replay() && retry.success().is_some();
-        match self.effects {
+        match self.counted_effects {
             // Without a reliable count, only a replay shows that the truncated request ran.
             None => got_replayed_success,
             Some(0) => false,
@@ -198,7 +198,7 @@ impl Judge<'_> {
         let retry = self.trial.last();
         let was_sent_in_full = self.trial.first().role != Role::Truncated;
         let has_marked_replay = self.trial.exchanges.iter().any(Exchange::is_marked_replay);
-        Ok(match self.effects {
+        Ok(match self.counted_effects {
             // The service refuses the retry as "already done", but nothing was done.
             Some(0) if retry.is_refused() => self.stuck_key_finding(),
             Some(0) => fail(Defect::LostWrite, "the retry succeeded, with no effect"),

@@ -9,8 +9,9 @@
 //! | "409, in progress" | Fail: the service locked the key for the first request, and never released it. |
 //! | A bare 409 | It could mean either of the last two. Unknown, unless another check settles that. |
 //!
-//! `self.trial` has these requests with their responses. `self.effects` is their number of effects, or `None` without a
-//! reliable `--count`. A rule such as `ensure_no_duplicate` returns its finding as `Err`, so `?` skips the later rules.
+//! `self.trial` has these requests with their responses. `self.counted_effects` is their number of effects, or `None`
+//! without a reliable `--count`. A rule such as `ensure_no_duplicate` returns its finding as `Err`, so `?` skips the
+//! later rules.
 
 use super::{Cause, Defect, Finding, Judge, RuleResult, pass, unknown, warn};
 use crate::probe::Check;
@@ -129,7 +130,7 @@ impl Judge<'_> {
         // A later retry then made the duplicate. The count may lag, though, so believe the count only if the first
         // retry got no new id.
         let original = self.trial.first().success()?;
-        let had_no_effect = self.effects.is_some() && first_retry.count_increase == Some(0);
+        let had_no_effect = self.counted_effects.is_some() && first_retry.count_increase == Some(0);
         if had_no_effect && !reply.has_different_object_id(original) {
             return Some(Cause::ReplayDeletesKey);
         }

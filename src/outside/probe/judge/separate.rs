@@ -4,8 +4,8 @@
 //! the key, the payload, the user or the endpoint. A *control* sends that second request under a fresh key, which shows
 //! how the service responds when it does carry it out.
 //!
-//! `self.effects` is the number of effects in the whole trial: normally 2 if both requests ran, and 1 if the second was
-//! replayed or refused. It is `None` without a reliable `--count`, and the responses alone must then decide.
+//! `self.counted_effects` is the number of effects in the whole trial: normally 2 if both requests ran, and 1 if the
+//! second was replayed or refused. It is `None` without a reliable `--count`, and the responses alone must then decide.
 //!
 //! Both variants of `RuleResult<Finding>` hold a `Finding`. `Err` only lets a helper end the check early with `?`.
 
@@ -36,7 +36,7 @@ impl Judge<'_> {
 
         // With a URL such as `/orders/{{uuid}}`, each operation also has a path of its own.
         let keys = if self.observations.has_unique_paths { "2 keys and paths" } else { "2 keys" };
-        Ok(match self.effects {
+        Ok(match self.counted_effects {
             Some(2) => pass(format!("2 effects for one payload under {keys}")),
             Some(3..) => unknown(TOO_MANY_EFFECTS),
             // The responses show two results, so it is the count that has missed one.
@@ -55,7 +55,7 @@ impl Judge<'_> {
     ///
     /// An earlier check may have ordered with this payload already. Such a service then answers both new keys with that
     /// earlier order. The probe sees a count that has stopped rising, and two responses with the same id. The probe
-    /// regards such a count as unreliable, which is why `self.effects` is `None` in this case.
+    /// regards such a count as unreliable, which is why `self.counted_effects` is `None` in this case.
     fn both_got_earlier_order(&self, original: &Reply, reply: &Reply) -> bool {
         // A 202 (Accepted) only says that the work was queued, so its effect may be yet to come.
         if reply.status == Some(202) {

@@ -47,6 +47,8 @@ const QUEUE_LAG: Duration = Duration::from_millis(50);
 pub(super) struct Meter {
     /// `None` after a failed count, so that its effects are not attributed to a later trial.
     last_count: Option<u64>,
+    /// The count as `--other-user` saw it, from which that user's next increase is measured. `None` if unavailable.
+    other_users_baseline: Option<u64>,
     /// The lag of the very first effect.
     first_lag: Duration,
     longest_lag: Duration,
@@ -165,6 +167,11 @@ impl Runner<'_> {
         }
     }
 
+    /// Like [`Self::finish_trial`], but waits for no particular number of effects.
+    pub(in crate::probe) async fn store_trial_when_count_is_steady(&mut self, check: Check) {
+        self.finish_trial(check, 0).await;
+    }
+
     /// Waits for `expected` effects and for any further ones, then returns the trial and starts an empty one.
     pub(in crate::probe) async fn take_settled_trial(&mut self, expected: u64) -> Trial {
         self.count_until_effects_reach(expected).await;
@@ -231,9 +238,19 @@ impl Runner<'_> {
         self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.meter.longest_lag, std_duration)
     }
 
+    pub(in crate::probe) async fn reset_other_users_baseline(&mut self) {
+        self.meter.other_users_baseline = self.count_as_other_user().await;
+    }
+
+    /// `None` if either count is unavailable, or if the count fell.
+    pub(in crate::probe) async fn other_users_increase_since_baseline(&self) -> Option<u64> {
+        let count = self.count_as_other_user().await?;
+        count.checked_sub(self.meter.other_users_baseline?)
+    }
+
     /// The count as `--other-user` sees it, because each user may see only their own effects.
     /// `None` if it fails, or if the count is not a request with the main user's credentials.
-    pub(in crate::probe) async fn count_as_other_user(&self) -> Option<u64> {
+    async fn count_as_other_user(&self) -> Option<u64> {
         let Some(CountSource::Counter(counter)) = &self.target.count_source else { return None };
         let is_http_request = self.target.options.count.is_some();
         let has_separate_headers = !self.target.options.count_headers.is_empty();

@@ -1,21 +1,12 @@
 //! Tests a suspected cause against what the probe saw, so that the report does not blame the wrong mistake.
 //!
-//! There are two sources of evidence: the requests on which the check failed (its *trial*), and the *repeats*. After a
-//! duplicate, the probe completes one more request and repeats it many times, to see which repeats run the service's
-//! handler again.
+//! For example, the `restart` check sends an order, restarts the service and retries. Those requests are one *trial*.
+//! The retry makes a duplicate (the [`Defect`]), which suggests that keys are held only in memory (the [`Cause`]).
 //!
-//! For example, a retry after a restart makes a duplicate, which suggests keys that are held in memory. But if ordinary
-//! repeats run again too, the restart is not to blame.
+//! After a duplicate, the probe also sends a new order, and then many plain *repeats* of it. The [`RepeatPattern`] says
+//! which repeats *ran*, that is, made another order. If they all ran, then the restart is not to blame.
 //!
-//! The repeats show one [`RepeatPattern`]:
-//!
-//! | Pattern | Order IDs | Meaning |
-//! |---|---|---|
-//! | `NoneRuns` | 1, 1, 1, 1 | The service recognises every repeat. |
-//! | `OncePerWorker` | 1, 2, 1, 2 | The service has several worker processes, and each knows only its own keys. |
-//! | `FewRun` | 1, 2, 2, 2 | An early repeat runs, and the later ones are recognised. |
-//! | `SomeKeepRunning` | 1, 1, 2, 2, 3 | Some repeats are recognised, but others keep running. |
-//! | `AllRun`, `AllRunUnlessLocked` | 1, 2, 3, 4 | Every repeat runs, unless it meets a lock. |
+//! A [`Diagnosis`] holds this evidence: the trials of every check, and the pattern of the repeats.
 
 use super::Diagnosis;
 use super::experiments::RepeatPattern;
@@ -25,58 +16,22 @@ use crate::probe::trial::Exchange;
 
 impl Diagnosis<'_> {
     pub(super) fn is_plausible(&self, cause: Cause, check: Check, defect: Defect) -> bool {
-        let is_ruled_out = self.repeats.is_some_and(|repeats| repeats.rule_out(cause, defect));
-        !is_ruled_out && self.fits_responses(cause, check, defect)
+        self.fits_repeats(cause, defect) && self.fits_responses(cause, check, defect)
     }
 
-    fn fits_responses(&self, cause: Cause, check: Check, defect: Defect) -> bool {
-        let Some(trial) = self.failed_trial(check) else { return false };
-        let retry_got_response = trial.last().reply().is_some();
+    fn fits_repeats(&self, cause: Cause, defect: Defect) -> bool {
+        // An unknown pattern contradicts no cause.
+        let Some(pattern) = self.repeats else { return true };
         match cause {
-            // A refusal can be blamed only if there was one.
-            Cause::RefusalFreesOrOverwritesKey => {
-                trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success())
-            }
-            Cause::HandlerRunsOnRefusal => trial.last().is_refused(),
-            // These say that the service mistook a retry for another request, because its headers or its JSON order
-            // differed. Only a response can show that.
-            Cause::VolatileFingerprint | Cause::RawFingerprint => retry_got_response,
-            // A second or restarted instance that does not know the key would run the retry, and not refuse it.
-            Cause::LocalKeys => matches!(defect, Defect::Duplicate | Defect::OtherResult),
-            // If a service stored only part of its response, the retry gets another result or an error. The error is
-            // evidence only in the `replay` check, which retries at once. In a check that waits or restarts the
-            // service, an expired login could have caused the error.
-            Cause::ResponseIncomplete => {
-                defect == Defect::OtherResult || (check == Check::Replay && retry_got_response)
-            }
-            // A service that recognises repeats by their payload would never replay a response for another payload.
-            Cause::KeyedByPayload => !self.replays_despite_new_key_and_payload(),
-            // The other causes need no particular response.
-            _ => true,
-        }
-    }
-
-    /// `changed-body` starts its first trial with the usual payload, say a book. Its second trial sends the other
-    /// payload, say a lamp, under a new key. Returns whether the lamp got the id of the book's order.
-    fn replays_despite_new_key_and_payload(&self) -> bool {
-        let [book_trial, lamp_trial, ..] = self.observations.trials_of(Check::ChangedBody) else { return false };
-        let results = book_trial.first().success().zip(lamp_trial.first().success());
-        results.is_some_and(|(original, fresh)| fresh.has_same_object_id(original))
-    }
-}
-
-impl RepeatPattern {
-    fn rule_out(self, cause: Cause, defect: Defect) -> bool {
-        match cause {
-            // If the key were ignored, every repeat would run. `OncePerWorker` needs no rule here, because the caller
-            // has already blamed such a duplicate on separate key stores.
-            Cause::KeyIgnored => matches!(self, Self::NoneRuns | Self::FewRun | Self::SomeKeepRunning),
-            // If a replay deleted the key, the next repeat would run and store it again. So every second one would run.
-            Cause::ReplayDeletesKey => self != Self::SomeKeepRunning,
-            // If the service ran the handler even when it replays a response, the repeats would have had effects.
-            Cause::HandlerRunsOnReplay => self == Self::NoneRuns,
-            // These causes blame a special event, such as a race, a hang-up or a restart. If the service fails to
-            // recognise even ordinary repeats, it makes duplicates without any such event.
+            // If the service ignores the key, every repeat runs. The repeats get the orders 2, 3, 4, 5.
+            Cause::KeyIgnored => matches!(pattern, RepeatPattern::AllRun | RepeatPattern::AllRunUnlessLocked),
+            // If each replay deletes the key, every second repeat runs. The repeats get the orders 1, 2, 2, 3, 3.
+            Cause::ReplayDeletesKey => pattern == RepeatPattern::SomeKeepRunning,
+            // If the service makes an order even when it replays a response, at least one repeat runs.
+            Cause::HandlerRunsOnReplay => pattern != RepeatPattern::NoneRuns,
+            // These causes blame a special event, such as a race, a hang-up or a restart. The event explains a
+            // duplicate only if the service recognises plain repeats. Either no repeat runs, or each worker process of
+            // the service runs the order once and recognises it from then on.
             Cause::ClaimNotAtomic
             | Cause::ClaimOrRefusal
             | Cause::GapInLock
@@ -85,12 +40,49 @@ impl RepeatPattern {
             | Cause::ErrorReleasesKey
             | Cause::VolatileFingerprint
             | Cause::RawFingerprint
-            | Cause::LocalKeys
-            | Cause::RefusalFreesOrOverwritesKey => {
-                let workers_recognise_repeats = matches!(self, Self::NoneRuns | Self::OncePerWorker);
-                defect == Defect::Duplicate && !workers_recognise_repeats
+            | Cause::KeysHeldInMemory
+            | Cause::RefusalFreesOrOverwritesKey
+                if defect == Defect::Duplicate =>
+            {
+                matches!(pattern, RepeatPattern::NoneRuns | RepeatPattern::OncePerWorker)
             }
-            _ => false,
+            _ => true,
         }
+    }
+
+    fn fits_responses(&self, cause: Cause, check: Check, defect: Defect) -> bool {
+        let Some(trial) = self.failed_trial(check) else { return false };
+        let last_request = trial.last();
+        match cause {
+            // The service refuses one request with "409, in progress", and frees the key by mistake. The damage shows
+            // in a later request, so the error response can be anywhere in the trial.
+            Cause::RefusalFreesOrOverwritesKey => {
+                trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success())
+            }
+            // The service refuses the trial's last request with "409, already done", but makes an order anyway.
+            Cause::HandlerRunsOnRefusal => last_request.is_refused(),
+            // The service mistakes a retry for another request, because a header or the order of the JSON fields has
+            // changed. A retry that got no response is no evidence of that mistake.
+            Cause::VolatileFingerprint | Cause::RawFingerprint => last_request.reply().is_some(),
+            // A second or restarted instance does not know the key, so it runs the retry. The probe then sees a second
+            // order, or a result that differs from the first.
+            Cause::KeysHeldInMemory => matches!(defect, Defect::Duplicate | Defect::OtherResult),
+            // The service has stored only part of its response, so the retry gets a different result.
+            Cause::ResponseIncomplete if defect == Defect::OtherResult => true,
+            // The same mistake can give the retry an error response. The error is evidence only in the `replay` check,
+            // which retries at once. After a wait or a restart, an expired login could have caused the error.
+            Cause::ResponseIncomplete => check == Check::Replay && last_request.reply().is_some(),
+            // The service recognises repeats by their payload, so a different payload must get an order of its own.
+            Cause::KeyedByPayload => !self.different_payloads_got_same_order(),
+            _ => true,
+        }
+    }
+
+    /// The `changed-body` check has two trials, which start with different payloads under different keys. Say that the
+    /// first orders a book, and the second a lamp. Returns whether both responses had the same order id.
+    fn different_payloads_got_same_order(&self) -> bool {
+        let [book_trial, lamp_trial, ..] = self.observations.trials_of(Check::ChangedBody) else { return false };
+        let responses = book_trial.first().success().zip(lamp_trial.first().success());
+        responses.is_some_and(|(book, lamp)| lamp.has_same_object_id(book))
     }
 }

@@ -4,8 +4,9 @@
 //! order 1 too, the service has replayed. If he gets 403, he may simply not be allowed to order. So a *control* sends
 //! his request under a fresh key, which shows how the service responds when it does carry it out.
 //!
-//! `self.effects` counts the effects of Ann's and Bob's requests under K. It is `None` without a reliable `--count`.
-//! A service may hide Bob's orders from Ann, so the probe also reads the *other user's count*, with Bob's credentials.
+//! `self.counted_effects` counts the effects of Ann's and Bob's requests under K. It is `None` without a reliable
+//! `--count`. A service may hide Bob's orders from Ann, so the probe also reads the *other user's count*, with Bob's
+//! credentials.
 
 use crate::probe::Check;
 use crate::probe::comparison::Relation;
@@ -72,7 +73,7 @@ impl Judge<'_> {
     }
 
     const fn has_reliable_count(&self) -> bool {
-        self.effects.is_some()
+        self.counted_effects.is_some()
     }
 
     fn count_shows_second_effect(&self) -> bool {

@@ -11,8 +11,8 @@
 //! | Order 7 | Order 7 | 1 | Fail: the lamp was lost. |
 //! | Order 7 | 409 | 1 | Warning: the lamp was refused, but the client knows that. |
 //!
-//! `self.trial` has the keyless requests. `self.effects` is their number of effects, or `None` without a reliable
-//! `--count`.
+//! `self.trial` has the keyless requests. `self.counted_effects` is their number of effects, or `None` without a
+//! reliable `--count`.
 
 use super::TOO_MANY_EFFECTS;
 use super::handling::Handling;
@@ -34,13 +34,13 @@ impl Judge<'_> {
             return unknown("1 request had several effects; stop other writers, or raise --settle");
         }
         if book.success().is_some() {
-            return match self.effects {
+            return match self.counted_effects {
                 Some(0) => unknown(SUCCESS_NOT_COUNTED),
                 _ => pass("a key is optional; a lost second write is not tested without --other-data"),
             };
         }
 
-        if self.effects == Some(1) {
+        if self.counted_effects == Some(1) {
             fail(Defect::RefusedWrite, format!("a request without a key got {status}, but took effect"))
         } else if !self.observations.accepts_new_operations() {
             // The service also refused new orders that had a key, so this refusal says nothing about the missing one.
@@ -63,13 +63,13 @@ impl Judge<'_> {
         if self.counted_more_than(2) {
             return Ok(unknown(TOO_MANY_EFFECTS));
         }
-        if self.effects == Some(2) && lamp.success().is_some() {
+        if self.counted_effects == Some(2) && lamp.success().is_some() {
             return Ok(pass(BOTH_KEYLESS_RAN));
         }
 
         let status = lamp.describe_status();
         let is_other_data_invalid = lamp.is_refused() && control.is_some_and(|control| control.first().is_refused());
-        if is_other_data_invalid && matches!(self.effects, None | Some(1)) {
+        if is_other_data_invalid && matches!(self.counted_effects, None | Some(1)) {
             return Ok(pass(format!(
                 "a key is optional; two different requests without one were not tested: --other-data got {status}, \
                  and is refused under a new key too"
@@ -79,7 +79,7 @@ impl Judge<'_> {
         // This returns early if the evidence is unclear, or if the lamp got an error and still took effect.
         let lamp_handling = self.handling_of_second(book_reply, "--other-data", control)?;
         Ok(match lamp_handling {
-            Handling::Executed if self.effects == Some(0) => unknown(SUCCESS_NOT_COUNTED),
+            Handling::Executed if self.counted_effects == Some(0) => unknown(SUCCESS_NOT_COUNTED),
             Handling::Executed => pass(BOTH_KEYLESS_RAN),
             Handling::Replayed => self.judge_apparent_replay(book_reply),
             Handling::Refused | Handling::Failed => self.judge_unsuccessful_lamp(),
@@ -99,7 +99,7 @@ impl Judge<'_> {
         //    book's, for example because the book got a replay.
         let lamp_had_effect = lamp.has_raised_count();
         if lamp_has_own_order || lamp_had_effect {
-            return match self.effects {
+            return match self.counted_effects {
                 None => pass("a key is optional: two requests without one got their own results"),
                 // The lamp was not lost, but the count has not confirmed two successful orders either.
                 Some(_) => unknown(SUCCESS_NOT_COUNTED),
@@ -116,7 +116,7 @@ impl Judge<'_> {
 
     /// The book got a success, and the lamp an error.
     fn judge_unsuccessful_lamp(&self) -> Finding {
-        if self.effects == Some(0) {
+        if self.counted_effects == Some(0) {
             return unknown(SUCCESS_NOT_COUNTED);
         }
         let status = self.trial.last().describe_status();
