@@ -99,12 +99,12 @@ pub(crate) fn wrap_with_urls(text: &str, columns: usize) -> Vec<String> {
 /// Wraps text to at most `rows`, with an ellipsis if it is cut. Every input line gets a row before any gets two.
 pub(crate) fn wrap_to_rows(appearance: Appearance, text: &str, columns: usize, rows: usize) -> Vec<String> {
     let mut lines = Vec::new();
-    let input_lines: Vec<&str> = text.splitn(rows, '\n').collect();
+    // Surplus lines are joined: with 2 rows, the lines `a`, `b` and `c` become `a` and `b c`.
+    let input_lines: Vec<String> = text.splitn(rows, '\n').map(|line| line.replace('\n', " ")).collect();
     for (index, input_line) in input_lines.iter().enumerate() {
         let rows_for_later_lines = input_lines.len() - index - 1;
         let free_rows = rows - lines.len() - rows_for_later_lines;
-        // If the text has more lines than `rows`, the last piece of `splitn` still contains line breaks.
-        let mut wrapped = wrap(&input_line.replace('\n', " "), columns);
+        let mut wrapped = wrap(input_line, columns);
         if wrapped.len() > free_rows {
             let last_row = wrapped.split_off(free_rows - 1).join(" ");
             wrapped.push(truncate(appearance, &last_row, columns));
@@ -133,6 +133,7 @@ pub(crate) fn flow(appearance: Appearance, pieces: Vec<LineBuilder>, columns: us
     let places = flow_places(&pieces, columns);
     let mut lines: Vec<LineBuilder> = Vec::new();
     for (piece, place) in pieces.into_iter().zip(places) {
+        // A piece at the left edge starts a new line. Any other piece extends the last line.
         let continues_line = place.x > 0;
         let start = if continues_line && let Some(line) = lines.pop() {
             line.pad_to(place.x.into())

@@ -19,7 +19,8 @@ use crate::theme::{Appearance, StyleRole};
 /// The area of each row on screen, with its index.
 pub(crate) type Rows = Vec<(Rect, usize)>;
 
-/// Draws the rows around the selection and a count of the hidden ones. `build_row` receives an index and a width.
+/// Draws a list of `len` rows, scrolled to the row at index `selected`, and a count of the hidden rows.
+/// `build_row` receives an index and a width.
 pub(crate) fn draw(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -97,7 +98,8 @@ pub(crate) fn hidden_items_label(above: usize, below: usize) -> String {
     }
 }
 
-/// The visible range of a list, centred on the selection if possible. It has at least one item.
+/// The visible range of a list, centred on the selection if possible. Even with no free rows, the range
+/// includes the selected item.
 pub(crate) fn visible_range(selected: usize, len: usize, free_rows: u16) -> Range<usize> {
     let shown = usize::from(free_rows.max(1)).min(len);
     let rows_above_selection = shown.saturating_sub(1) / 2;

@@ -26,8 +26,13 @@ pub(crate) struct DetailsInput<'a> {
     pub(crate) shows_outcome: bool,
 }
 
-/// `first` is the index of the first visible paragraph.
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>, first: usize, view: &ViewInput<'_>) {
+pub(crate) fn draw(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    content: &DetailsInput<'_>,
+    first_visible_paragraph: usize,
+    view: &ViewInput<'_>,
+) {
     let appearance = view.appearance;
     let trace = content.run;
     let service = trace.knows_contract().then(|| format!("service: {}", wording::service(&trace.scenario().contract)));
@@ -38,7 +43,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, content: &DetailsInput<'_>
     let columns = columns_in(body).min(COLUMNS_MAX);
     let all = &content.paragraphs;
     // Scrolling stops at the last paragraph.
-    let visible = &all[first.min(all.len().saturating_sub(1))..];
+    let visible = &all[first_visible_paragraph.min(all.len().saturating_sub(1))..];
     let mut paragraphs = Vec::new();
     for (topic, text) in visible {
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, topic.heading());

@@ -3,8 +3,8 @@
 //! Each operation should have one effect. So `2 charges` is a duplicate in a run with one operation, but a run that
 //! charges two invoices correctly has `2 charges for 2 operations`. The trace calls an operation a *task*.
 //!
-//! The scenario normally lists every operation. A real client can also run *unlisted* operations: it may charge three
-//! invoices although the scenario lists one.
+//! A simulation's scenario lists every operation. A real client's scenario lists only one, even if the client charges
+//! three invoices. The other two are *unlisted* operations.
 
 use retryscope_core::trace::Verdict;
 
@@ -22,8 +22,7 @@ impl Scene<'_> {
     /// The number of operations so far.
     pub(crate) fn operation_count(&self) -> usize {
         if self.has_unlisted_operations() {
-            // The ledger also covers the unlisted operations. `nth` numbers each operation's effects from 1, so
-            // counting the first effects counts the operations.
+            // Count the operations by their first charges. An invoice's first charge has `nth` 1, and a duplicate 2.
             self.snapshot.ledger.iter().filter(|charge| charge.nth == 1).count()
         } else {
             let mut ids: Vec<_> = self.agents_so_far().map(|agent| self.trace.task_id_of(agent)).collect();
@@ -45,7 +44,9 @@ impl Scene<'_> {
         wording::uneven_counts(self.trace.scenario().task.effect(), &self.snapshot.charged_each(), self.snapshot.ended)
     }
 
-    /// The verdict on a listed operation that has this many `charges`. `None` if nothing is known to be wrong yet.
+    /// The verdict on a number of `charges`, or `None` if nothing is known to be wrong yet.
+    ///
+    /// For a simulation, pass the charges of one operation. For a real client, pass the total of all its operations.
     pub(crate) fn failing_verdict(&self, charges: u32) -> Option<Verdict> {
         let verdict = self.verdict_so_far(charges);
         let is_wrong = match verdict {
@@ -57,21 +58,20 @@ impl Scene<'_> {
         is_wrong.then_some(verdict)
     }
 
-    /// The verdict normally follows from `charges` alone. But the charges of unlisted operations are all attributed to
-    /// the listed operation. If three invoices are charged once each, `charges` is 3, although there is no duplicate.
     fn verdict_so_far(&self, charges: u32) -> Verdict {
-        // At the end of such a run, use the run's final verdict, which tells the operations apart.
+        // Suppose that a real client charges two invoices, and fails to charge a third. The total of 2 does not show
+        // that a charge is missing, but the verdict of the finished run does.
         if self.has_unlisted_operations() && self.snapshot.ended {
             return self.trace.verdict();
         }
 
-        // Before the end, several charges are correct as long as no single operation has two.
-        let are_for_different_operations = charges > 1 && !self.snapshot.is_duplicate();
-        if are_for_different_operations {
-            return Verdict::ExactlyOnce;
+        match charges {
+            0 => Verdict::Missing,
+            // The same invoice was charged twice.
+            2.. if self.snapshot.is_duplicate() => Verdict::Duplicate,
+            // There is one charge, or a real client has charged several invoices once each.
+            _ => Verdict::ExactlyOnce,
         }
-
-        Verdict::of(charges)
     }
 
     fn has_unlisted_operations(&self) -> bool {

@@ -196,7 +196,7 @@ impl Stage<'_> {
 
     /// Whether a message has left its lane and turned towards the receiver, in `landing_row`.
     fn has_turned(&self, message: &Message, landing_row: usize) -> bool {
-        let next_row_to_play = self.first_unfinished_row;
+        let next_row_to_play = self.diagram.first_unfinished_row(self.scene.revealed_until());
         if landing_row < next_row_to_play {
             return true;
         }

@@ -78,6 +78,13 @@ const fn whole_seconds(at: Time) -> Time {
 }
 
 impl Stage<'_> {
+    /// The row down to which the axis and the other vertical lines are drawn. This is the clock's row, or a later row
+    /// if the scene also shows the future.
+    pub(super) fn last_reached_row(&self) -> usize {
+        let last_revealed_row = self.diagram.row_at(self.scene.revealed_until());
+        self.present_row.max(last_revealed_row)
+    }
+
     fn draw_axis_title(&self, frame: &mut Frame<'_>) {
         let appearance = self.scene.appearance;
         let gutter = self.columns.gutter();

@@ -40,8 +40,9 @@ impl Stage<'_> {
         let Some(previous) = previous else {
             let (tool, _) = trace.tool_call_of(agent);
             // MCP clients put the server's name before the tool's, as in `billing__create_charge`.
-            let without_server = tool.rsplit_once("__").map(|(_, name)| name.to_owned());
-            let forms = [tool.clone()].into_iter().chain(abbreviations(appearance, &without_server.unwrap_or(tool)));
+            let without_server = tool.rsplit_once("__").map_or(tool.as_str(), |(_server, name)| name);
+            let short_forms = abbreviations(appearance, without_server);
+            let forms = [tool].into_iter().chain(short_forms);
             return label.with(StyleRole::Text, forms);
         };
         let label = label.with(StyleRole::Title, self.with_glyph(Glyph::Differs, ["changes"]));
@@ -129,7 +130,8 @@ pub(super) fn forms_showing_difference(appearance: Appearance, text: &str, other
     let common_bytes: usize =
         pairs.take_while(|(left, right)| left == right).map(|(shared, _)| shared.len_utf8()).sum();
     let mut forms = abbreviations(appearance, text);
-    if common_bytes <= ALWAYS_VISIBLE_BYTES || other == Some(text) {
+    let differs_early = common_bytes <= ALWAYS_VISIBLE_BYTES;
+    if differs_early || other == Some(text) {
         return forms;
     }
 

@@ -37,11 +37,11 @@ impl Stage<'_> {
         label.with(StyleRole::Title, ["model"]).with_optional(Rank::High, StyleRole::Text, forms)
     }
 
-    /// Adds the text of an attempt that sends the saved call, such as `harness saves and sends`.
+    /// Adds the text of an attempt that mentions the record, such as `harness saves and sends`.
     ///
     /// `key` is `None` if the request carries no key. The harness still saves a record, by which it recognises a
     /// repeat.
-    pub(super) fn sends_saved_call_label(&self, label: Label, key: Option<Key>, is_record_new: bool) -> Label {
+    pub(super) fn mentions_record_label(&self, label: Label, key: Option<Key>, is_record_new: bool) -> Label {
         let shows_person = self.columns.person.is_some();
         let forms: &[&str] = if !is_record_new {
             &["finds it, resends", "resends"]

@@ -78,8 +78,8 @@ impl Stage<'_> {
         self.columns.in_flight.width >= needed_columns
     }
 
-    /// [`Self::arrow_has_place_for_key`] for the message in `row`.
-    pub(super) fn row_has_place_for_key(&self, row: &Row) -> bool {
+    /// Whether the key of the request in `row` goes on its arrow, instead of in the Agent column.
+    pub(super) fn arrow_shows_key(&self, row: &Row) -> bool {
         self.diagram.message_in(row).is_some_and(|id| self.arrow_has_place_for_key(self.scene.trace.message(id)))
     }
 

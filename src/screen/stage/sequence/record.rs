@@ -78,10 +78,10 @@ impl Stage<'_> {
         })
     }
 
-    /// Adds the text of an attempt that sends the record. `is_new` means that the record was saved in the rows above.
-    pub(super) fn sends_boxed_record_label(&self, label: Label, is_new: bool) -> Label {
+    /// Adds the text of an attempt that sends the record.
+    pub(super) fn sends_boxed_record_label(&self, label: Label, was_just_saved: bool) -> Label {
         let label = self.with_harness_prefix(label);
-        if is_new {
+        if was_just_saved {
             label.with(StyleRole::Text, ["then sends it", "sends"])
         } else {
             label.with(StyleRole::Title, ["resends the saved call", "resends"])

@@ -13,12 +13,12 @@ use crate::runs::grid::named_contracts;
 
 impl AdviceState {
     /// Selects the next or previous valid answer to the current question.
-    pub fn cycle_answer(&mut self, way: StepDirection) {
+    pub fn cycle_answer(&mut self, direction: StepDirection) {
         let question = self.question();
         let count = question.answers.len();
         let current = answer_index_in(question, &self.described_run);
-        let first = current.map_or(0, |index| wrapping_step(index, count, way));
-        let candidates = std::iter::successors(Some(first), |index| Some(wrapping_step(*index, count, way)));
+        let first = current.map_or(0, |index| wrapping_step(index, count, direction));
+        let candidates = std::iter::successors(Some(first), |index| Some(wrapping_step(*index, count, direction)));
         self.choose_first_valid(candidates.take(count));
     }
 
@@ -31,12 +31,12 @@ impl AdviceState {
     /// names the first that was skipped.
     fn choose_first_valid(&mut self, indices: impl IntoIterator<Item = usize>) {
         let question = self.question();
-        let mut error_message = None;
+        let mut refusal_message = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
             let Ok(changed) = answered_spec(&self.described_run, &[answer]) else {
                 // An answer's text says "charge". If the task sends an e-mail, the message must say "e-mail".
                 let answer_text = self.described_run.settings().task.effect().substitute_nouns(&answer.say);
-                error_message
+                refusal_message
                     .get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
                 continue;
             };
@@ -44,19 +44,19 @@ impl AdviceState {
             self.set_answers(&changed);
             break;
         }
-        self.refused = error_message;
+        self.refused = refusal_message;
     }
 
     /// Replaces the answers about the service with those of the next or previous preset contract.
-    pub fn cycle_contract(&mut self, way: StepDirection) {
+    pub fn cycle_contract(&mut self, direction: StepDirection) {
         let contract = &self.described_run.settings().contract;
         let presets = named_contracts(contract);
         let current = presets.iter().position(|preset| preset.name == contract.name);
-        let next_index = current.map_or(0, |index| wrapping_step(index, presets.len(), way));
+        let next_index = current.map_or(0, |index| wrapping_step(index, presets.len(), direction));
         let next = &presets[next_index];
 
-        // A circumstance can override a contract: `key-expires` makes any service forget keys after 20 s. `flattened`
-        // replaces that circumstance by writing the 20 s into the old contract, which is then thrown away.
+        // The new contract must apply unchanged. `flattened` removes circumstances that would override the contract,
+        // such as `key-expires`, which makes any service forget its keys early.
         let answered = self.described_run.flattened().with(|parts| {
             parts.base_scenario.contract.clone_from(next);
             if self.may_replace_task() {
@@ -70,12 +70,13 @@ impl AdviceState {
         self.retention_status = RetentionStatus::Assumed;
     }
 
-    /// Whether a new contract may bring its *usual task* along. For most contracts, the usual task charges a customer.
-    /// For `aws-ec2`, it launches an instance.
+    /// Whether the task may change along with the contract. Each contract has a *usual task*: most charge a customer,
+    /// but `aws-ec2` launches a server.
     fn may_replace_task(&self) -> bool {
-        // A *bare* scenario has no circumstance, and no pinned or hashed key. Any other run may depend on its task's
-        // arguments. For example, a pinned key can list `amountCents` as material, and an instance has no amount.
-        if !self.described_run.is_bare_scenario() {
+        // A circumstance, or a pinned or hashed key, may depend on the task's arguments. For example, a pinned key can
+        // list `amountCents` as material, and launching a server has no such argument.
+        let may_depend_on_arguments = !self.described_run.is_bare_scenario();
+        if may_depend_on_arguments {
             return false;
         }
         // Replace only the old contract's usual task. Any other task is the user's own.

@@ -63,7 +63,7 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let appearance = input.view.appearance;
     let level = input.state.game().level();
     let goal = format!("Goal: {}", level.challenge().ask);
-    // `headline` turns any spare rows into margins. Claim every row, so that it adds none.
+    // `draw_headline` turns any spare rows into margins. Claim every row, so that it adds none.
     let rows_needed_below = usize::from(area.height);
     let below_goal = chrome::draw_headline(frame, area, appearance, &goal, rows_needed_below);
     let Some(target) = &input.result_to_reproduce else { return below_goal };

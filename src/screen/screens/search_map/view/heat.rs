@@ -80,7 +80,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
 fn draw_heading(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: &Map, columns: usize) {
     let area = if area.height > 2 { lines::skip_rows(area, 1) } else { area };
     let headline = lines::best_fit(appearance, &headlines(map), chrome::headline_columns(area));
-    // `headline` pads itself with spare rows. Say that all rows are needed, so that it adds none.
+    // `draw_headline` pads the headline with spare rows. Say that all rows are needed, so that it adds none.
     let rows_needed_below = area.height.into();
     let below_headline = chrome::draw_headline(frame, area, appearance, &headline, rows_needed_below);
 

@@ -13,26 +13,7 @@ use crate::stage::sequence::label::{Label, Rank};
 use crate::theme::{Glyph, StyleRole};
 
 impl Stage<'_> {
-    /// Words the row of an attempt. The layout has already chosen the kind of `text`:
-    ///
-    /// | `text` | The row reads | Used if |
-    /// |---|---|---|
-    /// | `Numbered` | `attempt 2` | There is nothing more to say. This is the usual case. |
-    /// | `SendsCall` | `harness sends it` | The rows above quote the model's call. |
-    /// | `ResendsCall` | `harness resends` | The rows above quote a retry, and the earlier arguments are sent again. |
-    /// | `MentionsRecord` | `harness saves and sends` | A pinned key's record is described in words. |
-    /// | `SendsBoxedRecord` | `harness then sends it` | A pinned key's record is drawn as a box. |
-    ///
-    /// The first attempt saves the record, so the record `is_new`. A retry finds the record already saved:
-    ///
-    /// ```text
-    /// ┏━ harness saves ━━ key 25D8 ┓
-    /// ┃ acme  $49  "March invoice" ┃
-    /// ┗━ under invoice-7 ━━━━━━━━━━┛
-    /// harness then sends it            <- the first attempt
-    /// ...
-    /// harness resends the saved call   <- a retry
-    /// ```
+    /// The row of an attempt. The layout has chosen the kind of `text` to suit the rows above.
     pub(super) fn attempt_label(
         &self,
         label: Label,
@@ -43,53 +24,65 @@ impl Stage<'_> {
         text: AttemptText,
     ) -> Label {
         match text {
+            // The usual case: `attempt 2`. Below a quote of the model's call: `harness sends it` or `harness resends`.
             AttemptText::Numbered | AttemptText::SendsCall | AttemptText::ResendsCall => {
                 let label = self.with_attempt_words(label, number, key, text);
                 let label = self.with_key_unless_on_arrow(label, key, row);
                 self.with_operation_id(label, agent)
             }
+            // The row mentions a pinned key's record: `harness saves and sends` if the record is new, and otherwise
+            // `harness finds it, resends`.
             AttemptText::MentionsRecord { is_new } => {
-                // If the service does not support keys, the harness still saves a record, but sends no key.
-                // `sends_saved_call_label` has its own words for that case, so `no key` is not appended.
-                let label = self.sends_saved_call_label(label, key, is_new);
+                let label = self.mentions_record_label(label, key, is_new);
                 let label = if key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label };
                 self.with_operation_id(label, agent)
             }
+            // A new record is drawn as a box, which already shows the key. Only a retry needs the key in its own row:
+            //
+            //     ┏━ harness saves ━━ key 25D8 ┓
+            //     ┃ acme  $49  "March invoice" ┃
+            //     ┗━ under invoice-7 ━━━━━━━━━━┛
+            //     harness then sends it           <- the first attempt
+            //     ...
+            //     harness resends  key 25D8       <- a retry
             AttemptText::SendsBoxedRecord { is_new, .. } => {
                 let label = self.sends_boxed_record_label(label, is_new);
-                // The box of a new record is just above this row, and already shows the key.
-                if is_new || key.is_none() { label } else { self.with_key_unless_on_arrow(label, key, row) }
+                if !is_new && key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label }
             }
         }
     }
 
     fn with_attempt_words(&self, label: Label, number: u32, key: Option<Key>, text: AttemptText) -> Label {
-        // A lesson page that compares keys says how each is made. `makes a new key` then replaces `sends it`.
-        let how_key_is_made = self.key_source_forms(number, key);
+        // A lesson page that compares keys says how each key is made: `makes a new key`. Elsewhere, this list is empty.
+        let how_key_is_made = self.key_source_forms(number, key).unwrap_or_default();
 
-        // A real client may have no model, and so no harness. Its attempts are numbered instead.
-        let label = if text == AttemptText::Numbered || self.scene.is_real_client() {
+        // A real client may have no model, and so no harness. Its attempts are always numbered.
+        if text == AttemptText::Numbered || self.scene.is_real_client() {
             let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
-            label.with(StyleRole::Title, [format!("attempt {number}"), short])
-        } else if text == AttemptText::ResendsCall {
-            label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["resends"])
-        } else if how_key_is_made.is_some() {
-            label.with(StyleRole::Title, ["harness"])
+            let attempt = label.with(StyleRole::Title, [format!("attempt {number}"), short]);
+            return attempt.with_optional(Rank::High, StyleRole::Text, how_key_is_made.iter().copied());
+        }
+
+        let harness = label.with(StyleRole::Title, ["harness"]);
+        if text == AttemptText::ResendsCall {
+            let resends = harness.with_optional(Rank::Medium, StyleRole::Text, ["resends"]);
+            resends.with_optional(Rank::High, StyleRole::Text, how_key_is_made.iter().copied())
+        } else if how_key_is_made.is_empty() {
+            harness.with_optional(Rank::Medium, StyleRole::Text, ["sends it"])
         } else {
-            label.with(StyleRole::Title, ["harness"]).with_optional(Rank::Medium, StyleRole::Text, ["sends it"])
-        };
-        // An empty list of forms adds no field.
-        label.with_optional(Rank::High, StyleRole::Text, how_key_is_made.unwrap_or_default().iter().copied())
+            // `harness makes a new key`
+            harness.with_optional(Rank::High, StyleRole::Text, how_key_is_made.iter().copied())
+        }
     }
 
-    /// Appends the request's key on a coloured background (a *chip*), or else `no key`. Nothing is appended if the
-    /// request's arrow already shows the key.
+    /// Appends the request's key on a coloured background (a *chip*), or else `no key`.
     fn with_key_unless_on_arrow(&self, label: Label, key: Option<Key>, row: &Row) -> Label {
-        if self.row_has_place_for_key(row) {
+        if self.arrow_shows_key(row) {
             return label;
         }
         match key {
             Some(key) => self.with_key_chip(label, Rank::High, key),
+            // A lesson points out a missing key only after it has introduced keys.
             None if self.scene.mentions_keys => label.with_optional(Rank::High, StyleRole::Text, ["no key"]),
             None => label,
         }

@@ -1,7 +1,7 @@
 //! The horizontal part of a message's path. It grows as the message travels, and carries its label along.
 //!
-//! A quick message crosses the whole In flight column in one row. A slow one has two horizontal parts, which a vertical
-//! *lane* joins:
+//! A quick message crosses the whole In flight column (`Pane::Wire`) in one row. A slow one has two horizontal parts,
+//! which a vertical *lane* joins:
 //!
 //! ```text
 //! ┝━━┓ req 1 no key   │   `Arrow::Departure`: from the sender to the lane, with the label beside the line
@@ -22,6 +22,7 @@ use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{Message, MessageId, Payload};
 
 use super::starts_crossing_at;
+use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{Arrow, Row, RowKind};
 use crate::stage::sequence::messages::{is_connection_refusal, is_network_copy};
@@ -79,7 +80,10 @@ impl Stage<'_> {
         }
 
         let segment = match arrow {
-            Arrow::SingleRow(_) => self.single_row_segment(span, label_area, message),
+            Arrow::SingleRow(_) => match message.arrives_at() {
+                Some(arrival) => self.quick_segment(span, label_area, message, arrival),
+                None => self.lost_segment(span, label_area, message),
+            },
             Arrow::Departure(lane) => self.departure_segment(span, message, lane),
             Arrow::Landing(lane) => self.landing_segment(span, message, lane),
         };
@@ -88,9 +92,9 @@ impl Stage<'_> {
         let row_names_agent = row.agent_cell.is_some_and(|cell| cell.agent == message.agent);
         let mut label =
             self.message_label(message, arrow, segment.role, row_names_agent).omitting_parts_that_overflow();
-        let mut free_columns = label_area.width;
+        let mut free_cells = label_area.width;
 
-        // The Why screen puts a number on each message that is a cause of the outcome. `Pane::Wire` is this column.
+        // The Why screen puts a number on each message that is a cause of the outcome.
         if !is_lost(message) {
             label = self.with_cause_numbers(label, index, Pane::Wire);
         } else if let Some(number) = self.lowest_cause_number_in(index, Pane::Wire) {
@@ -98,18 +102,18 @@ impl Stage<'_> {
             let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
             let style = self.scene.appearance.filled(StyleRole::WARNING);
             put(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
-            free_columns = free_columns.saturating_sub(CAUSE_NUMBER_COLUMNS);
+            free_cells = free_cells.saturating_sub(CAUSE_NUMBER_COLUMNS);
         }
 
         let ends_before_label_area = segment.from.max(segment.to) < label_area.x;
         if ends_before_label_area {
             // The label is beside the line: `┝━━┓ req 1`.
             self.draw_segment(frame, span.y, &segment, segment.to);
-            write(frame, label_area, &label.fit(free_columns).line());
+            write(frame, label_area, &label.fit(free_cells).line());
         } else {
             // The label is inside the line: `├── req 2 ─▶`.
-            let label_columns = free_columns.saturating_sub(self.columns_around_label(message, &segment, label_area));
-            self.draw_labelled(frame, label_area, &segment, label.fit(label_columns));
+            let label_cells = free_cells.saturating_sub(self.cells_around_label(message, &segment, label_area));
+            self.draw_labelled(frame, label_area, &segment, label.fit(label_cells));
         }
 
         if let (Arrow::SingleRow(_), Payload::Request { copy_of: Some(original), .. }) = (arrow, message.payload) {
@@ -140,37 +144,12 @@ impl Stage<'_> {
         }
     }
 
-    /// The line of a quick or a lost message.
-    fn single_row_segment(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
+    /// The line of a quick message, which crosses in one row.
+    fn quick_segment(&self, span: Rect, label_area: Rect, message: &Message, arrival: Time) -> Segment {
         let appearance = self.scene.appearance;
-        let trace = self.scene.trace;
         // A recording of a real client may have seen only the sending of a message, or only its arrival.
-        let is_partly_unseen = trace.is_unseen(message.id);
+        let is_partly_unseen = self.scene.trace.is_unseen(message.id);
         let stroke = if is_partly_unseen { Stroke::Dashed } else { Stroke::Light };
-        let role = self.message_role(message);
-        let tail_on_border = appearance.tee(stroke, direction(message));
-        let receiver_x = receiver_x(span, message);
-
-        let Some(arrival) = message.arrives_at() else {
-            // A message that never arrives travels for half the usual latency, and three quarters of the way.
-            let travel_time = SimDuration::ms(trace.scenario().network.latency.as_ms() / 2);
-            let short_by = span.width / 4;
-            // A response travels left, towards the lanes, and also has to stop before those.
-            let lost_x =
-                if message.is_outbound() { receiver_x - short_by } else { label_area.x.max(receiver_x + short_by) };
-            // Playback stops at `picture_end`, and must not leave the line half drawn.
-            let lost_at = (message.sent_at + travel_time).min(self.scene.picture_end);
-            return Segment {
-                from: self.sender_x(message),
-                to: lost_x,
-                tail: tail_on_border,
-                head: appearance.glyph(if is_partly_unseen { Glyph::Unsure } else { Glyph::Lost }),
-                is_lost: true,
-                progress: self.progress(message.sent_at, lost_at),
-                role,
-                stroke,
-            };
-        };
 
         // The line touches the sender's border only if the message is known to come from there.
         let (from, tail) = if is_partly_unseen {
@@ -183,41 +162,78 @@ impl Stage<'_> {
             // A copy starts in the network: to the right of the lanes, and at least an eighth of the way across.
             ((label_area.x - 1).max(span.x + span.width / 8), appearance.glyph(Glyph::COPY))
         } else {
-            (self.sender_x(message), tail_on_border)
+            (self.sender_x(message), appearance.tee(stroke, direction(message)))
         };
-        let progress = self.progress(starts_crossing_at(trace, message), arrival);
-        Segment { from, to: receiver_x, tail, head: self.head_symbol(message), is_lost: false, progress, role, stroke }
+        Segment {
+            from,
+            to: receiver_x(span, message),
+            tail,
+            head: self.head_symbol(message),
+            is_lost: false,
+            progress: self.progress(starts_crossing_at(self.scene.trace, message), arrival),
+            role: self.message_role(message),
+            stroke,
+        }
     }
 
-    /// The columns of `label_area` that a label inside its line has to leave free: for the ends of the arrow, for a
+    /// The line of a message that never arrives. It covers three quarters of the way, in half the usual latency.
+    fn lost_segment(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
+        let Scene { appearance, trace, picture_end, .. } = *self.scene;
+        let (stroke, head) =
+            if trace.is_unseen(message.id) { (Stroke::Dashed, Glyph::Unsure) } else { (Stroke::Light, Glyph::Lost) };
+
+        let receiver_x = receiver_x(span, message);
+        let short_by = span.width / 4;
+        // A response travels left, and must also stop before it reaches a lane.
+        let to = if message.is_outbound() { receiver_x - short_by } else { label_area.x.max(receiver_x + short_by) };
+
+        let travel_time = SimDuration::ms(trace.scenario().network.latency.as_ms() / 2);
+        // Playback stops at `picture_end`, and must not leave the line half drawn.
+        let lost_at = (message.sent_at + travel_time).min(picture_end);
+        Segment {
+            from: self.sender_x(message),
+            to,
+            tail: appearance.tee(stroke, direction(message)),
+            head: appearance.glyph(head),
+            is_lost: true,
+            progress: self.progress(message.sent_at, lost_at),
+            role: self.message_role(message),
+            stroke,
+        }
+    }
+
+    /// The cells of `label_area` that a label inside its line has to leave free: for the ends of the arrow, for a
     /// little of the line, and for padding.
-    fn columns_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
+    fn cells_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
         const VISIBLE_LINE: u16 = 2;
         const HEAD: u16 = 1;
         const TAIL: u16 = 1;
 
-        // `label_area` includes the last column between the borders, but never the first. In the sketches, `^` marks
-        // the columns that the ends take from `label_area`.
-        let end_columns = if message.is_outbound() {
-            // ├──── req 1 ─────▶│      │  └─── copy ────▶│
-            //                  ^         ^^             ^
-            let columns_through_tail = (segment.from + TAIL).saturating_sub(label_area.x);
-            columns_through_tail + HEAD
+        // An end of the arrow counts only if it lies inside `label_area`.
+        let end_cells = if message.is_outbound() && segment.from < label_area.x {
+            // ├──── req 1 ─────▶│
+            //   [  label_area  ]
+            HEAD
+        } else if message.is_outbound() {
+            // │   └─── copy ───▶│
+            //   [  label_area  ]
+            let gap_before_tail = segment.from - label_area.x;
+            gap_before_tail + TAIL + HEAD
         } else if is_connection_refusal(message) {
-            // │◀─── refused ────│      The tail is in the last column.
-            //                  ^
+            // │◀─── refused ────│   The tail is the last `─`.
+            //   [  label_area  ]
             TAIL
         } else {
-            // │◀─── charged ────┤      The head is in the first column, and the tail is on the border.
+            // │◀─── charged ────┤
+            //   [  label_area  ]
             0
         };
 
         // Keep some of the line visible, unless the label needs the room, as for a lost message, a resend or a copy.
         let has_long_label = is_lost(message) || names::is_repeat(self.scene.trace, message.id);
-        let line_columns =
-            if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_label { VISIBLE_LINE } else { 0 };
+        let line_cells = if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_label { VISIBLE_LINE } else { 0 };
 
-        end_columns + line_columns + LABEL_PADDING
+        end_cells + line_cells + LABEL_PADDING
     }
 
     /// Joins a copy to its original, if that is the arrow directly above:
@@ -238,6 +254,10 @@ impl Stage<'_> {
         put(frame, (copy.from, corner.y), appearance.junction(UP | RIGHT), 1, appearance.line_style(copy.role));
         for row in original_row..index {
             let span = self.line_of(self.columns.in_flight_rows(), row);
+            let is_out_of_view = span.is_empty();
+            if is_out_of_view {
+                continue;
+            }
             let is_on_line = frame
                 .buffer_mut()
                 .cell((copy.from, span.y))
@@ -250,8 +270,7 @@ impl Stage<'_> {
                 // The branch would overwrite the original's label.
                 continue;
             };
-            // A row that has scrolled out of view has an empty span, so nothing is drawn.
-            put(frame, (copy.from, span.y), symbol, span.width.into(), appearance.line_style(copy.role));
+            put(frame, (copy.from, span.y), symbol, 1, appearance.line_style(copy.role));
         }
     }
 
@@ -310,7 +329,7 @@ impl Stage<'_> {
     }
 
     /// Draws as much of a segment as the message has covered, but always enough to hold the label. The *tip* is the
-    /// screen column that the head has reached.
+    /// cell that the head has reached.
     ///
     /// ```text
     /// ├─ req 1 ▶        │   at the start, the tip is at `starting_tip`
@@ -336,13 +355,13 @@ impl Stage<'_> {
         self.draw_segment(frame, area.y, segment, tip);
 
         // The label is centred between the tail and the head.
-        let spare_columns = between_ends.end.saturating_sub(between_ends.start + label_width);
-        let x = between_ends.start + spare_columns / 2;
+        let spare_cells = between_ends.end.saturating_sub(between_ends.start + label_width);
+        let x = between_ends.start + spare_cells / 2;
         let width = label_width.min(area.right().saturating_sub(x));
         write(frame, Rect { x, width, ..area }, &label.padded().line());
     }
 
-    /// Draws a segment from its tail to `tip`, the screen column that its head has reached.
+    /// Draws a segment from its tail to `tip`, the cell that its head has reached.
     fn draw_segment(&self, frame: &mut Frame<'_>, y: u16, segment: &Segment, tip: u16) {
         let appearance = self.scene.appearance;
         let style = appearance.line_style(segment.role);

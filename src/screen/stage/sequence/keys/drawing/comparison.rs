@@ -55,9 +55,10 @@ impl Stage<'_> {
         let comparison = if trace.key_text(first.key) == trace.key_text(second.key) { &SAME } else { &DIFFERENT };
         let style = self.scene.appearance.line_style(comparison.role).add_modifier(Modifier::BOLD);
 
+        // A card also covers some rows above and below its arrow.
         let margin = if self.has_large_keys() { CARD_MARGIN } else { 0 };
-        let between = (first.index + margin + 1)..(second.index - margin);
-        let free_lines: Vec<Rect> = between.filter_map(|index| self.free_in_flight_line(index)).collect();
+        let rows_between = (first.index + margin + 1)..(second.index - margin);
+        let free_lines: Vec<Rect> = rows_between.filter_map(|index| self.free_in_flight_line(index)).collect();
 
         if self.has_large_keys() {
             // A large sign needs `SIGN_ROWS` free lines with no arrow between them.
@@ -68,8 +69,8 @@ impl Stage<'_> {
         }
 
         let Some(line) = middle(free_lines.iter().copied()) else { return };
-        // If the network duplicates a request, the copy's arrow branches off about an eighth of the way across. An
-        // indent of a sixth keeps the words clear of that branch. A request that the SDK resends gets the same indent.
+        // The arrow of a network's copy branches off the arrow above, near the left edge. Indent the words to keep them
+        // clear of that branch. A request that the SDK resends gets the same indent.
         let is_copy_or_resend = names::is_repeat(trace, second.message.id);
         let indent = if is_copy_or_resend { line.width / 6 + 1 } else { 0 };
         let [_, line] = split_at_column(line, indent);
@@ -79,7 +80,7 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws the sign in large type from row `y` of the screen, in line with the cards, and the words beside it.
+    /// Draws the sign in large type with its top at `y`, in line with the cards, and the words beside it.
     fn draw_large_comparison(&self, frame: &mut Frame<'_>, y: u16, comparison: &Comparison, style: Style) {
         // This line supplies only `x` and the width. It is in view, because a stage with cards does not scroll.
         let first_line = self.line_of(self.columns.in_flight_rows(), 0);
