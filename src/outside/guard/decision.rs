@@ -171,6 +171,14 @@ impl Case<'_> {
         !record.has_environment(&self.client.environment)
     }
 
+    /// Whether a request other than the new call waits for the result of `earlier`.
+    fn is_previous_request_waiting(&self, earlier: &EarlierCall) -> bool {
+        // The journal tracks only one waiting request for each call. If the new call has already waited for `earlier`,
+        // and is being decided a second time, that request is taken to be the new call itself.
+        let is_awaited_by_new_call = self.awaited_call == Some(earlier.record.id);
+        earlier.is_awaited && !is_awaited_by_new_call
+    }
+
     fn saw_result_before_new_call(&self, earlier: &Record) -> bool {
         earlier.seen_at.is_some_and(|at| at <= self.call.arrived_at)
     }
@@ -194,10 +202,10 @@ pub(super) struct NewCall {
     /// A server can ask the user a question, such as "Confirm the payment?". The client then calls again with the
     /// answer. This field holds any such answers, as encoded [`AnswerDigests`].
     pub(super) answer_digests: Option<String>,
-    /// The idempotency key, as JSON. If the client gave none, this is `generated_key`. `None` if the tool takes no key.
+    /// The idempotency key, as JSON. If the client gave none, this is `spare_key`. `None` if the tool takes no key.
     pub(super) key: Option<String>,
     /// A fresh key that the guard has generated.
-    pub(super) generated_key: Option<String>,
+    pub(super) spare_key: Option<String>,
     /// When the request reached the guard. A result or a warning delivered after this time cannot have influenced it.
     pub(super) arrived_at: Timestamp,
 }

@@ -82,7 +82,7 @@ pub(super) struct Record {
     pub(super) identity: Option<String>,
     /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?".
     pub(super) answer_digests: Option<String>,
-    /// The idempotency key, as JSON. Every send of this call uses it.
+    /// The idempotency key, as JSON. A resend under `--trust-keys` uses this key again.
     pub(super) key: Option<String>,
     /// Whether this call inherited its key from an earlier call that, as a person found, had no effect.
     ///

@@ -83,11 +83,11 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The generated key is used if the client sent none. It is also a spare, in case the service has stored an
-        // error under the client's key, and keeps replaying that error.
-        let generated_key = self.tool.key.as_ref().map(generate_key);
+        // The spare key is used if the client sent none. It is also used if the service may have stored an
+        // error under the client's key, and would keep replaying that error.
+        let spare_key = self.tool.key.as_ref().map(generate_key);
         let key = match &self.key_name {
-            Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| generated_key.clone()),
+            Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| spare_key.clone()),
             None => None,
         };
 
@@ -98,7 +98,7 @@ impl ToolRequest {
             identity: options.identity_arguments(self.tool_name()).and_then(|names| identity_digest(&arguments, names)),
             answer_digests: input_response_digests(&params),
             key,
-            generated_key,
+            spare_key,
             arrived_at: self.arrived_at,
         }
     }

@@ -5,6 +5,9 @@
 //! rewording, such as "Hi". Unless the guard can answer that call with call 7's result, it gives a warning that
 //! describes call 7. If the model then tries again, the call is normally sent.
 //!
+//! A client also retries after a reply such as "disk full", although the email may have gone out. So when a reply that
+//! invites a retry reaches the client, a *warning period* of 10 minutes starts.
+//!
 //! All guards of a user share one journal, so call 7 may also come from a client in another working directory.
 //!
 //! A [`Case`] is the new call with its client and options.
@@ -69,7 +72,7 @@ impl Case<'_> {
         }
 
         let needs_warning = if relation.is_repeat_in_same_directory() {
-            is_in_doubt || self.may_repeat_be_retry(record)
+            is_in_doubt || self.is_suspicious_repeat(record)
         } else {
             // A call with other arguments, or from another directory, is less likely to be a retry.
             is_in_doubt
@@ -88,30 +91,27 @@ impl Case<'_> {
             return true;
         }
 
-        // A vague reply, such as "Error executing tool send", may hide a timeout.
+        // A vague reply, such as "Error executing tool send", may hide a timeout, so reading it does not end the doubt.
+        // "Hello" may be a retry however late it comes. "Hi" is suspected only until the warning period is over.
         if earlier.state.may_hide_timeout() {
-            // When such a reply reaches the client, a *warning period* of 10 minutes starts, and `warn_until` is set.
-            let has_reply_reached_client = record.warn_until.is_some();
-            if !has_reply_reached_client {
-                return true;
-            }
-            // "Hello" may be a retry however late it comes. "Hi" is suspected only during those 10 minutes.
-            return relation.is_repeat() || self.is_in_warning_period(record);
+            let is_warning_period_over = record.warn_until.is_some_and(|until| until <= self.call.arrived_at);
+            return relation.is_repeat() || !is_warning_period_over;
         }
 
         if let Some(seen_at) = record.seen_at {
             // The client has the result now. But it may have given up, and made the new call, before the result came.
             return record.client_may_have_given_up && self.call.arrived_at < seen_at;
         }
-        // The client has no result. That is normal while it still waits, but not after a timeout or a guard's crash.
-        record.client_may_have_given_up || !self.is_awaited_by_other_request(earlier)
+
+        // The client has no result yet. That is normal while its first request still waits. But the client may have
+        // timed out, or its request may have been lost when a guard crashed.
+        record.client_may_have_given_up || !self.is_previous_request_waiting(earlier)
     }
 
     /// Whether a repeat may be a retry, although the earlier call's outcome is not in doubt.
-    fn may_repeat_be_retry(&self, earlier: &Record) -> bool {
+    fn is_suspicious_repeat(&self, earlier: &Record) -> bool {
         if self.saw_result_before_new_call(earlier) {
-            // A client that has read "sent" wants a second email. But "disk full" invites a retry, although the email
-            // may have gone out. Every reply that invites a retry starts a warning period.
+            // After "sent", the client wants a second email. Soon after "disk full", it is probably retrying.
             return self.is_in_warning_period(earlier);
         }
         // The repeat came before the client had the first result, so it may be an early retry. But if the two calls

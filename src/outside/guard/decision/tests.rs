@@ -1,55 +1,29 @@
-//! Tests what the guard does with a new tool call, given one earlier call to the same tool.
+//! Tests what the guard does with a new tool call, given one earlier call to the same tool: call 7.
 //!
-//! The earlier call has the id 7, the operation "same" and the key "1". The new call has the key "2". It is either a
-//! *repeat* of "same", or the operation "other", which could be a reworded retry. *Elsewhere* is another working
-//! directory.
+//! Call 7 has the operation "same" and the key "1". The new call has the key "2". It is either a *repeat* of "same", or
+//! the operation "other", which could be a reworded retry. *Elsewhere* is another working directory.
 //!
-//! | Decision | The new call |
-//! |---|---|
-//! | `FORWARD` | Is sent as a new write |
-//! | `Replay(7)` | Gets call 7's stored result |
-//! | `Join(7, Allowed)` | Is not sent, and gets call 7's result when that arrives |
-//! | `Resend(7, Allowed)` | Is sent under call 7's key, and gets the response |
-//! | `Join` or `Resend` with `Denied` | Does the same, but gets a warning in place of a success that may be out of date |
-//! | `Wait` | Gets no reply yet, and is decided again shortly |
-//! | `warn_…()` | Gets a *warning*: an error that describes call 7. The call is sent at the next try. |
-//! | `withhold_until_end()` | Gets an error at each try, for as long as call 7 runs |
-//! | `Refuse(7)` | Gets an error at each try, until a person has checked call 7 |
-//!
-//! Call 7 is `Running` until it gets one of these states:
-//!
-//! | State | Cause | Did call 7 take effect? |
-//! |---|---|---|
-//! | `Succeeded` | The result "sent" | Yes |
-//! | `Applied` | A person has checked | Yes |
-//! | `Rejected` | The error "invalid arguments" | No |
-//! | `Failed` | The error "disk full" | Perhaps, before the error |
-//! | `Stopped` | A person has pressed Stop | Perhaps, before the stop |
-//! | `RepliedStillRunning` | The result "Still running" | It may yet |
-//! | `BackgroundTask` | The id of a background job | It may yet |
-//! | `ErrorWithoutCause` | The error "Error executing tool" | Unclear: the cause may be a timeout |
-//! | `ReadsLikeTimeout` | The text "timed out", not marked as an error | Unclear: the text may be mere data |
-//! | `Unknown` | The error "timed out" | A person must check |
+//! The guard may *forward* the new call as a new write. It may also *withhold* the call, and reply with a *warning*: an
+//! error that describes call 7. Each further decision is explained at its first test.
+
+mod warnings;
 
 use super::Decision::{Join, Refuse, Replay, Resend, Wait};
 use super::Sharing::{Allowed, Denied};
 use super::*;
 use crate::guard::environment::Environment;
-use crate::guard::record::{NEVER, ProcessId, Warning};
+use crate::guard::record::{NEVER, ProcessId};
 
 /// The new write inherits nothing from call 7.
 const FORWARD: Decision = Decision::Forward { call_without_effect: None, previous_poll: None };
 const DEFAULT: SafetyOptions = SafetyOptions { trust_keys: false, is_strict: false };
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
 const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT };
-/// `--strict`: a possible retry needs a person's check, and not just a warning.
-const STRICT: SafetyOptions = SafetyOptions { is_strict: true, ..DEFAULT };
 const NOW: Timestamp = 100;
 
 // Each client runs its own guard process. The first one sent call 7.
 const FIRST_GUARD: ProcessId = 1;
 const OTHER_GUARD: ProcessId = 2;
-const RESTARTED_GUARD: ProcessId = 3;
 
 fn client_of(database: &str) -> Client {
     let salt = 1;
@@ -65,7 +39,7 @@ fn client() -> Client {
     client_of("staging")
 }
 
-/// A call that its client has given up on.
+/// A call whose result the client does not know. By default, the client has also stopped waiting for it.
 fn unseen(state: State) -> EarlierCall {
     let record = Record {
         id: 7,
@@ -97,26 +71,6 @@ fn after_warning_period(state: State) -> EarlierCall {
     with(seen(state), |record| record.warn_until = Some(NOW))
 }
 
-/// A call whose client has got "Error executing tool". That reply starts a warning period like any error. But it does
-/// not tell the client what happened, so the result still counts as unseen.
-fn delivered_vague_error(warning_period_end: Timestamp) -> EarlierCall {
-    with(unseen(State::ErrorWithoutCause), |record| record.warn_until = Some(warning_period_end))
-}
-
-/// An unseen call whose result is too old to replay.
-fn too_old(state: State) -> EarlierCall {
-    with(unseen(state), |record| record.replay_until = Some(NOW))
-}
-
-/// An unseen call whose result is *outdated*, because a later write may have undone it.
-fn outdated(state: State) -> EarlierCall {
-    with(unseen(state), |record| record.replay_until = None)
-}
-
-fn awaited() -> EarlierCall {
-    EarlierCall { is_awaited: true, ..unseen(State::Running) }
-}
-
 fn with(mut earlier: EarlierCall, change: impl FnOnce(&mut Record)) -> EarlierCall {
     change(&mut earlier.record);
     earlier
@@ -124,10 +78,6 @@ fn with(mut earlier: EarlierCall, change: impl FnOnce(&mut Record)) -> EarlierCa
 
 fn withhold(relation: Relation, withheld_until: WithheldUntil) -> Decision {
     Decision::Withhold(vec![WithholdReason { call: 7, relation, withheld_until }])
-}
-
-fn withhold_until_end() -> Decision {
-    withhold(Relation::SameOperation, WithheldUntil::CallEnds)
 }
 
 fn warn_repeat() -> Decision {
@@ -166,6 +116,7 @@ impl Expected {
     }
 }
 
+/// A `Rejected` call ("invalid arguments") had no effect. A `Failed` call ("disk full") may have had one.
 #[test]
 fn a_seen_result_or_a_rejection_withholds_nothing() {
     let expected =
@@ -192,6 +143,11 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
     expected.assert_after(&in_warning_period(State::RepliedStillRunning));
 }
 
+fn awaited() -> EarlierCall {
+    EarlierCall { is_awaited: true, ..unseen(State::Running) }
+}
+
+/// With `Join`, the repeat is not sent, but waits for call 7. `Allowed` lets it receive call 7's result.
 #[test]
 fn a_repeat_joins_a_call_whose_client_still_waits() {
     let expected = Expected {
@@ -203,6 +159,12 @@ fn a_repeat_joins_a_call_whose_client_still_waits() {
     expected.assert_after(&awaited());
 }
 
+/// An unseen call whose result is too old to replay.
+fn past_replay_period(state: State) -> EarlierCall {
+    with(unseen(state), |record| record.replay_until = Some(NOW))
+}
+
+/// `Resend` sends the repeat under call 7's key. `Wait` puts off the decision while call 7 runs.
 #[test]
 fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
     let expected = Expected {
@@ -212,20 +174,27 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
         repeat_elsewhere: warn_elsewhere(),
     };
     expected.assert_after(&unseen(State::Running));
-    expected.assert_after(&too_old(State::Running));
+    expected.assert_after(&past_replay_period(State::Running));
 }
 
+/// An unseen call that a later write may have undone, as `delete(a)` undoes `create(a)`.
+fn possibly_undone(state: State) -> EarlierCall {
+    with(unseen(state), Record::mark_result_outdated)
+}
+
+/// With `Denied`, the repeat gets a warning in place of call 7's success.
 #[test]
-fn a_repeat_joins_an_outdated_call_but_is_denied_its_result() {
+fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
     let expected = Expected {
         repeat: Join(7, Denied),
         repeat_with_trusted_keys: Resend(7, Denied),
         other_call: Wait,
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&outdated(State::Running));
+    expected.assert_after(&possibly_undone(State::Running));
 }
 
+/// `Replay` answers with call 7's stored result.
 #[test]
 fn an_unseen_result_is_replayed() {
     let expected = Expected {
@@ -260,25 +229,30 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&outdated(State::Succeeded));
-    expected.assert_after(&too_old(State::Succeeded));
-    expected.assert_after(&outdated(State::Failed));
-    expected.assert_after(&outdated(State::Applied));
+    expected.assert_after(&possibly_undone(State::Succeeded));
+    expected.assert_after(&past_replay_period(State::Succeeded));
+    expected.assert_after(&possibly_undone(State::Failed));
+    let confirmed_by_person = State::Applied;
+    expected.assert_after(&possibly_undone(confirmed_by_person));
 
     // A call with other arguments has got a warning that quoted call 7's result. A quoted result is never replayed.
     let already_shown = with(unseen(State::Succeeded), |it| it.was_shown_in_warning = true);
     expected.assert_after(&already_shown);
 }
 
+fn withhold_until_end() -> Decision {
+    withhold(Relation::SameOperation, WithheldUntil::CallEnds)
+}
+
 #[test]
-fn a_repeat_of_an_outdated_background_job_is_withheld_until_the_job_ends() {
+fn a_repeat_of_a_possibly_undone_background_job_is_withheld_until_the_job_ends() {
     let expected = Expected {
         repeat: withhold_until_end(),
         repeat_with_trusted_keys: withhold_until_end(),
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&outdated(State::BackgroundTask));
+    expected.assert_after(&possibly_undone(State::BackgroundTask));
 }
 
 #[test]
@@ -294,8 +268,14 @@ fn a_background_job_that_has_presumably_ended_causes_only_a_warning() {
 
     // If no client asks about a job, the guard never sees it end. It presumes the end after 10 minutes.
     let ten_minutes_ago = NOW - REPLAY_PERIOD;
-    let abandoned_job = with(too_old(State::BackgroundTask), |it| it.started_at = ten_minutes_ago);
+    let abandoned_job = with(past_replay_period(State::BackgroundTask), |it| it.started_at = ten_minutes_ago);
     expected.assert_after(&abandoned_job);
+}
+
+/// A call whose client has got "Error executing tool". That reply starts a warning period like any error. But it does
+/// not tell the client what happened, so the result still counts as unseen.
+fn delivered_vague_error(warning_period_end: Timestamp) -> EarlierCall {
+    with(unseen(State::ErrorWithoutCause), |record| record.warn_until = Some(warning_period_end))
 }
 
 #[test]
@@ -307,10 +287,13 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
         repeat_elsewhere: warn_elsewhere(),
     };
     expected.assert_after(&delivered_vague_error(NOW + 1));
-    // The same holds if the unclear reply has not reached the client.
+    // The same holds if the vague error has not reached the client.
     expected.assert_after(&unseen(State::ErrorWithoutCause));
+
+    // The result says "timed out", but is not marked as an error, so those words may be mere data.
     expected.assert_after(&unseen(State::ReadsLikeTimeout));
 
+    // A person has pressed Stop, perhaps after the call took effect.
     expected.assert_after(&unseen(State::Stopped));
 }
 
@@ -325,6 +308,7 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
     expected.assert_after(&delivered_vague_error(NOW));
 }
 
+/// The error "timed out" makes call 7 `Unknown`. `Refuse` turns down every repeat until a person has checked the call.
 #[test]
 fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
     let expected = Expected {
@@ -334,20 +318,20 @@ fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
         repeat_elsewhere: warn_elsewhere(),
     };
     expected.assert_after(&unseen(State::Unknown));
-    // Here both calls have the key "2". A client that reuses its key is asking for the first result, even if outdated.
-    expected.assert_after(&with(outdated(State::Unknown), |it| it.key = Some("2".into())));
+    // Here both calls have the key "2". A client that reuses its key is asking for call 7's result in any case.
+    expected.assert_after(&with(possibly_undone(State::Unknown), |it| it.key = Some("2".into())));
 }
 
 #[test]
-fn the_resend_of_an_outdated_or_old_call_is_denied_its_result() {
+fn the_resend_of_a_possibly_undone_or_old_call_is_denied_its_result() {
     let expected = Expected {
         repeat: Refuse(7),
         repeat_with_trusted_keys: Resend(7, Denied),
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&outdated(State::Unknown));
-    expected.assert_after(&too_old(State::Unknown));
+    expected.assert_after(&possibly_undone(State::Unknown));
+    expected.assert_after(&past_replay_period(State::Unknown));
 }
 
 /// Call 7 came through a guard whose environment variables name the staging database. The new call is for production.
@@ -374,65 +358,6 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
             assert_eq!(decide("other", client_of("production"), safety, &earlier), for_other_call, "{earlier:?}");
         }
     }
-}
-
-/// The note that `recipient` has requested `operation` in the past, and got a warning about call 7.
-fn warning_to(recipient: Client, operation: &str) -> Warning {
-    Warning {
-        process: recipient.process,
-        directory: Some(recipient.directory),
-        is_repeat: operation == "same",
-        has_other_environment: recipient.environment != client().environment,
-        at: 50,
-    }
-}
-
-/// Whether the new call is sent, after a person has stopped call 7 and the guard has given this warning.
-fn is_sent_after(warning: Warning, operation: &str, client: Client, safety: SafetyOptions) -> bool {
-    let stopped = with(unseen(State::Stopped), |it| it.warnings.push(warning));
-    decide(operation, client, safety, &stopped) == FORWARD
-}
-
-#[test]
-fn a_warning_lets_later_calls_through_unless_the_guard_is_strict() {
-    assert!(is_sent_after(warning_to(client(), "other"), "other", client(), DEFAULT));
-    assert!(!is_sent_after(warning_to(client(), "other"), "other", client(), STRICT));
-    let after_new_call = Warning { at: NOW + 1, ..warning_to(client(), "other") };
-    assert!(!is_sent_after(after_new_call, "other", client(), DEFAULT));
-}
-
-#[test]
-fn a_repeat_needs_its_own_warning_which_lets_other_calls_through_too() {
-    assert!(!is_sent_after(warning_to(client(), "other"), "same", client(), DEFAULT));
-    assert!(is_sent_after(warning_to(client(), "same"), "same", client(), DEFAULT));
-    assert!(is_sent_after(warning_to(client(), "same"), "other", client(), DEFAULT));
-}
-
-#[test]
-fn a_warned_client_is_recognised_by_its_guard_or_after_a_restart_by_its_directory() {
-    // The new call comes through the guard that sent call 7. A warning from any other guard went to someone else.
-    let to_other_client = warning_to(Client { process: OTHER_GUARD, ..client() }, "other");
-    assert!(!is_sent_after(to_other_client, "other", client(), DEFAULT));
-
-    // The new call comes through a new guard, so the client may have restarted. A warning then counts if it was given
-    // in the same working directory.
-    let restarted = Client { process: RESTARTED_GUARD, ..client() };
-    assert!(is_sent_after(warning_to(client(), "other"), "other", restarted, DEFAULT));
-    let to_other_directory = warning_to(Client { process: OTHER_GUARD, directory: 2, ..client() }, "same");
-    assert!(!is_sent_after(to_other_directory, "same", restarted, DEFAULT));
-}
-
-#[test]
-fn a_warning_in_another_environment_counts_only_if_the_clients_environment_has_changed() {
-    // Call 7 and the new call are both for staging, so a warning in production went to someone else.
-    let to_production = warning_to(Client { process: OTHER_GUARD, ..client_of("production") }, "same");
-    let in_staging = Client { process: RESTARTED_GUARD, ..client() };
-    assert!(!is_sent_after(to_production, "same", in_staging, DEFAULT));
-
-    // Some clients change a variable at each start. Call 7, the warning and the new call then have three different
-    // environments. The warning must count, or such a client would never get through.
-    let in_third_environment = Client { process: RESTARTED_GUARD, ..client_of("changed again") };
-    assert!(is_sent_after(to_production, "same", in_third_environment, DEFAULT));
 }
 
 #[test]

@@ -51,9 +51,10 @@ pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
 
     // The sources are a work list, which grows whenever a copied schema has new children.
     let mut definitions = Map::new();
-    while let Some(source) = rewriter.definition_sources.get(definitions.len()) {
-        let number = definitions.len();
+    let mut number: usize = 0;
+    while let Some(source) = rewriter.definition_sources.get(number) {
         definitions.insert(number.to_string(), rewriter.copy_schema(source, 0)?);
+        number += 1;
     }
     definitions.extend(rewriter.shared_definitions);
 
@@ -65,9 +66,10 @@ pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
 struct Rewriter<'a> {
     root: &'a Value,
     dialect: Dialect,
-    /// Whether the schema has a keyword such as `not`. Some checks cannot be predicted, such as `multipleOf` on a
-    /// number that JavaScript rounds. Such a check counts as failed. Under `not`, that guess would make the whole
-    /// schema pass, so a pass cannot be trusted.
+    /// Whether the schema has a keyword such as `not`, which turns a failed check into a pass.
+    ///
+    /// If the guard cannot predict one of an SDK's checks, it cautiously assumes that the check fails. Under `not`, the
+    /// same assumption could let a bad result pass.
     has_negation: bool,
 
     /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
@@ -116,9 +118,12 @@ impl<'a> Rewriter<'a> {
             return None;
         }
         let Some(source) = schema.as_object() else {
-            // The schema is `true` or `false`. Neither names a required field or a type, so the shape allows anything.
-            let allows_anything = self.dialect == Dialect::Shape || schema.as_bool()?;
-            return Some(Value::Bool(allows_anything));
+            // The schema `true` allows every value, and `false` allows none.
+            return match self.dialect {
+                // This dialect checks only required fields and types, so it ignores even `false`.
+                Dialect::Shape => Some(Value::Bool(true)),
+                _ => schema.as_bool().map(Value::Bool),
+            };
         };
 
         let only_reference_counts = source.contains_key("$ref") && self.dialect.ignores_keywords_beside_ref();
@@ -129,6 +134,8 @@ impl<'a> Rewriter<'a> {
                 continue;
             }
             self.has_negation |= can_pass_because_part_fails(keyword);
+
+            // These methods, in `keywords.rs`, add the keyword to `copy`. They also replace a `$ref` (rule 1).
             if self.dialect == Dialect::Shape {
                 self.copy_shape_keyword(schema, keyword, value, depth, &mut copy)?;
             } else {

@@ -38,20 +38,7 @@ impl<M> Admission<'_, M> {
 
         match call_without_effect {
             None => self.insert_record(&mut record)?,
-            Some(EarlierCall { record: continued, .. }) => {
-                inherit_key(&mut record, continued, incoming);
-                if continued.has_environment(&client.environment) {
-                    self.overwrite_record(continued, &mut record)?;
-                } else {
-                    // The earlier call was made with other environment variables, and so perhaps for another account.
-                    // Its late response must not answer this request, so the request gets a separate record.
-                    //
-                    // The key moves to the new record. If the old record kept the key, later writes would inherit it
-                    // too, and the server would take them for repeats.
-                    self.journal.save(&Record { key: None, ..continued.clone() })?;
-                    self.insert_record(&mut record)?;
-                }
-            }
+            Some(continued) => self.continue_call(&continued.record, &mut record)?,
         }
 
         // Link the request to its new call, and allow it to receive that call's result.
@@ -65,18 +52,28 @@ impl<M> Admission<'_, M> {
         Ok(())
     }
 
-    /// Saves `record` in place of `continued`.
-    fn overwrite_record(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
+    /// Saves the request's `record` with the key of call 7, the `continued` call, and normally in that call's place.
+    fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
+        inherit_key(record, continued, &self.request.incoming);
+
+        // If call 7 was made with other environment variables, the guard cannot tell who made it. It may have been this
+        // client before a restart, so the request still needs the key "a". It may also have been another account, whose
+        // late response must not answer this request, so the request gets a separate record.
+        if !continued.has_environment(&self.settings.client.environment) {
+            // Remove "a" from call 7. Otherwise later emails would inherit it too, and the server would skip them.
+            self.journal.save(&Record { key: None, ..continued.clone() })?;
+            return self.insert_record(record);
+        }
+
         record.id = continued.id;
         // A call numbers its messages to the server (sends) and the client's requests (attempts). The numbering goes
         // on, so that a late error or cancellation for the first request is not mistaken for one for this request.
         record.latest_send = continued.latest_send;
         record.latest_attempt = continued.latest_attempt;
 
+        // The client may have timed out on its first request (step 1), and may yet send a reworded retry. This flag
+        // makes the guard watch for such a retry. A client that was only asked "Confirm?" has no reason to retry.
         if continued.state == State::NotApplied {
-            // If the client gives up on a request, the guard must watch for a reworded retry. The guard detects that by
-            // the request's deadline. But a record has room for only one deadline, and the first request's is about to
-            // be overwritten. To be safe, assume that the client has given up on the first request.
             record.client_may_have_given_up = true;
         }
 
@@ -113,8 +110,8 @@ impl<M> Admission<'_, M> {
 
 /// Replaces the request's own key in `record` ("b" in the example) with that of the continued call ("a").
 ///
-/// The exception is a key that has *failed* twice: a person has found two calls with it to have had no effect. The
-/// service may have stored an error under that key, and would replay it to every further call.
+/// A key has *failed* if a person finds that its call had no effect, as in step 2. If "a" fails again, the guard
+/// stops reusing it. The service may have stored an error under "a", and would replay that error to every further call.
 fn inherit_key(record: &mut Record, continued: &Record, incoming: &NewCall) {
     if incoming.key.is_none() || continued.key.is_none() {
         return;
@@ -123,10 +120,9 @@ fn inherit_key(record: &mut Record, continued: &Record, incoming: &NewCall) {
     let has_just_failed = continued.state == State::NotApplied;
     let has_failed_twice = has_just_failed && continued.has_key_failed_before;
     if has_failed_twice {
-        // The request keeps its own key, unless the model has written the failed key again. For that case, the guard
-        // generates a spare key with every request, provided that the tool declares a key argument.
-        if incoming.key == continued.key && incoming.generated_key.is_some() {
-            record.key.clone_from(&incoming.generated_key);
+        // Keep "b". But if the model has written "a" again, use the guard's spare key instead.
+        if incoming.key == continued.key && incoming.spare_key.is_some() {
+            record.key.clone_from(&incoming.spare_key);
         }
         return;
     }

@@ -49,8 +49,7 @@ impl<M> Admission<'_, M> {
 
         // The client does not count as warned yet. The journal records that later, if the reply goes out before the
         // client's timeout.
-        let to_record_on_delivery = ClientLearns::Warning(reasons);
-        Ok(Step::Reply(Answer::Warning(obstacles), to_record_on_delivery))
+        Ok(Step::Reply(Answer::Warning(obstacles), ClientLearns::Warning(reasons)))
     }
 
     fn obstacle(&self, reason: WithholdReason, earlier: &EarlierCall) -> Obstacle {

@@ -11,22 +11,33 @@
 //!
 //! `--trust-keys` says that the server honours idempotency keys, so that a resend cannot cause a duplicate.
 //!
-//! If `set_light(off)` came in between, call 7's success is *outdated*: the light may be off. The retry still joins or
-//! resends call 7, but with [`Sharing::Denied`], so that it does not receive that success as its own result. When
-//! call 7 ends, the retry normally gets a warning instead, which tells the model how call 7 went.
+//! Now suppose that `set_light(off)` came between the two requests. Any success that call 7 reports is then
+//! *outdated*, because the light may be off. The retry still joins or resends call 7, but only to find out how the call
+//! ends. [`Sharing::Denied`] marks such a retry. Once call 7 has ended, the guard makes a *second decision* on the
+//! retry, which is normally to reply with a warning that describes call 7.
 //!
 //! An [`Admission`] holds the request and the journal. A [`Step`] tells the caller what to send or reply.
 
 use super::{Admission, Step};
 use crate::guard::coordinator::{Answer, Binding, Role};
 use crate::guard::decision::{EarlierCall, Sharing};
-use crate::guard::record::{Record, State};
+use crate::guard::record::State;
 use crate::guard::store::Result;
 
 impl<M> Admission<'_, M> {
     /// Makes the request wait for the earlier call, without sending anything.
     pub(super) fn join(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Binding> {
-        let record = self.record_with_next_attempt(earlier);
+        let mut record = earlier.record.clone();
+        let has_client_left_without_result = !earlier.is_awaited && record.seen_at.is_none();
+        if has_client_left_without_result {
+            // This flag makes the guard watch for reworded retries too.
+            record.client_may_have_given_up = true;
+            // The server now has until `overdue_at` to respond, or the outcome counts as unknown. `min` keeps a further
+            // retry from extending that limit.
+            record.overdue_at = record.overdue_at.min(self.settings.overdue_at(self.now));
+        }
+
+        record.begin_attempt(self.settings.client.process, self.request.deadline);
         self.journal.save(&record)?;
         Ok(Binding::new(&record, Role::Follower, sharing))
     }
@@ -37,29 +48,28 @@ impl<M> Admission<'_, M> {
         // latest request can mark the result as seen by the client.
         let binding = self.join(earlier, Sharing::Allowed)?;
 
-        // `Answer::Replay` tells the model "This call was not sent". In rare cases, a request goes through `resend`
-        // first, and only later gets its answer here. That request was sent, so it gets the plain response.
+        // A second decision can be a replay too, if the user has said that the operation may run only once
+        // (`--identity`). The request may then have resent call 7 already. `Answer::Replay` would wrongly say
+        // "This call was not sent", so such a request gets the plain response.
         let was_this_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_this_request_sent => Answer::Response(response),
             response => Answer::Replay(binding.call_label(), response),
         };
-
-        let to_record_on_delivery = binding.client_learns_result(earlier.state);
-        Ok(Step::Reply(answer, to_record_on_delivery))
+        Ok(Step::Reply(answer, binding.client_learns_result(earlier.state)))
     }
 
     /// Sends the earlier call's arguments and key again. That call is still `Running`, or its outcome is `Unknown`.
     pub(super) fn resend(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
-        let mut record = self.record_with_next_attempt(earlier);
+        let mut record = earlier.record.clone();
         record.is_resent = true;
         // The client has asked again without having an outcome, so assume that it has given up on its first request.
-        // The guard will then also watch for reworded retries.
         record.client_may_have_given_up = true;
         if sharing == Sharing::Denied || self.would_revive_old_call(earlier) {
             record.mark_result_outdated();
         }
 
+        record.begin_attempt(self.settings.client.process, self.request.deadline);
         record.begin_send(self.settings.client.process);
         // If the first send never arrived, this one takes effect, and may undo other calls.
         self.journal.mark_results_outdated_except(Some(record.id))?;
@@ -80,20 +90,5 @@ impl<M> Admission<'_, M> {
     fn would_revive_old_call(&self, earlier: &EarlierCall) -> bool {
         let is_too_old_to_replay = earlier.record.replay_until.is_some_and(|until| until <= self.now);
         earlier.state == State::Unknown && is_too_old_to_replay
-    }
-
-    /// The earlier call's record, with this request as the one that waits for its result.
-    fn record_with_next_attempt(&self, earlier: &EarlierCall) -> Record {
-        let mut record = earlier.record.clone();
-        let has_client_stopped_waiting = !earlier.is_awaited;
-        let has_client_seen_result = record.seen_at.is_some();
-        if has_client_stopped_waiting && !has_client_seen_result {
-            record.client_may_have_given_up = true;
-            // The server now has until `overdue_at` to respond, or the outcome counts as unknown. `min` keeps a further
-            // retry from extending that limit.
-            record.overdue_at = record.overdue_at.min(self.settings.overdue_at(self.now));
-        }
-        record.begin_attempt(self.settings.client.process, self.request.deadline);
-        record
     }
 }

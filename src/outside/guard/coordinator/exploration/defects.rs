@@ -8,8 +8,8 @@
 //! 2. It loses no write. So it never answers with the result of a call that another write may have undone.
 //! 3. If nothing has gone wrong, it delays no request, and needs no person.
 //!
-//! A guard's *environment* is its set of environment variables. Guards in two environments may serve two databases, so
-//! neither may use the other's results.
+//! Each client has its own guard, but the guards record their calls and warnings in one shared journal. Two guards with
+//! different *environment* variables may serve two databases, so neither may use the other's results.
 //!
 //! Events refer to the clients' requests by number, from 0. A *flight* is a message to the server that has no response
 //! yet. Flights are numbered from 0 too.
@@ -39,22 +39,26 @@ pub(super) enum Defect {
     ForgetsWarnings,
 }
 
+/// The start of the checker's message "a possible retry was sent without a warning".
+const RETRY_WAS_SENT: &str = "a possible retry";
+
 /// A guard that runs with the options of `actual`, but is held to the promises of `promised`.
 struct WrongOptions {
     promised: Setup,
     actual: Setup,
+    /// The start of the message that the checker must report.
     problem: &'static str,
 }
 
 #[test]
 fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
     let cases = [
-        // The guard resends under the first idempotency key, but the default server ignores keys.
+        // With `TRUSTING_KEYS`, the guard resends a call under its idempotency key. The `DEFAULT` server ignores keys.
         WrongOptions { promised: DEFAULT, actual: TRUSTING_KEYS, problem: "an operation was repeated" },
-        // The user has stated the client's timeout, but the guard assumes that the client reads a later reply.
-        WrongOptions { promised: STATED_TIMEOUT, actual: DEFAULT, problem: "a possible retry" },
+        // With `STATED_TIMEOUT`, a reply after the client's timeout must count as unread. This guard counts it as read.
+        WrongOptions { promised: STATED_TIMEOUT, actual: DEFAULT, problem: RETRY_WAS_SENT },
         // `STRICT` is `STATED_TIMEOUT` plus a promise to hold a possible retry for a person. This guard only warns.
-        WrongOptions { promised: STRICT, actual: STATED_TIMEOUT, problem: "a possible retry" },
+        WrongOptions { promised: STRICT, actual: STATED_TIMEOUT, problem: RETRY_WAS_SENT },
         // The guard is strict without being asked.
         WrongOptions { promised: STATED_TIMEOUT, actual: STRICT, problem: "a person was needed" },
     ];
@@ -100,7 +104,8 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
 }
 
 const ORIGINAL: Event = Event::Request { guard: 0, arguments: 0 };
-/// The server answers the first request with a text such as "Request timed out", so any next request needs a warning.
+/// The server answers the first request with a text such as "Request timed out". The next request needs a
+/// warning even if it has other arguments, because it may be a reworded retry.
 const POSSIBLE_TIMEOUT: [Event; 2] = [ORIGINAL, Event::Respond { flight: 0, response: Response::ReadsLikeTimeout }];
 
 /// The exploration must pass without the defect, and fail with it. It begins after the events in `start`, because some
@@ -113,9 +118,8 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     };
     explore_with(None).unwrap();
     let violation = explore_with(Some(defect)).unwrap_err();
-    // A missing warning can also be reported as "a possible retry was sent without a warning". The search stops at
-    // whichever violation it meets first, so accept either message.
-    assert!(violation.starts_with(problem) || violation.starts_with("a possible retry"), "{defect:?}: {violation}");
+    // One defect can cause several violations, and the search stops at the first that it meets.
+    assert!(violation.starts_with(problem) || violation.starts_with(RETRY_WAS_SENT), "{defect:?}: {violation}");
 }
 
 #[test]
@@ -132,7 +136,8 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() 
         ORIGINAL,
         // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
         Event::PersonStops { request: 0 },
-        // Guard 0 restarts. So far it has recognised its client by process ID, and now it must go by the environment.
+        // The defect needs a restart. Until then, guard 0 counts only the warnings from its own process. After
+        // a restart, it must compare environments to tell which warnings in the journal went to its client.
         Event::Crash { guard: 0 },
     ];
     // The search must find the rest. Client 1 makes the same request, and guard 1 warns it. Client 0 then retries, and
@@ -160,5 +165,6 @@ fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
 
 #[test]
 fn the_exploration_finds_a_guard_that_forgets_its_warnings() {
+    // The client repeats its request after a warning, and gets the same warning instead of being let through.
     assert_found(Defect::ForgetsWarnings, DEFAULT, &POSSIBLE_TIMEOUT, "a client was withheld again");
 }

@@ -6,8 +6,9 @@
 //! - [`no_lost_write`]: a new request is not answered with an old result that may no longer be true.
 //! - [`no_trouble`]: if nothing has gone wrong, the guard delays nothing and asks nobody.
 //!
-//! A *request* is one message from a client, a *write* is one execution of the tool, and a *call* is the entry for a
-//! write in the journal.
+//! A *request* is one message from a client, and a *write* is one execution of the tool. A *call* is an entry in the
+//! journal, and has one or more writes: if a person finds that a write had no effect, the guard reuses the entry for
+//! the next identical write.
 //!
 //! The promises depend on a client's [`Knowledge`]: the writes for which it has seen a success, an error, no outcome or
 //! a warning. For example:
@@ -70,7 +71,8 @@ impl Response {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Status {
     Waiting,
-    /// The request has a reply, and no request has been made since. The client may still time out and drop it.
+    /// The reply is on its way, and the client may still time out and drop it. The checker treats the next request as
+    /// time passing, so the reply then counts as read.
     JustAnswered,
     /// The client gave up without saying so.
     TimedOut,
@@ -103,8 +105,6 @@ pub(super) struct Request {
 /// One execution of the tool.
 #[derive(Clone, Hash)]
 pub(super) struct Write {
-    /// The entry for this write in the guard's journal. A call can have several writes: if a person finds that a write
-    /// had no effect, the guard reuses the entry for the next identical write.
     pub(super) call: CallId,
     /// Whether the write took effect, according to a person who has checked.
     pub(super) resolution: Option<Resolution>,
@@ -112,11 +112,11 @@ pub(super) struct Write {
     directory: usize,
     environment: usize,
     key: Option<String>,
-    /// How many requests with this key the server has received for the write.
-    sends: u8,
+    /// The request that ran the tool, plus any later ones that the server has recognised by their key.
+    requests_received: u8,
     is_rejected: bool,
-    /// The earlier writes in this directory that looked like failures to the client. If this write succeeds, it may
-    /// have fixed their cause, as "create folder" does for a failed "write file".
+    /// Suppose that "write file" has failed, and this write is "create folder", which may fix the cause. The checker
+    /// assumes that of every earlier write in this directory that looked like a failure to the client.
     failures_it_may_fix: Writes,
 }
 
@@ -140,7 +140,7 @@ pub(super) struct Observer {
     running: Writes,
     /// The writes whose result must no longer answer a new request. A write becomes stale in two ways:
     ///
-    /// - Another write is sent or ends, and may have undone it.
+    /// - The guard can no longer rule out that the write was undone, because another call is sent, is resent or ends.
     /// - A warning quotes its result. A client that reads the result and still asks again wants a new write.
     stale: Writes,
     /// The `failures_it_may_fix` of every write that has succeeded. A client may repeat these without a warning.
@@ -171,9 +171,8 @@ impl Observer {
         let Request { arguments, guard, .. } = self.requests[request];
         let environment = self.environment(guard);
         if let Some(index) = self.write_recognised_by_key(key.as_deref(), environment) {
-            self.writes[index].sends += 1;
-            // The server knows the key, so the tool does not run again. But for all the guard knows, the write takes
-            // effect only now, and undoes other calls.
+            self.writes[index].requests_received += 1;
+            // The tool does not run again. But the guard cannot see that, so the resend still makes other calls stale.
             self.make_other_calls_stale(self.writes[index].call);
             return Ok(index);
         }
@@ -193,7 +192,7 @@ impl Observer {
             directory,
             environment,
             key,
-            sends: 1,
+            requests_received: 1,
             is_rejected: false,
             failures_it_may_fix,
         });
@@ -217,8 +216,8 @@ impl Observer {
         self.make_other_calls_stale(self.writes[index].call);
 
         let write = &mut self.writes[index];
-        // If the write was sent twice under one key, a rejection of one send says nothing about the other.
-        write.is_rejected = response == Response::Rejection && write.sends == 1;
+        // If the server has received two requests with this key and rejects one, the other may still take effect.
+        write.is_rejected = response == Response::Rejection && write.requests_received == 1;
         match response {
             Response::Success => self.possibly_fixed.extend(write.failures_it_may_fix),
             Response::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),

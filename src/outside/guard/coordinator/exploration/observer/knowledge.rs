@@ -40,7 +40,7 @@ impl Observer {
             known.apparent_failures.extend(learned.apparent_failures);
             known.unknown_outcomes.extend(learned.unknown_outcomes);
 
-            // A warning counts only for the client that got it.
+            // A warning counts only for a client that may have got it.
             let warning_counts = |write| self.may_be_warned_client(guard, replying_guard, write);
             known.warned_about.extend(learned.warned_about.filter(warning_counts));
             known.warned_about_on_repeat.extend(learned.warned_about_on_repeat.filter(warning_counts));
@@ -57,12 +57,17 @@ impl Observer {
         if self.environment(warning_guard) == self.environment(guard) {
             return true;
         }
-        // The warning went to another environment. That can still be this client, but only if it changes a variable,
-        // such as `SESSION`, at every start. Such a client would no longer have the environment of the write either.
-        !self.is_same_environment(write, guard)
+
+        // The write had `DB=a`, and this guard still has `DB=a`. The warning under `DB=b` went to someone else.
+        if self.is_same_environment(write, guard) {
+            return false;
+        }
+        // The write had `SESSION=1`, and this guard has `SESSION=2`. Its client may change `SESSION` at every start,
+        // so a warning under any other value may have gone to the same client.
+        true
     }
 
-    /// What a client learns if it reads this answer to its request. `Err` describes a broken promise.
+    /// What a client learns if it reads this answer to its request. `Err` describes a bug in the guard.
     pub(super) fn knowledge_from_reply(&self, request: usize, answer: &Answer) -> Result<Knowledge, &'static str> {
         // An identical write has the same arguments, directory and environment as the request.
         let identical = self.writes_identical_to(request);

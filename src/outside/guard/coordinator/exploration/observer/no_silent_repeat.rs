@@ -1,9 +1,13 @@
 //! The guard promises not to run a tool again unless the client has had the earlier result or a warning. The guard's
 //! model checker, a test with simulated clients, checks that promise whenever the tool is about to run.
 //!
-//! A *write* is one execution of the tool. For example, write 0 emails "Hello", and its client times out. If the client
-//! now asks for "Hello" or "Hi", the guard must not simply send a second email. It can answer with a *warning*, "write
-//! 0 may have taken effect", and send the request if the client tries again.
+//! A *write* is one execution of the tool. For example, write 0 emails "Hello", and its client times out. There are two
+//! rules for the client's next request:
+//!
+//! 1. "Hello" again is a *repeat*. The guard must *replay* the stored result, "sent", if it can. Otherwise it must give
+//!    a *warning*, "write 0 may have taken effect", and may send the repeat only if the client then tries again.
+//! 2. After a timeout, any similar request is a *possible retry*, even if it is reworded as "Hi". It must not be sent
+//!    without a warning either.
 //!
 //! Each client has its own guard. The two guards may differ in their working *directory*, as for two projects, or in
 //! their *environment* variables, as for two databases.
@@ -26,6 +30,7 @@ impl Observer {
             return Err("an operation was repeated although the client did not know its outcome");
         }
 
+        // A repeat can be a possible retry too, and must then pass both checks.
         let possibly_retried = at_risk.filter(|write| self.is_possible_retry(write, request));
         if !possibly_retried.all(|write| self.may_send_possible_retry(write, request)) {
             return Err("a possible retry was sent without a warning");
@@ -54,7 +59,6 @@ impl Observer {
         went_wrong && !is_awaited
     }
 
-    /// A *repeat* is "Hello" again, from the same directory.
     fn is_repeat(&self, write: usize, request: &Request) -> bool {
         self.has_arguments(write, request.arguments) && self.is_same_directory(write, request.guard)
     }
@@ -73,21 +77,26 @@ impl Observer {
         if known.apparent_failures.contains(write) && self.possibly_fixed.contains(write) {
             return true;
         }
-        // Otherwise the client must already have asked for "Hello" again, and got a warning.
-        if !known.warned_about_on_repeat.contains(write) {
-            return false;
-        }
-
-        // Even after a warning, the guard must answer with the stored "sent" if it can. These are the cases in which it
-        // cannot. A result is `stale` if, for example, a later write may have undone it.
-        let is_success_in_doubt = known.apparent_failures.contains(write)
-            || self.stopped_by_person.contains(write)
-            || self.writes_that_read_like_timeout.contains(write);
-        is_success_in_doubt || self.stale.contains(write) || !self.is_same_environment(write, request.guard)
+        !self.must_replay(write, request) && known.warned_about_on_repeat.contains(write)
     }
 
-    /// Once a client has been left without an outcome, as after a timeout, a repeat is not the only *possible retry*.
-    /// The client may also reword the email as "Hi", or ask for "Hello" from another directory.
+    fn must_replay(&self, write: usize, request: &Request) -> bool {
+        // The result may be for another database.
+        if !self.is_same_environment(write, request.guard) {
+            return false;
+        }
+        // The result is no longer usable, for example because a later write may have undone it.
+        if self.stale.contains(write) {
+            return false;
+        }
+        // There may be no "sent" to replay.
+        let is_success_in_doubt = request.known_when_made.apparent_failures.contains(write)
+            || self.stopped_by_person.contains(write)
+            || self.writes_that_read_like_timeout.contains(write);
+        !is_success_in_doubt
+    }
+
+    /// A similar request is "Hello" or "Hi" from the write's directory, or "Hello" from another directory.
     fn is_possible_retry(&self, write: usize, request: &Request) -> bool {
         let is_similar = self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments);
         is_similar && request.known_when_made.unknown_outcomes.contains(write)
@@ -106,7 +115,8 @@ impl Observer {
         if known.warned_about_on_repeat.contains(write) {
             return true;
         }
-        // In the write's own directory, a warning in reply to "Hi" is enough too.
+        // A warning in reply to "Hi" lets "Hi" through. That matters only in the write's own directory, because from
+        // anywhere else, only "Hello" is a possible retry.
         self.is_same_directory(write, request.guard) && known.warned_about.contains(write)
     }
 

@@ -56,15 +56,8 @@ impl Observer {
                 request.learned = conveyed;
                 request.status = Status::JustAnswered;
             }
-            // By default, the guard may assume that a late result still reaches the client. It must never assume that
-            // of a late warning, so no warnings are copied here.
-            Status::TimedOut if self.setup.trusts_late_replies => {
-                let Knowledge { successes, mut apparent_failures, mut unknown_outcomes, .. } = conveyed;
-                // The client may already have reported its timeout, so even "sent" may look like a failure.
-                apparent_failures.extend(successes);
-                unknown_outcomes.extend(request.learned.unknown_outcomes);
-                request.learned = Knowledge { apparent_failures, unknown_outcomes, ..Knowledge::default() };
-            }
+            // The guard normally only guesses the client's timeout, so it may assume that a late result is still read.
+            Status::TimedOut if self.setup.trusts_late_replies => request.learn_from_late_reply(conveyed),
             // The reply counts as unread.
             _ => {}
         }
@@ -128,8 +121,8 @@ impl Observer {
         // Any identical write may be this request's, except one that the client had already seen succeed.
         learned.unknown_outcomes = identical.filter(|write| !known_when_made.successes.contains(write));
 
-        // If a result was on its way, the client drops it. A warning that was on its way still counts, because the
-        // guard promises only to write its warning before the timeout.
+        // If a result was on its way, the client drops it. Warnings are not erased: a guard that has sent its warning
+        // before the timeout has kept its promise, even if the client drops that warning.
         learned.successes = Writes::NONE;
         learned.apparent_failures = Writes::NONE;
     }
@@ -138,8 +131,8 @@ impl Observer {
     /// again, so that more states are equal, and the model checker has fewer to visit.
     pub(in super::super) fn keep_knowledge_only_for(&mut self, unanswered_requests: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
-            // Keep the failures. An unanswered "create folder" may still run, and the checker then needs to know which
-            // failed writes it may fix.
+            // Keep the failures. Suppose that "write file" has failed, and "create folder" has yet to run. Its success
+            // will allow a repeat of "write file", so the checker still needs to know of that failure.
             request.learned =
                 Knowledge { apparent_failures: request.learned.apparent_failures, ..Knowledge::default() };
             if !unanswered_requests.contains(&index) {
@@ -148,5 +141,20 @@ impl Observer {
                 request.has_executed = false;
             }
         }
+    }
+}
+
+impl Request {
+    /// Notes a reply that came after the client's timeout. Only a late result counts, and never a late warning.
+    ///
+    /// The client may already have reported its timeout as an error, so even a late "sent" counts as an apparent
+    /// failure. As after any failure, the guard must warn before it sends the same email again, but it may send a
+    /// different email at once.
+    fn learn_from_late_reply(&mut self, reply: Knowledge) {
+        // The timeout stays on record, and the reply adds to it.
+        self.learned = Knowledge { unknown_outcomes: self.learned.unknown_outcomes, ..Knowledge::default() };
+        self.learned.unknown_outcomes.extend(reply.unknown_outcomes);
+        self.learned.apparent_failures.extend(reply.apparent_failures);
+        self.learned.apparent_failures.extend(reply.successes);
     }
 }
