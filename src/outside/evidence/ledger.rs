@@ -55,7 +55,7 @@ use std::ops::Range;
 pub(crate) use self::advice::NameComparison;
 use self::attribution::Attribution;
 use self::delivery::{Delivery, ReturnedObject};
-use self::effects::Account;
+use self::effects::TaskResult;
 use self::interference::Interference;
 use self::retries::ChangedRetries;
 pub(crate) use self::retries::ChangedRetry;
@@ -102,7 +102,7 @@ pub struct Ledger {
     /// Pairs of tasks in which the second is probably a retry with a changed payload.
     changed_retries: ChangedRetries,
     /// The deliveries and effects of each task, under the same index as in `tasks`.
-    accounts: Vec<Account>,
+    task_results: Vec<TaskResult>,
     deliveries: Vec<Delivery>,
     /// The number of deliveries that have started and not finished.
     in_flight: usize,
@@ -151,7 +151,8 @@ impl Ledger {
 
     /// An empty ledger for the next run against the same service, which still knows this run's keys.
     pub fn next_run(mut self) -> Self {
-        let tasks_with_effect = self.tasks.all.iter().zip(&self.accounts).filter(|(_, account)| account.effects > 0);
+        let tasks_with_effect =
+            self.tasks.all.iter().zip(&self.task_results).filter(|(_, task_result)| task_result.effects > 0);
         let free_slots = EARLIER_RUN_TASKS_MAX.saturating_sub(self.earlier_run_tasks.len());
         self.earlier_run_tasks
             .extend(tasks_with_effect.take(free_slots).map(|(task, _)| fingerprint_across_runs(&task.identity)));
@@ -182,9 +183,9 @@ impl Ledger {
         // suggests that a write is missing.
         self.interference.forget_malformed_write();
         let task = self.tasks.add_call(identity);
-        let is_new_task = task == self.accounts.len();
+        let is_new_task = task == self.task_results.len();
         if is_new_task {
-            self.accounts.push(Account::default());
+            self.task_results.push(TaskResult::default());
             self.changed_retries.add(task, &self.tasks.all);
         }
         task
@@ -225,7 +226,7 @@ impl Ledger {
     }
 
     const fn task_indices(&self) -> Range<TaskId> {
-        0..self.accounts.len()
+        0..self.task_results.len()
     }
 
     /// The identity of a task's first call.
@@ -234,7 +235,7 @@ impl Ledger {
     }
 
     fn has_effect(&self, task: TaskId) -> bool {
-        self.accounts[task].effects > 0
+        self.task_results[task].effects > 0
     }
 
     /// Whether the client has received no success for a task. The task may have taken effect all the same.
@@ -244,20 +245,27 @@ impl Ledger {
 
     /// Whether a task succeeded, even if the response was lost and the task `failed_for_client`.
     fn succeeded_at_service(&self, task: TaskId) -> bool {
-        self.accounts[task].first_success.is_some() || self.tasks.all[task].is_acknowledged()
+        self.task_results[task].first_success.is_some() || self.tasks.all[task].is_acknowledged()
     }
 
     fn has_duplicated_task(&self) -> bool {
-        self.accounts.iter().any(|account| account.is_duplicated)
+        self.task_results.iter().any(|task_result| task_result.is_duplicated)
     }
 
     fn deliveries_of(&self, task: TaskId) -> impl Iterator<Item = &Delivery> {
-        self.accounts[task].deliveries.iter().map(|id| &self.deliveries[*id])
+        self.task_results[task].deliveries.iter().map(|id| &self.deliveries[*id])
     }
 
-    /// Whether the user passed `--expect N`, to say that the client intends N effects.
+    /// The N of `--expect N`, with which the user says that the client intends N effects.
+    const fn expect_option(&self) -> Option<usize> {
+        match self.expectation {
+            Some(Expectation::Stated(effects)) => Some(effects),
+            _ => None,
+        }
+    }
+
     const fn has_expect_option(&self) -> bool {
-        matches!(self.expectation, Some(Expectation::Stated(_)))
+        self.expect_option().is_some()
     }
 
     /// Whether the same request took effect in an earlier run against the same service.

@@ -32,13 +32,20 @@ const UNNUMBERED_MASK: &str = "[redacted]";
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Masker {
     numbers: HashMap<Fingerprint, usize>,
-    /// The credentials that the user passed in options. `Some` makes the masker [strict](Masker::strict).
-    declared: Option<DeclaredSecrets>,
+    mode: Mode,
     /// The secrets of the earlier inputs of [`Masker::mask_and_remember`], in the order in which they were found.
     remembered: KnownSecrets,
-    /// For each idempotency key, the length of `remembered` when the key was first seen. [`Masker::mask_and_remember`]
-    /// explains why.
+    /// How many secrets had been remembered when each idempotency key was first seen. A retry uses only that many, so
+    /// that it is masked like its first attempt.
     remembered_count_by_key: HashMap<Fingerprint, usize>,
+}
+
+#[derive(Clone, Debug, Default)]
+enum Mode {
+    #[default]
+    Ordinary,
+    /// See [`Masker::strict`].
+    Strict(DeclaredSecrets),
 }
 
 pub(crate) fn mask_text(text: &str) -> String {
@@ -51,9 +58,13 @@ pub(crate) fn mask_text(text: &str) -> String {
 pub(crate) fn is_redacted(text: &str) -> bool {
     const WORDS: [&str; 7] = ["redacted", "filtered", "masked", "hidden", "removed", "scrubbed", "sanitized"];
     let word = text.trim_matches(|letter: char| !letter.is_alphanumeric());
-    // This holds for `xxxx`, and for a text without letters or digits, such as `---`. A single `x` is a real value.
-    let is_crossed_out = word.len() != 1 && word.chars().all(|letter| "xX".contains(letter));
-    text.contains("***") || is_crossed_out || WORDS.iter().any(|placeholder| word.eq_ignore_ascii_case(placeholder))
+    let is_only_punctuation = word.is_empty();
+    // `xxxx` is a placeholder, but a single `x` is a real value.
+    let is_crossed_out = word.len() > 1 && word.chars().all(|letter| "xX".contains(letter));
+    text.contains("***")
+        || is_only_punctuation
+        || is_crossed_out
+        || WORDS.iter().any(|placeholder| word.eq_ignore_ascii_case(placeholder))
 }
 
 impl Masker {
@@ -67,11 +78,11 @@ impl Masker {
     ///
     /// Each excerpt is masked by itself, so the masks have no numbers.
     pub(crate) fn strict(declared: DeclaredSecrets) -> Self {
-        Self { declared: Some(declared), ..Self::default() }
+        Self { mode: Mode::Strict(declared), ..Self::default() }
     }
 
     const fn is_strict(&self) -> bool {
-        self.declared.is_some()
+        matches!(self.mode, Mode::Strict(_))
     }
 
     /// Masks an input in place. `visit` is called for each pass, and must hand it every part of the input.

@@ -52,10 +52,10 @@ pub(super) struct Task {
     pub was_faulted: bool,
     /// Whether the client sent it again after a success, with no key or name to show that it is a repeat.
     pub is_repeated_after_success: bool,
-    /// Whether it began while another task was waiting for a retry.
-    pub follows_failure: bool,
+    /// Whether it began while another task had failed, and had not yet succeeded through a retry.
+    pub began_after_unresolved_failure: bool,
     /// Whether it began after a call with the same key had failed, with no success under that key in between.
-    pub follows_failure_under_key: bool,
+    pub reuses_key_of_failed_call: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -178,8 +178,8 @@ impl Tasks {
             next_call_after_failure: None,
             was_faulted: false,
             is_repeated_after_success: false,
-            follows_failure: self.awaiting_retry_count > 0,
-            follows_failure_under_key: earlier_key_use.is_some_and(|key| key.has_last_call_failed),
+            began_after_unresolved_failure: self.awaiting_retry_count > 0,
+            reuses_key_of_failed_call: earlier_key_use.is_some_and(|key| key.has_last_call_failed),
         });
         self.all.len() - 1
     }

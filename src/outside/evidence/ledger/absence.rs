@@ -2,22 +2,18 @@
 //!
 //! | The request | Explanation |
 //! |---|---|
-//! | An order gets 401, and then takes effect with credentials | `Retried` |
+//! | An order gets 401, and then takes effect with credentials | `AttemptAtOtherTask` |
 //! | A login succeeds, but the count lists only orders | `LikelyRead` |
 //! | An order gets 500, and nothing follows | `Missing` |
 //! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
 //! | An order gets 500, and a different order then takes effect | `Unknown` |
 //!
 //! A *task* here is a group of requests that look alike. If a retry has a new access token or new wording, the lab
-//! lists the original and the retry as two tasks. Only one of the two needs an effect, so this file looks both ways:
+//! lists the original and the retry as two tasks. Only one of the two needs an effect, so this file looks for the
+//! other task. A [`Link`] says what that task must have in common with the task that has no effect.
 //!
-//! - `possible_original_took_effect`: an original ordered the book, but its response was lost. The task without an
-//!   effect is the retry, which the service deduplicated.
-//! - `possible_retry_took_effect`: the task without an effect is the original, which got a 500. Its retry then ordered
-//!   the book.
-//!
-//! Each question takes a [`Link`], which says what the two tasks must have in common, such as their idempotency key.
-//! They may also share a *name*: the value of a field that the user has chosen to identify operations, like `order_id`.
+//! Two requests are *similar* if they have the same route and payload, apart from a free-text field such as `note`.
+//! A task has a *name* if the user has chosen a field that identifies operations, such as `order_id`.
 
 mod success;
 
@@ -28,8 +24,8 @@ use crate::evidence::{Doubt, Outcome};
 
 /// Why a task has no effect.
 pub(super) enum Absence {
-    /// The task is really an attempt at another task.
-    Retried,
+    /// The task is really the original or the retry of a task that took effect.
+    AttemptAtOtherTask,
     /// Its endpoint, such as `POST /login`, writes nothing that is counted.
     LikelyRead,
     Missing,
@@ -64,10 +60,11 @@ impl Judge<'_> {
 
     /// This task may be a retry. The original took effect, and the service then recognised the idempotency key.
     fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<Absence> {
-        if self.links.possible_original_took_effect(retry, Link::SameKeyRouteAndPayload) {
-            return Some(self.explain_same_key_and_payload(retry));
+        if self.links.possible_original_took_effect(retry, Link::SimilarRequestWithSameKeyAndName) {
+            return Some(self.explain_match_by_key(retry));
         }
-        // Under one key, "a book" may be followed by the retry "one book", or by a new order for "a lamp".
+        // Under one key, the `item` has changed. "A book" may be followed by the retry "one book", or by a new order
+        // for "a lamp".
         if self.links.possible_original_took_effect(retry, Link::SameCallerAndKey) {
             return Some(Absence::Unknown(Doubt::PossibleRetry));
         }
@@ -80,32 +77,32 @@ impl Judge<'_> {
         if !self.ledger.failed_for_client(original) {
             return None;
         }
-        if self.links.possible_retry_took_effect(original, Link::SameKeyRouteAndPayload) {
-            return Some(self.explain_same_key_and_payload(original));
+        if self.links.later_match_took_effect(original, Link::SimilarRequestWithSameKeyAndName) {
+            return Some(self.explain_match_by_key(original));
         }
-        if self.links.possible_retry_took_effect(original, Link::SameCallerAndKey) {
+        if self.links.later_match_took_effect(original, Link::SameCallerAndKey) {
             return Some(Absence::Unknown(Doubt::PossibleRetry));
         }
         None
     }
 
-    /// Another task with the same key and payload took effect. It normally differs from this task only in its token.
-    fn explain_same_key_and_payload(&self, task: usize) -> Absence {
-        // A match by key also requires equal names. So both tasks are for one `order_id`, which proves a retry.
+    /// A similar request took effect under the same key. The two tasks also have the same name, or both have none.
+    fn explain_match_by_key(&self, task: usize) -> Absence {
         if self.ledger.identity(task).is_named_by_user() {
-            return Absence::Retried;
+            // Both tasks have `order_id` 7, say, so they are one operation.
+            return Absence::AttemptAtOtherTask;
         }
-        // The client may have refreshed its token for a retry. Or two customers may have picked the same key.
+        // The client may have refreshed its access token for a retry. Or two customers may have picked the same key.
         Absence::Unknown(Doubt::PossibleRetry)
     }
 
     fn explain_task_without_success(&self, task: usize) -> Absence {
         // The task may be an original whose retry is easy to recognise.
         if self.was_resent_with_credentials_or_input(task) {
-            return Absence::Retried;
+            return Absence::AttemptAtOtherTask;
         }
-        if self.links.possible_retry_took_effect(task, Link::SameKeyRouteAndPayload) {
-            return self.explain_same_key_and_payload(task);
+        if self.links.later_match_took_effect(task, Link::SimilarRequestWithSameKeyAndName) {
+            return self.explain_match_by_key(task);
         }
 
         if self.has_uncounted_endpoint(task) {
@@ -113,7 +110,7 @@ impl Judge<'_> {
         }
 
         // A retry may look quite different. For example, "a book" got a 500, and "one book" then took effect.
-        if self.links.any_possible_retry_took_effect(task) {
+        if self.links.possible_retry_took_effect(task) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }
         // This task may itself be the retry of an order that took effect under the same `order_id`.
@@ -134,21 +131,21 @@ impl Judge<'_> {
         }
         let link = if self.ledger.tasks.all[task].client_saw_rejection() {
             // After a 401, the client may resend with a new token. The lab tells callers apart by their tokens, so
-            // it cannot require the same caller. Instead, it requires that even free text, like a `note`, is equal.
-            Link::SameRouteAndPayloadWithFreeText
+            // it cannot require the same caller. Instead, the payloads must be equal, including any `note`.
+            Link::SameRouteAndPayload
         } else {
             // The 401 was lost on its way, or the service only asked for more input. Either way, the client had no
             // reason to change its token, so another token means another customer.
-            Link::SameCallerRouteAndPayload
+            Link::SimilarRequestFromSameCaller
         };
-        self.links.possible_retry_took_effect(task, link)
+        self.links.later_match_took_effect(task, link)
     }
 
     /// The tasks that have no effect, and may have needed one.
     pub(super) fn possibly_lost_writes(&self) -> impl Iterator<Item = usize> {
         let without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
         without_effect.filter(|task| match self.explain_absence(*task) {
-            Absence::Retried => false,
+            Absence::AttemptAtOtherTask => false,
             // A login needs no effect. But a request such as `POST /backup/orders` resembles the counted orders, and
             // raises a doubt, because it may be a write after all.
             Absence::LikelyRead => self.doubt_about_uncounted_endpoint(*task).is_some(),

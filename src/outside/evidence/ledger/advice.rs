@@ -1,7 +1,7 @@
 //! Facts about a client's behaviour, from which the lab chooses its advice.
 //!
-//! A *call* is one request, and a task is a group of calls that seem to be one operation. A task's *account* has its
-//! effects. A task is *acknowledged* once its client has received a success.
+//! A *call* is one request, and a task is a group of calls that seem to be one operation.
+//! A task is *acknowledged* once its client has received a success.
 
 use super::Ledger;
 use crate::evidence::Fingerprint;
@@ -41,7 +41,7 @@ impl Ledger {
 
     /// Whether any request may be a retry: it repeats a task, or it follows a failure.
     pub(crate) fn may_have_retry(&self) -> bool {
-        self.has_resent_task() || self.tasks.all.iter().any(|task| task.follows_failure)
+        self.has_resent_task() || self.tasks.all.iter().any(|task| task.began_after_unresolved_failure)
     }
 
     pub(crate) fn has_resent_task(&self) -> bool {
@@ -56,13 +56,13 @@ impl Ledger {
 
     /// Whether the service reported success for a call's task, and the count did not change.
     pub(crate) fn succeeded_without_effect(&self, call: usize) -> bool {
-        let account = &self.accounts[self.tasks.calls[call].task];
-        self.has_count() && account.first_success.is_some() && account.effects == 0
+        let task_result = &self.task_results[self.tasks.calls[call].task];
+        self.has_count() && task_result.first_success.is_some() && task_result.effects == 0
     }
 
     /// Whether more tasks took effect than were expected, so that some of them are repeats.
     pub(crate) fn has_surplus_task(&self) -> bool {
-        let tasks_with_effect = self.accounts.iter().filter(|account| account.effects > 0).count();
+        let tasks_with_effect = self.task_results.iter().filter(|task_result| task_result.effects > 0).count();
         self.expectation.is_some_and(|expectation| tasks_with_effect > expectation.effects())
     }
 

@@ -32,13 +32,13 @@ impl Ledger {
 
     /// Whether all effects of a task are known to come from one of its own deliveries.
     fn has_effects_of_one_delivery(&self, task: usize) -> bool {
-        let account = &self.accounts[task];
+        let task_result = &self.task_results[task];
         // If the service's count of effects rises while the requests of tasks A and B overlap, the ledger guesses which
         // of them caused that. If A was delivered twice, the effect that was credited to B may really be a duplicate of
         // A. The guess is harmless only if no task was delivered twice.
         let has_repeated_delivery = self.deliveries.len() > self.tasks.all.len();
-        let may_hide_duplicate = account.has_guessed_effect && has_repeated_delivery;
+        let may_hide_duplicate = task_result.has_guessed_effect && has_repeated_delivery;
         let deliveries_with_effects = self.deliveries_of(task).filter(|delivery| delivery.effects > 0).count();
-        !account.is_duplicated && !may_hide_duplicate && deliveries_with_effects <= 1
+        !task_result.is_duplicated && !may_hide_duplicate && deliveries_with_effects <= 1
     }
 }

@@ -5,15 +5,16 @@
 //! Deliveries that overlap in time form a *batch*. The batch ends when the lab takes a count while no delivery is
 //! running. For example, a book has been ordered, and its retry now runs beside a first order for a lamp:
 //!
-//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, so its delivery is the
-//!    likely cause, and is credited at once. That is a *guess*, because the effect could also be a second book.
+//! 1. The lamp's order succeeds, and the count has risen by one. The book has shown that `POST /orders` writes, and the
+//!    lamp has no effect yet, so the lamp is credited at once. That is a *guess*: the effect could be a second book.
 //! 2. The book's retry succeeds, and the count has risen again. The book already has its effect, so the retry only
 //!    becomes a *candidate*.
-//! 3. The batch ends with one effect left over. That effect goes to the candidate with the best [`Claim`], which is
-//!    here the book's retry.
+//! 3. The batch ends with one effect left over. That effect goes to the best candidate, here the book's retry.
+//!
+//! A delivery's [`Claim`] ranks how likely it is to have written. A success of a task without an effect ranks first.
+//! Lower down come an ambiguous error such as a 500, then a repeat, and then a rejection.
 //!
 //! A candidate that gets no effect is kept for later batches, because a service may write after it has responded.
-//! Each task has an *account*, which holds its effects and says whether any of them was a guess.
 
 mod candidates;
 mod lone_request;
@@ -110,20 +111,22 @@ impl Ledger {
             return false;
         }
 
-        if self.claim(id) == Claim::FirstSuccess {
-            // This is a success of a task that has no effect yet. But a login that runs beside an order also succeeds
-            // while the count rises. So the task must have run alone, or its endpoint must have been credited before.
-            self.attribution.is_task_alone() || self.endpoint_has_credited_effect(task)
-        } else {
-            // Any other success is credited at once only if its task has clearly taken effect again.
-            self.is_clear_duplicate(id)
+        // A repeat, like the book's retry, is credited at once only if it has clearly written again.
+        if self.claim(id) != Claim::FirstSuccess {
+            return self.is_clear_duplicate(id);
         }
+        if self.attribution.is_task_alone() {
+            return true;
+        }
+        // Another task may have raised the count, and not every success writes: `POST /login` adds no order. So this
+        // delivery's endpoint must be known to write.
+        self.endpoint_has_credited_effect(task)
     }
 
     /// Credits every remaining effect, and starts the next batch.
     fn close_batch(&mut self) {
         while self.attribution.uncredited_effects > 0 {
-            // If the batch is a single request for several items, the remaining effects may be its other items.
+            // If the whole batch is one bulk request, such as an order for three books, it may have all three effects.
             match self.lone_bulk_request().or_else(|| self.take_best_candidate()) {
                 Some(cause) => self.credit_counted_effect(cause),
                 None => self.credit_without_candidate(),
@@ -155,8 +158,9 @@ impl Ledger {
             delivery.overlaps_other_task = self.attribution.batch_has_several_tasks;
 
             // If a task succeeded and still has no effect, the service may have dropped it.
-            let account = &mut self.accounts[delivery.task];
-            account.had_success_without_effect |= account.effects == 0 && delivery.response.outcome == Outcome::Success;
+            let task_result = &mut self.task_results[delivery.task];
+            task_result.had_success_without_effect |=
+                task_result.effects == 0 && delivery.response.outcome == Outcome::Success;
         }
     }
 
@@ -169,14 +173,15 @@ impl Ledger {
 
         let Delivery { task, response, .. } = self.deliveries[id];
         let endpoint = self.endpoint(task);
+        // A candidate that was kept from an earlier batch had already finished when the count rose.
         let ran_while_count_rose = id >= self.attribution.batch_start;
         if ran_while_count_rose && self.attribution.is_task_alone() {
             self.attribution.endpoints_with_certain_effect.insert(endpoint);
         } else {
-            self.accounts[task].has_guessed_effect = true;
+            self.task_results[task].has_guessed_effect = true;
         }
         // A guess is more credible if the credited delivery got a 201 than if it got a 500.
-        self.accounts[task].success_confirms_effect |= ran_while_count_rose && response.outcome == Outcome::Success;
+        self.task_results[task].success_confirms_effect |= ran_while_count_rose && response.outcome == Outcome::Success;
 
         self.attribution.uncredited_effects -= 1;
         self.credit_effect(id, Cause::ThisDelivery);
@@ -191,7 +196,7 @@ impl Ledger {
             return false;
         }
         match self.claim(id) {
-            // The delivery looks like a login, and another endpoint is known to write.
+            // The delivery's endpoint, say `POST /login`, has never raised the count, while another endpoint has.
             Claim::LikelyRead => !self.endpoints_with_credited_effect.is_empty(),
             // The delivery was rejected or got a replay, and another task may have written.
             Claim::DeniedByResponse => !self.attribution.is_task_alone(),

@@ -1,16 +1,14 @@
-//! With `retryscope lab --count`, the lab counts the service's effects, and credits each new effect to a *delivery*: an
-//! arrival of a request at the service. A task has one effect, and is about to be credited with a second. Is that a
-//! duplicate?
+//! Decides whether a task's second effect may be harmless, rather than a duplicate.
 //!
-//! It need not be, because a *bulk request* such as `{"items": ["book", "lamp"]}` may have one effect for each item.
-//! If the new effect may be such an item, the lab reports no duplicate. Instead, it asks the user to state the intended
-//! number of effects with `--expect N`.
+//! A *bulk request* such as `{"items": ["book", "lamp"]}` may have one effect for each item. If a second effect may be
+//! such an item, the lab reports no duplicate. It asks the user to state the intended number with `--expect N`.
 //!
-//! Deliveries that overlap in time form a *batch*. The count does not show which delivery of a batch raised it, so the
-//! lab has to guess. The new effect may therefore even be an item of another task.
+//! With `--count`, the lab counts the service's effects, and credits each new effect to a *delivery*: an arrival of a
+//! request at the service. Deliveries that overlap in time form a *batch*. The count does not show which delivery of a
+//! batch raised it, so the lab has to guess.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
-use crate::evidence::{Expectation, Outcome};
+use crate::evidence::Outcome;
 
 impl Ledger {
     /// Whether the effect that is about to be credited to this delivery may be an item, rather than a duplicate.
@@ -20,8 +18,7 @@ impl Ledger {
         }
         let delivery = &self.deliveries[id];
         let task = delivery.task;
-        // A task's account holds the effects that were credited to it.
-        let Some(first_write) = self.accounts[task].first_delivery_with_effect else { return false };
+        let Some(first_write) = self.task_results[task].first_delivery_with_effect else { return false };
         let first_write = &self.deliveries[first_write];
 
         // This delivery has written the book. The service handled it only once, so its next effect is the lamp.
@@ -30,7 +27,8 @@ impl Ledger {
         }
 
         // From here on, the delivery is a repeat of `first_write`.
-        if delivery.returned_object == ReturnedObject::New {
+        if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
+            // The first response named order 1, and the repeat's response names order 2.
             return self.may_be_item_despite_new_id(task);
         }
         if self.may_be_item_of_other_task(task) {
@@ -46,29 +44,29 @@ impl Ledger {
         first_write.response.outcome != Outcome::Success && self.has_more_items_than_effects(task)
     }
 
-    /// The first response named order 1, and the repeat's response names order 2. That normally shows a duplicate.
+    /// A new id normally shows a duplicate, but some services give even a replay a new id. Suppose that task A's repeat
+    /// gets such a replay while task B writes two items. The lab may then credit B's second item to A.
     fn may_be_item_despite_new_id(&self, task: TaskId) -> bool {
-        // The exception below rests on weak evidence. It applies only while the user has stated no number of effects.
-        if self.has_expect_option() {
-            return false;
-        }
-        // Some services give every response a new id, even if they write nothing. The effect could then be an item of
-        // another task in the batch. If this task is a bulk request, the client's other tasks may be bulk requests too.
-        self.attribution.batch_has_several_tasks && self.is_bulk_request(task)
+        let client_seems_to_send_bulk_requests = self.is_bulk_request(task);
+        let may_overlap_bulk_request = self.attribution.batch_has_several_tasks && client_seems_to_send_bulk_requests;
+        // This evidence is weak. It is only enough to ask for `--expect`, if the user has not passed that option yet.
+        may_overlap_bulk_request && !self.has_expect_option()
     }
 
-    /// Suppose that the repeat runs beside another task, and the count rises by two. The lab guesses one effect for
-    /// each. But if the other task is a bulk request, both effects may be its items.
+    /// Suppose that task A's repeat runs beside task B, and the count rises by two. The lab guesses one effect for each
+    /// task. But if B is a bulk request, both effects may be B's items.
     fn may_be_item_of_other_task(&self, task: TaskId) -> bool {
-        if !self.accounts[task].has_guessed_effect {
+        // Without a guess, all of A's effects are its own. This flag already covers the effect that is being credited.
+        if !self.task_results[task].has_guessed_effect {
             return false;
         }
-        // The lab does not record which other task it was, so any sign that the client sends bulk requests is enough.
-        if self.is_bulk_request(task) || self.any_request_had_several_effects() {
+        // The lab does not record which task B was, so it goes by the client's habits.
+        let client_seems_to_send_bulk_requests = self.is_bulk_request(task) || self.any_request_had_several_effects();
+        if client_seems_to_send_bulk_requests {
             return true;
         }
-        // If the service writes after it responds, the effect may be a late item of an earlier bulk request. This
-        // evidence is weak too, so it counts only without `--expect`.
+        // If the service writes after it responds, the effect may be a late item of an earlier bulk request. Again,
+        // that is only enough to ask for `--expect`.
         let may_be_late_item = self.attribution.service_writes_late && self.any_bulk_request_took_effect;
         may_be_late_item && !self.has_expect_option()
     }
@@ -76,8 +74,7 @@ impl Ledger {
     /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the
     /// book and the lamp, while the service deduplicated the other copy?
     fn one_copy_may_have_both_effects(&self, first: &Delivery, second: &Delivery) -> bool {
-        let user_expects_more_effects =
-            matches!(self.expectation, Some(Expectation::Stated(effects)) if self.total_effects < effects);
+        let user_expects_more_effects = self.expect_option().is_some_and(|intended| self.total_effects < intended);
         let got_same_object = second.response.same_object(&first.response) == Some(true);
         self.has_more_items_than_effects(second.task)
             || user_expects_more_effects
@@ -90,7 +87,7 @@ impl Ledger {
     }
 
     fn has_more_items_than_effects(&self, task: TaskId) -> bool {
-        self.item_count(task) > self.accounts[task].effects as usize
+        self.item_count(task) > self.task_results[task].effects as usize
     }
 
     /// The longest JSON array in a request's payload is taken for its items.

@@ -103,7 +103,7 @@ impl Judge<'_> {
 
 fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Feature> {
     let request = ledger.identity(task).outline;
-    let first_success = ledger.accounts[task].first_success.map(|id| &ledger.deliveries[id]);
+    let first_success = ledger.task_results[task].first_success.map(|id| &ledger.deliveries[id]);
 
     let resource = Some(Feature::Resource(request.resource));
     let request_shape = request.field_names.map(Feature::RequestShape);
@@ -114,7 +114,8 @@ fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Feature> {
 /// Whether the response has a new id, or says "201 Created" or "202 Accepted". A delivery is one arrival of a request
 /// at the service.
 pub(super) fn creates_object(delivery: &Delivery) -> bool {
-    let has_new_id = delivery.returned_object == ReturnedObject::New && delivery.response.id_and_body().is_some();
+    let has_new_id =
+        delivery.returned_object == ReturnedObject::DiffersFromEarlier && delivery.response.id_and_body().is_some();
     has_new_id || delivery.response.status == Some(201) || delivery.response.outcome == Outcome::Accepted
 }
 

@@ -30,7 +30,7 @@ pub(super) enum ReturnedObject {
     /// The task has received this object before, or the response is marked as a replay.
     SameAsEarlier,
     /// The task has received another object before, as when order 2 follows order 1.
-    New,
+    DiffersFromEarlier,
     /// Another task has received the same response before.
     OfOtherTask,
 }
@@ -62,7 +62,7 @@ impl Ledger {
             batch_start: self.attribution.batch_start,
             overlaps_other_task: false,
         });
-        self.accounts[task].deliveries.push(id);
+        self.task_results[task].deliveries.push(id);
         self.join_batch(id);
         self.in_flight += 1;
         id
@@ -101,9 +101,9 @@ impl Ledger {
     /// right. Status 202 confirms nothing, because it only shows that the work was queued.
     fn confirm_effect_if_done(&mut self, id: DeliveryId) {
         let Delivery { task, response, .. } = self.deliveries[id];
-        let account = &mut self.accounts[task];
+        let task_result = &mut self.task_results[task];
         let is_done = matches!(response.outcome, Outcome::Success | Outcome::Replay) && response.status != Some(202);
-        account.success_confirms_effect |= is_done && account.effects > 0;
+        task_result.success_confirms_effect |= is_done && task_result.effects > 0;
     }
 
     /// A "key in use" response, such as 409, normally means that another request holds the idempotency key, and that
@@ -118,7 +118,7 @@ impl Ledger {
         }
 
         let task = self.deliveries[id].task;
-        let mut others = self.accounts[task].deliveries.iter().filter(|other| **other != id);
+        let mut others = self.task_results[task].deliveries.iter().filter(|other| **other != id);
         // A rejected delivery holds no key.
         let is_sole_holder_of_key = !self.tasks.any_other_task_has_same_key(task)
             && others.all(|other| self.deliveries[*other].response.outcome == Outcome::Rejected);
@@ -135,7 +135,7 @@ impl Ledger {
         }
 
         // If the call's first delivery ended without a response, the fetched response takes that place.
-        let deliveries = &self.accounts[self.tasks.calls[call].task].deliveries;
+        let deliveries = &self.task_results[self.tasks.calls[call].task].deliveries;
         if let Some(id) = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call)
             && self.deliveries[id].response.is_timeout()
         {

@@ -1,4 +1,4 @@
-//! Adds an effect to its task's [`Account`], and marks a second effect as a duplicate.
+//! Adds an effect to its task's [`TaskResult`], and marks a second effect as a duplicate.
 //!
 //! The exception is a bulk request: `{"items": ["book", "lamp"]}` may rightly raise the service's count by two. If a
 //! second effect may be such an item, the ledger raises a doubt instead, which asks the user how many are intended.
@@ -11,7 +11,7 @@ use crate::evidence::Doubt;
 /// The deliveries and effects of one task.
 #[derive(Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
-pub(super) struct Account {
+pub(super) struct TaskResult {
     pub effects: u32,
     pub first_delivery_with_effect: Option<DeliveryId>,
     /// Whether the task took effect again, other than for a further item of a bulk request.
@@ -57,7 +57,7 @@ impl Ledger {
 
         self.any_bulk_request_took_effect |= self.is_bulk_request(task);
         self.deliveries[id].effects += 1;
-        self.accounts[task].first_delivery_with_effect.get_or_insert(id);
+        self.task_results[task].first_delivery_with_effect.get_or_insert(id);
         self.update_effect_totals(call);
         self.endpoints_with_credited_effect.insert(self.endpoint(task));
         self.new_effects.push(Effect { delivery: id, is_earlier: cause == Cause::EarlierRequest, may_be_bulk_item });
@@ -68,8 +68,8 @@ impl Ledger {
         if self.has_effect(task) {
             // Two equal orders without a key may both be intended. Two effects of one call, or of one key, cannot be.
             let repeats_call_or_key = self.calls_with_effect.contains(&call) || self.has_effect_under_same_key(call);
-            self.accounts[task].is_duplicated = true;
-            self.accounts[task].has_duplicate_under_one_call_or_key |= repeats_call_or_key;
+            self.task_results[task].is_duplicated = true;
+            self.task_results[task].has_duplicate_under_one_call_or_key |= repeats_call_or_key;
         }
     }
 
@@ -79,7 +79,7 @@ impl Ledger {
         if let Some(key) = self.tasks.calls[call].deduplication_key {
             self.keys_with_effect.insert((task, key));
         }
-        self.accounts[task].effects += 1;
+        self.task_results[task].effects += 1;
         self.total_effects += 1;
     }
 

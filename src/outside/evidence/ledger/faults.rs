@@ -23,8 +23,7 @@ impl Ledger {
     /// such a late request, so that rejection is the deduplication under test.
     fn was_overtaken_by_retry(&self, call: usize) -> bool {
         let task = self.tasks.calls[call].task;
-        // A task's account holds its deliveries and effects.
-        let mut deliveries = self.accounts[task].deliveries.iter().copied();
+        let mut deliveries = self.task_results[task].deliveries.iter().copied();
         let Some(late_delivery) = deliveries.find(|id| self.deliveries[*id].call == call) else { return false };
 
         let response = &self.deliveries[late_delivery].response;
@@ -41,7 +40,7 @@ impl Ledger {
         let next_is_retry = next < self.tasks.all.len()
             && self.identity(next).rerun_fingerprint() == self.identity(task).rerun_fingerprint();
         let tasks = if next_is_retry { task..=next } else { task..=task };
-        tasks.filter_map(|task| self.accounts[task].first_delivery_with_effect).any(|delivery_with_effect| {
+        tasks.filter_map(|task| self.task_results[task].first_delivery_with_effect).any(|delivery_with_effect| {
             let was_sent_later = self.deliveries[delivery_with_effect].call > call;
             let arrived_earlier = delivery_with_effect < late_delivery;
             was_sent_later && arrived_earlier

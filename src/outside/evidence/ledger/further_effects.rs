@@ -1,8 +1,7 @@
 //! In a lab run, a task took effect. Could it have had more effects than the lab knows of? For example, its two
 //! attempts returned orders 1 and 2, but the service's count rose by only one.
 //!
-//! The evidence is the responses to its *deliveries*, which are the arrivals of its requests at the service. The
-//! task's *account* lists those, and the effects that the lab has credited to it.
+//! The evidence is the responses to its *deliveries*, which are the arrivals of its requests at the service.
 
 use super::judge::Judge;
 use super::{Ledger, ReturnedObject};
@@ -10,28 +9,28 @@ use crate::evidence::{Doubt, Outcome, estimate};
 
 impl Judge<'_> {
     pub(super) fn doubt_about_further_effects(&self, task: usize) -> Option<Doubt> {
-        let account = &self.ledger.accounts[task];
+        let task_result = &self.ledger.task_results[task];
 
         // Without a count, a 504 and then a success may be one effect or two. `Doubt::Uncounted` then makes the report
         // suggest `--count`, with which the lab asks the service how many effects it has.
         if self.ledger.infers_effects_from_responses() {
             let possible_effects = estimate(self.deliveries(task).map(|delivery| &delivery.response));
-            let may_have_more = possible_effects.max > account.effects || self.has_contradicted_rejection(task);
+            let may_have_more = possible_effects.max > task_result.effects || self.has_contradicted_rejection(task);
             return may_have_more.then_some(Doubt::Uncounted);
         }
 
         // With a count, each object needs an effect. If the responses name orders 1 and 2, one effect is too few.
-        let first_successful_delivery = account.first_success?;
+        let first_successful_delivery = task_result.first_success?;
         let first_success = &self.ledger.deliveries[first_successful_delivery].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
             // A further object has another id or `Location` than the first success.
             let differs_from_first = delivery.response.same_object(first_success) == Some(false);
             // If the responses name orders 1, 2 and 2, order 2 must be counted only once.
-            let is_first_mention = delivery.returned_object == ReturnedObject::New;
+            let is_first_mention = delivery.returned_object == ReturnedObject::DiffersFromEarlier;
             differs_from_first && is_first_mention
         });
         let named_objects = 1 + further_objects.count();
-        if named_objects <= account.effects as usize {
+        if named_objects <= task_result.effects as usize {
             return None;
         }
 
@@ -47,9 +46,9 @@ impl Judge<'_> {
     /// Whether the service called a request invalid, and then accepted it unchanged. The request was valid after all,
     /// so the error may have come after a write.
     fn has_contradicted_rejection(&self, task: usize) -> bool {
-        let Ledger { tasks, deliveries, accounts, .. } = self.ledger;
-        let first = &deliveries[accounts[task].deliveries[0]];
-        let Some(success) = accounts[task].first_success.map(|id| &deliveries[id]) else { return false };
+        let Ledger { tasks, deliveries, task_results, .. } = self.ledger;
+        let first = &deliveries[task_results[task].deliveries[0]];
+        let Some(success) = task_results[task].first_success.map(|id| &deliveries[id]) else { return false };
 
         let was_called_invalid = first.response.outcome == Outcome::Rejected
             && !first.response.claims_key_in_use

@@ -38,45 +38,38 @@ impl Judge<'_> {
             return false;
         }
 
-        // Each task has an account of the effects that the lab has credited to it.
-        let has_late_effect =
-            self.ledger.accounts.iter().any(|account| account.had_success_without_effect && account.has_guessed_effect);
+        let has_late_effect = self
+            .ledger
+            .task_results
+            .iter()
+            .any(|task_result| task_result.had_success_without_effect && task_result.has_guessed_effect);
         if !has_late_effect {
             return false;
         }
 
-        // The late effect can only be a second book if the service writes again for a repeat. A longer run may have
-        // shown that it does: for example, a pen's order and its retry each raised the count.
-        if self.has_task_that_wrote_twice() {
-            return true;
-        }
-        // Otherwise, the run must have a repeat that could have raised the count in the lamp's place.
-        self.may_have_credited_wrong_task()
+        // Look for a sign that the late effect is a second book. Either the service has been seen to write again for a
+        // repeat, or the run has a suspicious repeat, such as one that succeeded beside the lamp without a key.
+        self.has_task_that_wrote_twice() || self.may_have_credited_repeat_to_other_task()
     }
 
     /// Whether a task without an effect may be a lost order, although it could pass for a retry.
     ///
-    /// For example, a model retries "a book" as "one book". The lab does not understand the words, so it lists each
-    /// wording as a task, and these two runs look the same:
-    ///
-    /// | The lab sees             | Good run                    | Bad run                    |
-    /// |--------------------------|-----------------------------|----------------------------|
-    /// | An effect, and a timeout | "a book"                    | "a book"                   |
-    /// | An effect                | "a lamp"                    | "one book" is a duplicate  |
-    /// | No effect                | "one book" is deduplicated  | "a lamp" is lost           |
+    /// For example, "a book" takes effect but times out. The client then sends "one book" and "a lamp", and only one of
+    /// them takes effect. The lab does not understand the words, so it lists three tasks. The task without an effect
+    /// may be the deduplicated retry. Or it may be the lost lamp, while the retry has ordered a second book.
     fn retry_may_hide_loss(&self, may_have_duplicate: bool) -> bool {
-        // The last row needs a task without an effect that is not clearly a retry. If the lab may have credited
-        // effects to the wrong tasks, it cannot check the other rows, so any such task raises the doubt.
-        if self.may_have_credited_wrong_task() {
-            return self.tasks_without_effect_except_retries().next().is_some();
+        // If the lab is unsure which tasks took effect, it cannot rule out a second book. Any task that could be the
+        // lost lamp is then enough.
+        if self.may_have_credited_repeat_to_other_task() {
+            return self.suspected_losses().next().is_some();
         }
 
-        // In the bad run, the effects in the first two rows belong to one operation.
+        // Without a second book, a lost lamp would have left the total too low.
         if !may_have_duplicate {
             return false;
         }
         let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
-        self.tasks_without_effect_except_retries().any(|task| self.looks_lost(task, last_call_with_effect))
+        self.suspected_losses().any(|task| self.looks_lost(task, last_call_with_effect))
     }
 
     /// Whether a task without an effect seems to have stayed undone, because no retry made up for it.
@@ -93,9 +86,8 @@ impl Judge<'_> {
         self.ledger.failed_for_client(task) && only_earlier_calls_took_effect
     }
 
-    /// A task is clearly a retry if it got a replayed response, or if it has the idempotency key or the name of a task
-    /// that took effect.
-    fn tasks_without_effect_except_retries(&self) -> impl Iterator<Item = TaskId> {
+    /// The tasks that have no effect, and are not clearly retries.
+    fn suspected_losses(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
         let mut names_with_effect = HashSet::new();
@@ -116,7 +108,8 @@ impl Judge<'_> {
             let has_known_key = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
             let has_known_name = names_with_effect.contains(&identity.name);
             let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_response_of_other_task(task);
-            !has_known_key && !has_known_name && !is_replayed
+            let is_clearly_retry = has_known_key || has_known_name || is_replayed;
+            !is_clearly_retry
         })
     }
 }
@@ -148,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_guessed_effect_does_not_explain_a_rejected_write() {
+    fn a_rejected_order_is_in_doubt_if_effects_were_guessed() {
         let [book, lamp, reworded_book] = [0, 1, 2];
         let mut ledger = ledger_expecting_two_orders();
 
@@ -206,7 +199,7 @@ mod tests {
 
     /// The rejected call is the book's retry, but the lab cannot tell it from a lost order. So the verdict is unknown.
     #[test]
-    fn tasks_that_take_turns_under_one_key_are_not_reported_as_missing() {
+    fn a_rejected_retry_is_in_doubt_if_all_orders_share_a_key() {
         let mut ledger = ledger_expecting_two_orders();
         let requests =
             [("book", Outcome::Ambiguous, 1), ("lamp", Outcome::Success, 2), ("one book", Outcome::Rejected, 2)];
@@ -216,8 +209,9 @@ mod tests {
             ledger.finish_delivery(delivery, Response::new(outcome), Some(count));
             if outcome == Outcome::Rejected {
                 ledger.reject_call(call);
+            } else {
+                ledger.end_call(call, outcome == Outcome::Success);
             }
-            ledger.end_call(call, outcome == Outcome::Success);
         }
         let assessment = ledger.assess();
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));

@@ -13,7 +13,7 @@ use retryscope_core::trace::Verdict;
 
 use super::absence::Absence;
 use super::judge::Judge;
-use super::{Account, Ledger};
+use super::{Ledger, TaskResult};
 use crate::evidence::{Assessment, Doubt, Remark, Source};
 
 impl Ledger {
@@ -46,7 +46,8 @@ impl Ledger {
             judge.revise_for_expectation(expectation, &mut assessment);
         }
 
-        // The client is not to blame for a task that the lab itself may have lost.
+        // The lab can interfere by accident, as when it refuses a body that exceeds its own size limit. The client is
+        // then not to blame for a missing effect.
         if let Some(doubt) = self.interference.doubt()
             && matches!(assessment.verdict, None | Some(Verdict::Missing))
         {
@@ -68,12 +69,12 @@ impl Judge<'_> {
         let grouping_source = if relies_on_guessed_grouping { Source::Inferred } else { Source::Observed };
         // The report also says whether the effects were counted, or only inferred from the responses.
         let effects_source = if ledger.infers_effects_from_responses() { Source::Inferred } else { Source::Observed };
-        let tasks_with_effect = self.tasks_with_effect().count();
+        let number_of_tasks_with_effect = self.tasks_with_effect().count();
         let mut idempotency_keys = ledger.tasks.all.iter().filter_map(|task| task.identity.key);
 
         Assessment {
             verdict: None,
-            effective: tasks_with_effect,
+            effective: number_of_tasks_with_effect,
             missing: 0,
             untested: Vec::new(),
             has_fault_hit_task_with_effect: false,
@@ -89,25 +90,22 @@ impl Judge<'_> {
 
     fn assess_task_with_effect(&self, task_index: usize, assessment: &mut Assessment) {
         let task = &self.ledger.tasks.all[task_index];
-        let Account { is_duplicated, has_guessed_effect, .. } = self.ledger.accounts[task_index];
+        let TaskResult { is_duplicated, has_guessed_effect, .. } = self.ledger.task_results[task_index];
         assessment.doubts.extend(self.doubt_about_further_effects(task_index));
         if is_duplicated && task.is_repeated_after_success {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);
         }
 
-        if self.needs_test(task_index) {
+        if self.is_untested(task_index) {
             assessment.untested.push(task.first_call);
             return;
         }
 
-        // A fault hit this operation. But a fault tests the client only if it hits a real write, so the effect must be
-        // this task's own.
-        //
-        // Suppose that the fault hit a login, while an order ran beside it without a fault. The lab had to guess which
-        // request raised the count, and may have credited the order's effect to the login. So a guessed effect counts
-        // only if no task without a fault could have caused it.
-        let is_effect_from_faulted_task = !has_guessed_effect || self.unfaulted_possible_writers.is_empty();
-        if is_effect_from_faulted_task {
+        // This task was tested with a fault. But is the task really a write? Suppose that the fault hit a login, while
+        // an order ran beside it without a fault. The lab had to guess which request raised the count, and may have
+        // credited the order's effect to the login.
+        let effect_may_belong_to_unfaulted_task = has_guessed_effect && !self.unfaulted_possible_writers.is_empty();
+        if !effect_may_belong_to_unfaulted_task {
             assessment.has_fault_hit_task_with_effect = true;
         }
     }
@@ -118,7 +116,7 @@ impl Judge<'_> {
         let first_call = self.ledger.tasks.all[task].first_call;
         let absence = self.explain_absence(task);
         match absence {
-            Absence::Retried => {}
+            Absence::AttemptAtOtherTask => {}
             // The task's route, such as `POST /login`, never changed the count. The report lists such requests.
             Absence::LikelyRead => {
                 assessment.uncounted_first_calls.push(first_call);
@@ -136,10 +134,10 @@ impl Judge<'_> {
         }
 
         let is_untested = match absence {
-            Absence::Retried => false,
+            Absence::AttemptAtOtherTask => false,
             // A read needs no test, unless it may really be a write whose effect was credited to another task.
             Absence::LikelyRead => self.unfaulted_possible_writers.contains(&task),
-            Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => self.needs_test(task),
+            Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => self.is_untested(task),
         };
         if is_untested {
             assessment.untested.push(first_call);
@@ -149,7 +147,7 @@ impl Judge<'_> {
     fn add_doubts_about_whole_run(&self, assessment: &mut Assessment) {
         assessment.doubts.extend(self.reason_one_task_may_be_two());
         assessment.doubts.extend(self.reason_two_tasks_may_be_one());
-        if self.may_have_credited_wrong_task() {
+        if self.may_have_credited_repeat_to_other_task() {
             assessment.doubts.insert(Doubt::Attribution);
         }
 

@@ -2,7 +2,8 @@
 //!
 //! For example, an order *fails*: its client receives no success. The client resends it under the same key with a
 //! refreshed token. The caller looks different, so the lab lists the retry as a second task. But both tasks have the
-//! same fingerprint (a hash) for `Link::SameKeyRouteAndPayload`, so one lookup shows whether the retry took effect.
+//! same fingerprint (a hash) for `Link::SimilarRequestWithSameKeyAndName`, so one lookup shows whether the retry took
+//! effect.
 //!
 //! In this file, a *key* is always an idempotency key. A task may also have a *name*, which identifies its operation.
 //! The name comes from a field that the user has chosen, such as `order_id`, or else from the customer in the mock API.
@@ -14,6 +15,8 @@ use crate::evidence::{Fingerprint, Identity};
 
 /// What two tasks must have in common to be linked. Each variant finds another kind of retry, and
 /// [`Link::fingerprint`] lists exactly what it compares.
+///
+/// Two requests are *similar* if they have the same route and payload, apart from *free text* such as a `note`.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
     /// A retry that changed everything.
@@ -22,16 +25,16 @@ pub(super) enum Link {
     AnyUnnamedTask,
     /// A retry that kept its `order_id`.
     SameName,
-    /// A retry with a new token and a new key. Its *free text*, such as a `note`, may be reworded.
-    SameRouteAndPayload,
+    /// A retry with a new token and a new key. Its free text may be reworded.
+    SimilarRequest,
     /// A retry with a new token and a new key, whose free text is unchanged.
-    SameRouteAndPayloadWithFreeText,
+    SameRouteAndPayload,
     /// A retry with the same token, whose free text may be reworded.
-    SameCallerRouteAndPayload,
+    SimilarRequestFromSameCaller,
     /// A retry with a newly generated UUID in its payload.
     SameExceptUuids,
     /// A retry with a refreshed token, under the same key.
-    SameKeyRouteAndPayload,
+    SimilarRequestWithSameKeyAndName,
     /// A retry to a backup URL.
     SameKeyAndPayloadOnAnyRoute,
     /// A retry under the same key with another payload, such as "one book" after "a book".
@@ -43,11 +46,11 @@ impl Link {
         Self::AnyTask,
         Self::AnyUnnamedTask,
         Self::SameName,
+        Self::SimilarRequest,
         Self::SameRouteAndPayload,
-        Self::SameRouteAndPayloadWithFreeText,
-        Self::SameCallerRouteAndPayload,
+        Self::SimilarRequestFromSameCaller,
         Self::SameExceptUuids,
-        Self::SameKeyRouteAndPayload,
+        Self::SimilarRequestWithSameKeyAndName,
         Self::SameKeyAndPayloadOnAnyRoute,
         Self::SameCallerAndKey,
     ];
@@ -59,13 +62,13 @@ impl Link {
             Self::AnyTask | Self::AnyUnnamedTask => Fingerprint::of(()),
             Self::SameName => Fingerprint::of(name?),
             // The essential payload leaves out free text, and fields that change in each attempt, such as `timestamp`.
-            Self::SameRouteAndPayload => identity.route_and_essential_payload(),
+            Self::SimilarRequest => identity.route_and_essential_payload(),
             // The stable payload leaves out `timestamp` too, but keeps free text.
-            Self::SameRouteAndPayloadWithFreeText => Fingerprint::of((route, payload.stable)),
-            Self::SameCallerRouteAndPayload => Fingerprint::of((caller, identity.route_and_essential_payload())),
+            Self::SameRouteAndPayload => Fingerprint::of((route, payload.stable)),
+            Self::SimilarRequestFromSameCaller => Fingerprint::of((caller, identity.route_and_essential_payload())),
             // This outline covers the route and the payload, apart from UUIDs and values that are the current time.
             Self::SameExceptUuids => Fingerprint::of((caller, outline.without_uuids)),
-            Self::SameKeyRouteAndPayload => {
+            Self::SimilarRequestWithSameKeyAndName => {
                 // If a request has no key, the user's `order_id` serves as its key.
                 let key = identity.deduplication_key()?;
                 // Orders 1 and 2 are two operations even under one key, so the names must be equal, or both absent.
@@ -108,8 +111,8 @@ impl<'a> Links<'a> {
             failed_with_effect: HashSet::new(),
             failed_under_fault: HashSet::new(),
         };
-        for (task_index, (task, account)) in ledger.tasks.all.iter().zip(&ledger.accounts).enumerate() {
-            let has_effect = account.effects > 0;
+        for (task_index, (task, task_result)) in ledger.tasks.all.iter().zip(&ledger.task_results).enumerate() {
+            let has_effect = task_result.effects > 0;
             if has_effect {
                 links.record_effect_after_failures(task_index, &task.identity);
             }
@@ -156,7 +159,7 @@ impl<'a> Links<'a> {
     }
 
     /// Whether a later task that is linked to this failed task took effect.
-    pub(super) fn possible_retry_took_effect(&self, failed_task: usize, link: Link) -> bool {
+    pub(super) fn later_match_took_effect(&self, failed_task: usize, link: Link) -> bool {
         let Some(fingerprint) = self.fingerprint(failed_task, link) else { return false };
         self.last_task_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
     }
@@ -172,12 +175,12 @@ impl<'a> Links<'a> {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 
-    /// Like [`Self::possible_retry_took_effect`], but allows for every way in which a retry may have changed.
-    pub(super) fn any_possible_retry_took_effect(&self, task: usize) -> bool {
+    /// Whether a later task took effect that could be this failed task's retry, however much that retry has changed.
+    pub(super) fn possible_retry_took_effect(&self, task: usize) -> bool {
         // A retry can change its payload, its credentials and even its route. So without a name to compare, any later
         // task may be the retry.
         if self.ledger.identity(task).name.is_none() {
-            return self.possible_retry_took_effect(task, Link::AnyTask);
+            return self.later_match_took_effect(task, Link::AnyTask);
         }
 
         // A task with a different name is another operation, unless the client makes up a name for each attempt.
@@ -185,10 +188,10 @@ impl<'a> Links<'a> {
             Link::SameName,
             Link::AnyUnnamedTask,
             // The client may send a made-up name in a header, and leave the payload unchanged.
-            Link::SameCallerRouteAndPayload,
+            Link::SimilarRequestFromSameCaller,
             // The client may send a made-up name as a UUID in the payload.
             Link::SameExceptUuids,
         ];
-        possible_retries.into_iter().any(|link| self.possible_retry_took_effect(task, link))
+        possible_retries.into_iter().any(|link| self.later_match_took_effect(task, link))
     }
 }

@@ -7,7 +7,7 @@
 //!
 //! - `matches`: the task has the key and payload of a task that took effect, for example.
 //! - `rewordings`: its payload differs, but it comes right after a failure.
-//! - `weak_signs`: it comes some time after a failure, in a client that runs several operations at once.
+//! - `weak_signs`: it comes some time after a failure, for example, and the client runs several operations at once.
 
 mod duplicate;
 mod matches;
@@ -42,6 +42,7 @@ impl Judge<'_> {
             if self.ledger.lab_blocked_write() {
                 return TotalCheck::HidesLostTask;
             }
+            // Of the tasks without an effect, leave out the retries that `matches` and `rewordings` recognise.
             let unmatched = self.unmatched_writes_without_effect();
             let seemingly_lost = self.without_rewordings(unmatched);
             if !seemingly_lost.is_empty() {
@@ -68,7 +69,7 @@ impl Judge<'_> {
 
     /// Whether a task that the service rejected was credited with an effect that is probably another task's duplicate.
     ///
-    /// For example, the book was delivered to the service twice, and the lamp was rejected. The requests overlapped, so
+    /// For example, the book's order arrived twice, and the lamp's order was rejected. The requests overlapped, so
     /// the lab had to guess their effects, and gave one to the lamp. That effect is more likely a second book.
     fn has_repeat_credited_to_rejected_task(&self) -> bool {
         let ledger = self.ledger;
@@ -78,7 +79,7 @@ impl Judge<'_> {
         }
         let mut always_rejected = ledger.task_indices().filter(|task| self.count_unrejected_deliveries(*task) == 0);
         // The rejected task counts as lost only if the run has no similar request, which could be its retry.
-        always_rejected.any(|task| ledger.accounts[task].has_guessed_effect && !self.has_similar_request(task))
+        always_rejected.any(|task| ledger.task_results[task].has_guessed_effect && !self.has_similar_request(task))
     }
 
     fn count_unrejected_deliveries(&self, task: usize) -> usize {
@@ -105,20 +106,20 @@ impl Judge<'_> {
             return false;
         }
 
-        // Look for Ann's lost order. A `Link` says what a later task must have in common with that order.
+        // Look for Ann's lost order. A `Link` says what a later task must share with that order to match it.
         let each_effect_has_own_key = self.each_effect_has_own_key();
         let mut failed_orders = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_orders.any(|order| {
-            // The order is not lost if Ann retried it with the same token.
-            if self.links.possible_retry_took_effect(order, Link::SameCallerRouteAndPayload) {
-                return false;
-            }
-            // If every order has its own idempotency key, the key identifies Ann's retry even with a new token.
-            if each_effect_has_own_key && self.links.possible_retry_took_effect(order, Link::SameKeyRouteAndPayload) {
-                return false;
-            }
-            // Any other order for the same book may be Bob's.
-            self.links.possible_retry_took_effect(order, Link::SameRouteAndPayload)
+            let someone_ordered_same_book = self.links.later_match_took_effect(order, Link::SimilarRequest);
+            someone_ordered_same_book && !self.was_retried_by_same_user(order, each_effect_has_own_key)
         })
+    }
+
+    fn was_retried_by_same_user(&self, order: usize, each_effect_has_own_key: bool) -> bool {
+        if self.links.later_match_took_effect(order, Link::SimilarRequestFromSameCaller) {
+            return true;
+        }
+        // If every order has its own idempotency key, the key identifies Ann's retry even with a new access token.
+        each_effect_has_own_key && self.links.later_match_took_effect(order, Link::SimilarRequestWithSameKeyAndName)
     }
 }

@@ -14,9 +14,9 @@ use crate::evidence::{Doubt, Fingerprint};
 
 impl Judge<'_> {
     pub(super) fn reason_one_task_may_be_two(&self) -> Option<Doubt> {
-        let Ledger { tasks, accounts, .. } = self.ledger;
-        // A task's account holds its number of effects. One effect looks right, but is too few for two operations.
-        let mut calls = tasks.calls.iter().filter(|call| accounts[call.task].effects == 1);
+        let Ledger { tasks, task_results, .. } = self.ledger;
+        // One effect looks right, but is too few for two operations.
+        let mut calls = tasks.calls.iter().filter(|call| task_results[call.task].effects == 1);
 
         // The clearest case comes first. A client stops retrying once it has a success. So if it charges 20, receives a
         // success, and then charges 35, the second call is probably a new operation.

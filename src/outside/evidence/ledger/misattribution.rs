@@ -17,12 +17,15 @@ use crate::evidence::Outcome;
 
 impl Judge<'_> {
     /// Whether an effect that was guessed to be one task's first could be another task's second.
-    pub(super) fn may_have_credited_wrong_task(&self) -> bool {
-        self.has_unprotected_repeat()
-            || self.has_unconfirmed_guess()
+    pub(super) fn may_have_credited_repeat_to_other_task(&self) -> bool {
+        // Signs that the repeat wrote.
+        if self.has_unprotected_repeat() || self.has_repeat_listed_as_own_task() {
+            return true;
+        }
+        // Signs that the credited task did not write.
+        self.has_unconfirmed_guess()
             || self.has_guess_on_unproven_endpoint()
             || self.has_effect_credited_to_read_during_replay()
-            || self.has_repeat_listed_as_own_task()
     }
 
     /// The repeats that may have written again: their task has an effect, and their response does not rule out another.
@@ -46,25 +49,49 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether the book's first request, its effect and this repeat all had the same idempotency key.
     fn is_protected_by_key(&self, repeat: &Delivery) -> bool {
-        if !self.ledger.tasks.calls[repeat.call].reuses_first_calls_key {
+        // The lab relies only on an idempotency key that the client has kept from its first request, say k1.
+        let has_kept_key = self.ledger.tasks.calls[repeat.call].reuses_first_calls_key;
+        // The service must know k1, too. If the first request was lost, and a retry with k2 ordered the book, a repeat
+        // with k1 would order another book.
+        has_kept_key && self.ledger.has_effect_under_same_key(repeat.call)
+    }
+
+    /// Whether the book's repeat may have written, but is listed as a third task beside the book and the lamp. That
+    /// happens if the repeat looks different, as with a refreshed access token.
+    fn has_repeat_listed_as_own_task(&self) -> bool {
+        let mut tasks_without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
+        tasks_without_effect.any(|task| {
+            let may_have_written = self
+                .deliveries(task)
+                .any(|delivery| delivery.overlaps_other_task && self.looks_like_new_write(delivery));
+            may_have_written && matches!(self.explain_absence(task), Absence::AttemptAtOtherTask)
+        })
+    }
+
+    fn looks_like_new_write(&self, repeat: &Delivery) -> bool {
+        // The repeat failed, or got a replay, such as the book's `{"id": 1}` again.
+        if !repeat.is_success_without_sign_of_replay() {
             return false;
         }
-        // Suppose that the first request, with key k1, was lost, and a retry with k2 ordered the book. The service has
-        // never seen k1, so a repeat with k1 would order another book.
-        self.ledger.has_effect_under_same_key(repeat.call)
+        // The response is no replay, so an id in it suggests a new order: `{"id": 2}`.
+        if repeat.response.id_and_body().is_some() {
+            return true;
+        }
+        // `{"ok": true}` shows nothing. This third task has no effect whose key could be compared, so the lab assumes
+        // that any idempotency key has protected the repeat.
+        self.ledger.identity(repeat.task).key.is_none()
     }
 
     /// Whether the credited task has no success to confirm its effect, and a repeat of another task could have caused
     /// that effect. For example, the order for the lamp only got a 500.
     fn has_unconfirmed_guess(&self) -> bool {
-        let Ledger { tasks, accounts, .. } = self.ledger;
+        let Ledger { tasks, task_results, .. } = self.ledger;
         let repeated_tasks: HashSet<usize> = self.suspect_repeats().map(|repeat| repeat.task).collect();
         self.tasks_with_guessed_effect().any(|credited_task| {
             // Under a shared key, a success confirms nothing, because it may be a replay of another task's response.
-            let is_confirmed =
-                accounts[credited_task].success_confirms_effect && !tasks.any_other_task_has_same_key(credited_task);
+            let is_confirmed = task_results[credited_task].success_confirms_effect
+                && !tasks.any_other_task_has_same_key(credited_task);
             !is_confirmed && repeated_tasks.iter().any(|repeated_task| *repeated_task != credited_task)
         })
     }
@@ -83,13 +110,14 @@ impl Judge<'_> {
     }
 
     fn tasks_with_guessed_effect(&self) -> impl Iterator<Item = usize> {
-        self.ledger.task_indices().filter(|task| self.ledger.accounts[*task].has_guessed_effect)
+        self.ledger.task_indices().filter(|task| self.ledger.task_results[*task].has_guessed_effect)
     }
 
     /// Whether the credited task may be a read, such as `POST /search`, and the book's repeat got a replay in the same
     /// batch. A replay normally has no effect, but a defective service may write again as it replays.
     ///
-    /// A *batch* is a group of overlapping deliveries, whose effects the lab could only count together.
+    /// A *batch* is a group of overlapping deliveries, whose effects the lab could only count together. Its first
+    /// delivery identifies it.
     fn has_effect_credited_to_read_during_replay(&self) -> bool {
         let ledger = self.ledger;
         let replays = ledger.deliveries.iter().filter(|delivery| {
@@ -113,33 +141,5 @@ impl Judge<'_> {
             && delivery.response.outcome == Outcome::Success
             && !creates_object(delivery)
             && !ledger.attribution.endpoints_with_certain_effect.contains(&ledger.endpoint(delivery.task))
-    }
-
-    /// Whether the book's repeat may have written, but is listed as a third task beside the book and the lamp. That
-    /// happens if the repeat looks different, as with a refreshed access token.
-    fn has_repeat_listed_as_own_task(&self) -> bool {
-        let mut tasks_without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
-        tasks_without_effect.any(|task| {
-            let may_have_written = self
-                .deliveries(task)
-                .any(|delivery| delivery.overlaps_other_task && self.looks_like_new_write(delivery));
-            may_have_written && self.is_attempt_at_other_task(task)
-        })
-    }
-
-    fn is_attempt_at_other_task(&self, task_without_effect: usize) -> bool {
-        // An `Absence` is the reason why a task has no effect.
-        matches!(self.explain_absence(task_without_effect), Absence::Retried)
-    }
-
-    fn looks_like_new_write(&self, repeat: &Delivery) -> bool {
-        let has_idempotency_key = self.ledger.identity(repeat.task).key.is_some();
-        let response_has_object_id = repeat.response.id_and_body().is_some();
-        // A key is assumed to protect a repeat, unless the response shows a new object. A response without an id, such
-        // as `{"ok": true}`, cannot show that.
-        if has_idempotency_key && !response_has_object_id {
-            return false;
-        }
-        repeat.is_success_without_sign_of_replay()
     }
 }

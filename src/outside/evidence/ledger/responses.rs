@@ -2,7 +2,7 @@
 //! file infers them from the responses. A *call* is a request as the client sent it, and a *delivery* is one arrival of
 //! that call at the service.
 //!
-//! | A request gets | Its retry gets | Effects credited to the task's *account* |
+//! | A request gets | Its retry gets | Effects credited to the task |
 //! |---|---|---|
 //! | Order 1 | Order 1 | One |
 //! | Order 1 | Order 2 | Two, unless the retry kept its key |
@@ -35,7 +35,7 @@ impl Ledger {
         }
         // Order 2 after order 1 is a new write. Some MCP tools only answer "sent", which leaves nothing to compare.
         // For those, the lab assumes that each success is an effect.
-        if returned_object == ReturnedObject::New || response.each_success_is_effect {
+        if returned_object == ReturnedObject::DiffersFromEarlier || response.each_success_is_effect {
             self.credit_effect(delivery, Cause::ThisDelivery);
         }
     }
@@ -84,7 +84,7 @@ impl Ledger {
 
         self.credit_effect(delivery, Cause::EarlierRequest);
         // If a task's very first delivery gets a replay, the original is from before this run.
-        if self.accounts[task].deliveries[0] == delivery {
+        if self.task_results[task].deliveries[0] == delivery {
             self.remarks.insert(Remark::EarlierEffect);
         }
     }
@@ -105,7 +105,7 @@ impl Ledger {
             return false;
         }
         // A replay can overtake the original's response. The effect will then be credited when that response arrives.
-        let task_has_other_delivery = self.accounts[task].deliveries.len() > 1;
+        let task_has_other_delivery = self.task_results[task].deliveries.len() > 1;
         let any_response_is_pending = !self.is_idle();
         let original_may_still_respond = task_has_other_delivery && any_response_is_pending;
         !original_may_still_respond
@@ -116,7 +116,7 @@ impl Ledger {
     fn reveals_second_effect(&self, replay: DeliveryId) -> bool {
         let Delivery { call, task, response, .. } = self.deliveries[replay];
         // If this replay is itself the task's first success, there is no earlier object to compare with.
-        let Some(earlier_success) = self.accounts[task].first_success.filter(|first| *first != replay) else {
+        let Some(earlier_success) = self.task_results[task].first_success.filter(|first| *first != replay) else {
             return false;
         };
         let has_key_without_effect =

@@ -6,7 +6,7 @@
 //! | The next delivery | Returns | Its [`ReturnedObject`] |
 //! |---|---|---|
 //! | Task A | Order 1 | `SameAsEarlier` |
-//! | Task A | Order 2 | `New` |
+//! | Task A | Order 2 | `DiffersFromEarlier` |
 //! | Task A | `{"ok": true}` | `Unknown` |
 //! | Task B | Order 1 | `OfOtherTask` |
 //!
@@ -42,8 +42,7 @@ impl Ledger {
         if let Some(object) = response.object_fingerprint() {
             self.returned_objects.insert((task, object));
         }
-        // An account holds what the lab knows about one task.
-        self.accounts[task].first_success.get_or_insert(delivery);
+        self.task_results[task].first_success.get_or_insert(delivery);
         returned_object
     }
 
@@ -59,7 +58,7 @@ impl Ledger {
     fn compare_within_task(&self, delivery: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[delivery];
         // The filter is a precaution, because a delivery is registered again if its client resumes a broken stream.
-        let Some(first) = self.accounts[task].first_success.filter(|first| *first != delivery) else {
+        let Some(first) = self.task_results[task].first_success.filter(|first| *first != delivery) else {
             return ReturnedObject::Unknown;
         };
         let first_response = &self.deliveries[first].response;
@@ -70,7 +69,7 @@ impl Ledger {
         // Second, the response must clearly describe another object than the first success did. After "Created order
         // 1", "Created order 2" does so. "Already done 5 s ago" does not, although its number is unseen too.
         if is_unseen && response.is_distinct_from(first_response) {
-            return ReturnedObject::New;
+            return ReturnedObject::DiffersFromEarlier;
         }
 
         // Two comments may share an `authorId` and differ in their `commentId`. The lab cannot tell which id matters.

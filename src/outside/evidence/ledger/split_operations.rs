@@ -4,8 +4,9 @@
 //! response, and orders "one book". That is two tasks, with one effect each. But if the second request was a retry, it
 //! is a duplicate.
 //!
-//! So the lab looks for a retry of each *failed* task, which is a task whose client received no clear success. It also
-//! looks for a *repeat*, which needs no failure: a job that is started twice sends its order twice.
+//! A client retries only after a *failure*, which means that it received no clear success. So the search starts from
+//! each task like "a book", which failed but took effect. One case needs no failure: a job that is started twice sends
+//! its order twice.
 
 mod failover;
 
@@ -31,29 +32,29 @@ impl Judge<'_> {
     /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
     fn may_have_other_attempt(&self, failed_task: usize) -> bool {
         // A client that probably took its response for a success had no reason to retry. A later task is then suspected
-        // only if it has the same payload or the same key. A `Link` says what the two tasks must share.
+        // only if it has nearly the same request, or the same key.
         if self.only_looked_like_error(failed_task) {
-            return self.links.possible_retry_took_effect(failed_task, Link::SameRouteAndPayload)
-                || self.links.possible_retry_took_effect(failed_task, Link::SameCallerAndKey);
+            return self.links.later_match_took_effect(failed_task, Link::SimilarRequest)
+                || self.links.later_match_took_effect(failed_task, Link::SameCallerAndKey);
         }
-        // After a real failure, the retry may have new words and a new key, so no particular link is required.
-        self.may_itself_be_retry(failed_task) || self.links.any_possible_retry_took_effect(failed_task)
-    }
 
-    /// Whether this failed task may itself be a retry, because it began while an earlier task was waiting for one.
-    fn may_itself_be_retry(&self, failed_task: usize) -> bool {
+        // The failed task may be "a book". Its retry may have new words and a new key.
+        if self.links.possible_retry_took_effect(failed_task) {
+            return true;
+        }
+
+        // Or the failed task may be "one book": "a book" times out, "one book" times out, and "a book" is resent and
+        // succeeds. "A book" no longer counts as failed, so this pair can only be found by looking back.
         let task = &self.ledger.tasks.all[failed_task];
-        // The user can tell the lab to group requests by a field such as `order_id`. The value of that field is the
-        // task's `name`. A reworded retry keeps its order ID and stays in its task, so a named task is not suspected.
-        task.follows_failure && task.identity.name.is_none()
+        // If the requests named their operation, as by an `order_id`, both wordings would have been one task.
+        task.began_after_unresolved_failure && task.identity.name.is_none()
     }
 
     /// Whether a task's only response was probably a success, although its body read like an error. For example,
     /// a 201 returns a new support ticket that mentions a timeout, and the service's count of effects rises by one.
     fn only_looked_like_error(&self, task: usize) -> bool {
         let ledger = self.ledger;
-        // A delivery is one arrival of a request at the service.
-        let [only_delivery] = ledger.accounts[task].deliveries[..] else { return false };
+        let [only_delivery] = ledger.task_results[task].deliveries[..] else { return false };
         let delivery = &ledger.deliveries[only_delivery];
         let status = delivery.response.status;
 
@@ -61,9 +62,11 @@ impl Judge<'_> {
         if !is_ambiguous_2xx {
             return false;
         }
-        // "201 Created" is a success whatever its body says. For any other 2xx, compare with the endpoint's other
-        // responses. If the endpoint reports its successes clearly, a body that reads like an error probably is one.
-        if status != Some(201) && self.endpoints_with_clear_success.contains(&ledger.endpoint(task)) {
+        // If the endpoint has answered another request with a clear `200 {"id": 1}`, then `200 {"error": "timeout"}`
+        // probably means what it says. Only "201 Created" outweighs such a body.
+        let is_probably_real_error =
+            status != Some(201) && self.endpoints_with_clear_success.contains(&ledger.endpoint(task));
+        if is_probably_real_error {
             return false;
         }
 
@@ -78,7 +81,7 @@ impl Judge<'_> {
     /// time. So look for two requests whose hashes are equal without those parts.
     fn may_have_run_job_twice(&self) -> bool {
         let mut seen = HashSet::new();
-        let mut requests = self.tasks_with_effect().map(|task| self.ledger.identity(task));
-        requests.any(|request| !seen.insert(request.rerun_fingerprint_without_run_ids()))
+        let mut identities = self.tasks_with_effect().map(|task| self.ledger.identity(task));
+        identities.any(|identity| !seen.insert(identity.rerun_fingerprint_without_run_ids()))
     }
 }

@@ -9,7 +9,7 @@ use super::judge::Judge;
 use super::links::Link;
 
 impl Judge<'_> {
-    pub(super) fn needs_test(&self, task: usize) -> bool {
+    pub(super) fn is_untested(&self, task: usize) -> bool {
         if self.ledger.tasks.all[task].was_faulted || self.resends_faulted_request(task) {
             return false;
         }
@@ -26,22 +26,20 @@ impl Judge<'_> {
             return false;
         }
 
-        // A task with an effect needs a test, unless it looks like the retry of the attempt that the fault hit.
+        // A task with an effect is untested, unless it looks like the retry of the attempt that the fault hit.
         !self.follows_faulted_attempt(task)
     }
 
-    /// Whether this task sends the same request as a task that was hit by a fault, and failed. A [`Link`] says which
-    /// parts of the two requests must be equal. Free-text fields such as `note` may always differ.
+    /// Whether this task resends the request of a task that was hit by a fault, and failed. The two requests must be
+    /// *similar*: equal in route and payload, apart from free text such as a `note`.
     fn resends_faulted_request(&self, task: usize) -> bool {
-        // A task's *name* is a value that identifies its operation, such as an order number in a header.
         let link = if self.ledger.identity(task).name.is_some() {
-            // For example, order 7 is resent with a refreshed token. The new token looks like another caller, so the
-            // lab lists a second task. This link compares the names too, and so shows that both tasks are order 7.
-            Link::SameKeyRouteAndPayload
+            // The request names its operation, say order 7. A retry keeps that name and any idempotency key, even if
+            // a refreshed access token makes it look like another caller.
+            Link::SimilarRequestWithSameKeyAndName
         } else {
-            // For example, an order is resent with a new key and a reworded `note`, so the lab lists a second task.
-            // Without an order number, only the caller's credentials tell this retry from another customer's order.
-            Link::SameCallerRouteAndPayload
+            // Without a name, only the caller's credentials tell a retry from another customer's order.
+            Link::SimilarRequestFromSameCaller
         };
         self.links.matches_failed_task_with_fault(task, link)
     }

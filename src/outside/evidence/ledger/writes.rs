@@ -87,7 +87,7 @@ impl Ledger {
 
     /// Whether the effects that were credited to a task are certainly its own.
     fn has_certain_credit(&self, task: usize) -> bool {
-        !self.accounts[task].has_guessed_effect
+        !self.task_results[task].has_guessed_effect
     }
 
     /// Whether `task` may be the real cause of the effect that was credited to `write`.

@@ -23,7 +23,7 @@ use serde_json::{Map, Value};
 
 use super::echoes::{Echo, KnownSecrets};
 use super::names::{self, Secrecy};
-use super::{Masker, UNNUMBERED_MASK, declared, scan, shapes};
+use super::{Masker, Mode, UNNUMBERED_MASK, declared, scan, shapes};
 use crate::evidence::{Fingerprint, fields};
 
 /// Idempotency keys stay readable where a text quotes them. A pass remembers at most this many keys for that purpose.
@@ -123,7 +123,7 @@ impl<'a> Pass<'a> {
 
     /// Masks only the declared secrets.
     pub(crate) fn mask_declared(&mut self, text: &mut String) {
-        if let (Stage::Replacing(_), Some(declared)) = (&self.stage, &self.masker.declared) {
+        if let (Stage::Replacing(_), Mode::Strict(declared)) = (&self.stage, &self.masker.mode) {
             *text = declared.replace(text, UNNUMBERED_MASK);
         }
     }

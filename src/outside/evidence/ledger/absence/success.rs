@@ -80,8 +80,8 @@ impl Judge<'_> {
             return self.links.possible_original_took_effect(task, Link::SameName);
         }
         // There is no name to compare, so any task for which the client had no success could be the original.
-        let began_while_retry_was_due = self.ledger.tasks.all[task].follows_failure;
-        began_while_retry_was_due || self.links.possible_original_took_effect(task, Link::AnyTask)
+        self.ledger.tasks.all[task].began_after_unresolved_failure
+            || self.links.possible_original_took_effect(task, Link::AnyTask)
     }
 
     /// For example, this task orders "a book" and is delayed. The client times out, and "one book" takes effect first.
@@ -91,7 +91,7 @@ impl Judge<'_> {
             return false;
         }
         let link = if self.ledger.identity(task).name.is_some() { Link::SameName } else { Link::AnyTask };
-        self.links.possible_retry_took_effect(task, link)
+        self.links.later_match_took_effect(task, link)
     }
 
     /// A task got only replays. The doubt depends on where their original response came from.

@@ -108,7 +108,7 @@ impl Ledger {
 
         let is_queued_by_service = outcome == Outcome::Accepted;
         if self.has_effect(delivery.task) {
-            if delivery.returned_object == ReturnedObject::New {
+            if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
                 return Claim::NewObject;
             }
             return if is_in_current_batch || is_queued_by_service { Claim::Repeat } else { Claim::OldRepeat };

@@ -21,7 +21,7 @@ impl Ledger {
         let Delivery { call, returned_object, .. } = self.deliveries[repeat];
         let looks_like_second_write = match returned_object {
             // The first attempt got order 1, and the retry got order 2.
-            ReturnedObject::New => true,
+            ReturnedObject::DiffersFromEarlier => true,
             ReturnedObject::SameAsEarlier | ReturnedObject::OfOtherTask => false,
             // The response shows nothing, but a retry without its original key probably wrote again.
             ReturnedObject::Unknown => !self.tasks.calls[call].reuses_first_calls_key,

@@ -1,7 +1,8 @@
 //! Revises a run's doubts once the lab knows how many effects the client intended.
 //!
-//! A [`Doubt`] makes the verdict unknown. "Was this request a retry or a second order?" is answered by the intended
-//! number. "Will queued work still take effect?" is not. A [`Remark`] is only a note beside the verdict.
+//! A [`Doubt`] makes the verdict unknown, whereas a [`Remark`] is only a note beside the verdict. The intended number
+//! removes some doubts, such as whether a request was a retry or a second order. It cannot remove others, such as
+//! whether queued work will still take effect.
 //!
 //! The number comes from the user's `--expect`, or from a run without a fault. `--expect` removes more doubts.
 //!
@@ -25,10 +26,11 @@ impl Judge<'_> {
 
         assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
 
+        // Look for a reason to distrust the total. One is enough to make the verdict unknown.
         if let Some(doubt) = self.doubt_about_low_total(intended) {
             assessment.doubts.insert(doubt);
         } else {
-            self.report_surplus_ids(intended, assessment);
+            self.compare_response_ids_with_count(intended, assessment);
         }
     }
 
@@ -40,7 +42,7 @@ impl Judge<'_> {
             // These ask how many effects the client meant to have, which the number answers.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
             // The responses suggest more writes than were counted. The count is normally believed over the responses.
-            // If it is unreliable, `report_surplus_ids` can raise this doubt again.
+            // If it is unreliable, `compare_response_ids_with_count` can raise this doubt again.
             Doubt::CountIncomplete => false,
             // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,
@@ -52,7 +54,7 @@ impl Judge<'_> {
             Doubt::UncountedWrite | Doubt::Refused => !is_stated_by_user,
             // The service has queued work. That work may still supply a missing effect. It may also add a duplicate,
             // unless the lab has waited for `--settle`, which is the longest time that the work can take.
-            Doubt::Unsettled => !(is_total_reached && self.ledger.is_settled),
+            Doubt::Unsettled => !is_total_reached || !self.ledger.is_settled,
             // A replay from an earlier run can only explain a total that is too low.
             Doubt::StaleKey => !is_total_reached,
             // The total itself is uncertain: the lab had no count, or the count went down during the run.
@@ -64,12 +66,14 @@ impl Judge<'_> {
         }
     }
 
-    /// For example, the book's order gets "202 Accepted" as job 1, and its retry as job 2. The lab credits no effect to
-    /// the retry, and one to the lamp. But that effect may be job 2's, so two books would pass for a book and a lamp.
+    /// Whether the service queued a retry as a second job, and the lab credited no effect to that job.
+    ///
+    /// Suppose that a client orders a book and a lamp. The book gets "202 Accepted" as job 1, and its retry as job 2.
+    /// The lab counts two effects, and credits them to job 1 and the lamp. But they may be the books of jobs 1 and 2.
     fn queued_retry_may_hide_in_total(&self) -> bool {
         self.ledger.deliveries.iter().any(|delivery| {
-            let is_second_job =
-                delivery.response.outcome == Outcome::Accepted && delivery.returned_object == ReturnedObject::New;
+            let is_second_job = delivery.response.outcome == Outcome::Accepted
+                && delivery.returned_object == ReturnedObject::DiffersFromEarlier;
             is_second_job && delivery.effects == 0
         })
     }
@@ -93,22 +97,22 @@ impl Judge<'_> {
 
     fn may_be_replayed_from_earlier_run(&self, task: usize) -> bool {
         let ledger = self.ledger;
-        let succeeded_without_effect = ledger.accounts[task].first_success.is_some() && !ledger.has_effect(task);
+        let succeeded_without_effect = ledger.task_results[task].first_success.is_some() && !ledger.has_effect(task);
         succeeded_without_effect && ledger.took_effect_in_earlier_run(task)
     }
 
     /// Suppose that the responses to one task have ids 1 and 2, but the service's count rose by only one. The count may
     /// have missed a duplicate. But some services give every response a new id, so a reliable count is believed.
-    fn report_surplus_ids(&self, intended: usize, assessment: &mut Assessment) {
+    fn compare_response_ids_with_count(&self, intended: usize, assessment: &mut Assessment) {
         // There is no count with which to compare the ids.
         if self.ledger.infers_effects_from_responses() {
             return;
         }
-        // Each task with surplus ids yields `CountIncomplete`, or `Unsettled` if the service has queued its work.
+        // A task with more ids than effects yields `CountIncomplete`. If the service has queued its work, the task
+        // yields `Unsettled` instead, or no doubt once the lab has waited for `--settle`.
         let doubts = || self.tasks_with_effect().filter_map(|task| self.doubt_about_further_effects(task));
 
         if !self.is_count_reliable() {
-            // One doubt is enough to make the verdict unknown.
             assessment.doubts.extend(doubts().next());
         }
         // A run with the right total may pass, so tell the user about the ids.
@@ -121,6 +125,6 @@ impl Judge<'_> {
     fn is_count_reliable(&self) -> bool {
         let ledger = self.ledger;
         let may_lag = ledger.attribution.service_writes_late && !ledger.is_settled;
-        !may_lag && !ledger.accounts.iter().any(|account| account.has_guessed_effect)
+        !may_lag && !ledger.task_results.iter().any(|task_result| task_result.has_guessed_effect)
     }
 }

@@ -14,8 +14,7 @@
 //! | `--expect 2` | Two books, and nothing else was ordered | No |
 //! | `--expect 3` | Two books | No: the run is reported for the effect that it lacks |
 //!
-//! A task's effects are in its *account*. If the service's count rose while two tasks were running, the lab had to
-//! *guess* which of them owns the effect.
+//! If the service's count rose while two tasks were running, the lab had to *guess* which task owns the effect.
 
 use std::cmp::Ordering;
 use std::collections::HashSet;
@@ -43,21 +42,21 @@ impl Judge<'_> {
     /// Whether two effects, neither of them guessed, share one request, one idempotency key or one *name*. A name is
     /// the value by which the user identifies an operation, such as the order number under `--key order_id`.
     pub(super) fn has_duplicate_within_one_operation(&self) -> bool {
-        let Ledger { tasks, accounts, .. } = self.ledger;
-        tasks.all.iter().zip(accounts).any(|(task, account)| {
-            let is_one_operation = account.has_duplicate_under_one_call_or_key || task.identity.is_named_by_user();
-            account.is_duplicated && is_one_operation && !account.has_guessed_effect
+        let Ledger { tasks, task_results, .. } = self.ledger;
+        tasks.all.iter().zip(task_results).any(|(task, task_result)| {
+            let is_one_operation = task_result.has_duplicate_under_one_call_or_key || task.identity.is_named_by_user();
+            task_result.is_duplicated && is_one_operation && !task_result.has_guessed_effect
         })
     }
 
     /// Whether one task has two effects while another operation has none: two books, and no lamp.
     fn duplicate_replaced_other_operation(&self) -> bool {
         let run_has_bulk_request = self.ledger.any_request_had_several_effects();
-        let has_credible_duplicate = self.ledger.accounts.iter().any(|account| {
+        let has_credible_duplicate = self.ledger.task_results.iter().any(|task_result| {
             // A bulk request, such as one for a pen and a cup, has an effect for each item. If the lab had to guess, it
             // may have mistaken the cup for a second book.
-            let may_be_bulk_item = run_has_bulk_request && account.has_guessed_effect;
-            account.is_duplicated && !may_be_bulk_item
+            let may_be_bulk_item = run_has_bulk_request && task_result.has_guessed_effect;
+            task_result.is_duplicated && !may_be_bulk_item
         });
         has_credible_duplicate && self.has_operation_without_effect()
     }
@@ -80,8 +79,8 @@ impl Judge<'_> {
             return false;
         }
         // A client retries after a failure, or while its first attempt is still running.
-        let is_retry_due =
-            task.follows_failure || self.deliveries(task_index).any(|delivery| delivery.overlaps_other_task);
+        let is_retry_due = task.began_after_unresolved_failure
+            || self.deliveries(task_index).any(|delivery| delivery.overlaps_other_task);
         is_retry_due && self.ledger.tasks.earlier_task_has_same_key(task_index)
     }
 

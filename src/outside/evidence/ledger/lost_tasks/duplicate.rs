@@ -42,7 +42,7 @@ impl Judge<'_> {
     fn has_deduplicated_retry(&self, task: usize) -> bool {
         let ledger = self.ledger;
         // If the lab only guessed that the failed task caused its effect, that effect may really be the retry's.
-        if ledger.accounts[task].has_guessed_effect {
+        if ledger.task_results[task].has_guessed_effect {
             return false;
         }
         let next = task + 1;

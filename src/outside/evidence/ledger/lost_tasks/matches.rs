@@ -3,7 +3,8 @@
 //!
 //! For example, an order takes effect but *fails for its client*, which sees no success. The client resends it with a
 //! refreshed token, and the service deduplicates it. The lab lists that retry as a second task, without an effect. But
-//! its key and payload match the first task's. A [`Link`] says which parts must match.
+//! its key and payload match the first task's. A [`Link`] says which parts must match. Two requests are *similar*
+//! if they have the same route and payload, apart from free text such as a `note`.
 
 use crate::evidence::Outcome;
 use crate::evidence::ledger::ReturnedObject;
@@ -35,18 +36,17 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether this task failed, and a later task with the same payload took effect. The later task must also have the
-    /// same route or the same key.
+    /// Whether this task failed, and a later task took effect that has a similar request, or the same key and payload.
     fn its_retry_took_effect(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task)
-            && (self.links.possible_retry_took_effect(task, Link::SameRouteAndPayload)
-                || self.links.possible_retry_took_effect(task, Link::SameKeyAndPayloadOnAnyRoute))
+            && (self.links.later_match_took_effect(task, Link::SimilarRequest)
+                || self.links.later_match_took_effect(task, Link::SameKeyAndPayloadOnAnyRoute))
     }
 
     /// Whether this task is a deduplicated retry: it matches a task that failed for its client, but took effect.
     fn its_first_attempt_took_effect(&self, task: usize, no_tasks_share_an_id: bool) -> bool {
         // These links compare the idempotency key, or a name such as the order number. Either identifies an operation.
-        let strong_links = [Link::SameKeyRouteAndPayload, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
+        let strong_links = [Link::SimilarRequestWithSameKeyAndName, Link::SameKeyAndPayloadOnAnyRoute, Link::SameName];
         if strong_links.into_iter().any(|link| self.links.possible_original_took_effect(task, link)) {
             return true;
         }
@@ -58,7 +58,7 @@ impl Judge<'_> {
         if received_new_id {
             return false;
         }
-        self.links.possible_original_took_effect(task, Link::SameCallerRouteAndPayload)
+        self.links.possible_original_took_effect(task, Link::SimilarRequestFromSameCaller)
     }
 
     /// Whether the service never returned the same object, such as order 1, to two tasks.

@@ -8,7 +8,7 @@
 //! 3. "A lamp" takes effect.
 //!
 //! Task 2 has no effect, and yet nothing is lost. The lab guesses that from signs such as the task's idempotency key,
-//! or its position right after a failure.
+//! or its position right after a failure. A [`Link`] says what a task must have in common with its other attempt.
 
 use std::collections::HashSet;
 
@@ -24,20 +24,49 @@ impl Judge<'_> {
             return tasks;
         }
 
-        // If both effects came from nearly the same words, the lamp is probably lost. A task then needs more evidence
-        // to pass for a rewording: it must also have the idempotency key of an earlier task.
-        let must_reuse_key = self.nearly_same_words_took_effect_twice();
+        // If both effects came from nearly the same words, the lamp is probably lost. A task with a new idempotency
+        // key, or with none, is then not excused either.
+        let is_loss_likely = self.nearly_same_words_took_effect_twice();
         let has_constant_key = self.has_constant_key();
-        let may_be_rewording = |task| {
-            if must_reuse_key && !self.ledger.tasks.earlier_task_has_same_key(task) {
-                return false;
+        tasks.retain(|&task| {
+            if is_loss_likely && !self.ledger.tasks.earlier_task_has_same_key(task) {
+                return true;
             }
-            self.may_be_first_wording(task)
-                || self.key_suggests_retry(task, has_constant_key)
-                || self.position_or_response_suggests_retry(task)
-        };
-        tasks.retain(|task| !may_be_rewording(*task));
+            !self.may_be_rewording(task, has_constant_key)
+        });
         tasks
+    }
+
+    fn may_be_rewording(&self, task: usize, has_constant_key: bool) -> bool {
+        let ledger = self.ledger;
+        // The task may be the first wording: "a lamp" fails without an effect, and "one lamp" then takes effect.
+        if ledger.failed_for_client(task) && self.links.possible_retry_took_effect(task) {
+            return true;
+        }
+
+        // "One book" has the key of the failed "a book". That suggests a retry even if "one book" is rejected. But a
+        // client with a constant key sends it with new orders too, so the key's latest use must then have failed.
+        let is_key_meaningful = !has_constant_key || ledger.tasks.all[task].reuses_key_of_failed_call;
+        if is_key_meaningful && self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
+            return true;
+        }
+
+        // Requests that name their operation, as by an order number, are grouped by that name whatever their words.
+        // A retry would have joined the task of "a book", so the remaining signs do not apply.
+        if ledger.identity(task).name.is_some() {
+            return false;
+        }
+        // "One book" comes right after the failed "a book". Tasks are numbered in order of arrival.
+        if task > 0 && ledger.failed_for_client(task - 1) {
+            return true;
+        }
+        // "One book" receives the order that "a book" created.
+        if self.got_response_of_other_task(task) {
+            return true;
+        }
+        // "One book" succeeds without an effect under a used key, as a deduplicated retry does. A lost lamp under a
+        // constant key would look the same, but such a success cannot prove the loss.
+        ledger.tasks.earlier_task_has_same_key(task) && !ledger.failed_for_client(task)
     }
 
     fn same_words_took_effect_twice(&self) -> bool {
@@ -47,43 +76,9 @@ impl Judge<'_> {
     /// Whether a failed task took effect, and so did a later task that differs only in a `note` or a UUID.
     fn nearly_same_words_took_effect_twice(&self) -> bool {
         self.failed_tasks_with_effect().any(|task| {
-            // A `Link` says what the two tasks must share. The first link compares payloads without their free text,
-            // and so allows for a changed `note`.
-            self.links.possible_retry_took_effect(task, Link::SameCallerRouteAndPayload)
-                || self.links.possible_retry_took_effect(task, Link::SameExceptUuids)
+            self.links.later_match_took_effect(task, Link::SimilarRequestFromSameCaller)
+                || self.links.later_match_took_effect(task, Link::SameExceptUuids)
         })
-    }
-
-    /// Whether the task may be a first attempt whose reworded retry took effect. For example, "a lamp" fails without an
-    /// effect, and "one lamp" then takes effect.
-    fn may_be_first_wording(&self, task: usize) -> bool {
-        self.ledger.failed_for_client(task) && self.links.any_possible_retry_took_effect(task)
-    }
-
-    /// Whether the task has the idempotency key of a failed task that took effect.
-    fn key_suggests_retry(&self, task: usize, has_constant_key: bool) -> bool {
-        // A client with one key for everything gives that key to new orders too. For such a client, the key suggests a
-        // retry only if the previous request with that key failed.
-        if has_constant_key && !self.ledger.tasks.all[task].follows_failure_under_key {
-            return false;
-        }
-        self.links.possible_original_took_effect(task, Link::SameCallerAndKey)
-    }
-
-    /// Whether the task comes right after a failed task, or got the kind of response that a retry gets.
-    fn position_or_response_suggests_retry(&self, task_index: usize) -> bool {
-        let task = &self.ledger.tasks.all[task_index];
-        // A name is a value that identifies an operation, such as an order number. A retry would have kept its name,
-        // and joined the earlier task instead of starting this one.
-        if task.identity.name.is_some() {
-            return false;
-        }
-        // Tasks are numbered in order of arrival.
-        let has_previous_task_failed = task_index > 0 && self.ledger.failed_for_client(task_index - 1);
-        // A success without an effect, under a key that was used before, is what a deduplicated retry gets.
-        let looks_deduplicated =
-            self.ledger.tasks.earlier_task_has_same_key(task_index) && !self.ledger.failed_for_client(task_index);
-        has_previous_task_failed || self.got_response_of_other_task(task_index) || looks_deduplicated
     }
 
     /// Whether a client seems to use one key for everything: several of its tasks took effect under the same key.
@@ -113,7 +108,7 @@ impl Judge<'_> {
             let Some(original) = tasks.all[task].identity.caller_key_and_payload() else { return false };
             let has_same_key_and_payload = next.identity.caller_key_and_payload() == Some(original);
             // A request that was sent before the client had seen any failure is not a retry.
-            has_same_key_and_payload && next.follows_failure && self.ledger.has_effect(task + 1)
+            has_same_key_and_payload && next.began_after_unresolved_failure && self.ledger.has_effect(task + 1)
         })
     }
 }

@@ -5,7 +5,8 @@
 //! 3. The client retries its first order in other words, as "one book". The retry has no effect.
 //!
 //! The lab lists the three wordings as three tasks. It would take "one book" for a retry if that task came right after
-//! the failure, but "lamp" is in between. This file looks for weaker signs of a retry, which make the verdict unknown.
+//! the failure, but "lamp" is in between. This file looks for weaker signs of a retry, which make the verdict unknown:
+//! the key of a failed request, a client that runs operations concurrently, a rejection under a used key, or a replay.
 
 use std::collections::HashSet;
 
@@ -16,7 +17,8 @@ use crate::evidence::ledger::links::Link;
 impl Judge<'_> {
     pub(super) fn all_have_weak_sign_of_retry(&self, seemingly_lost: &[usize]) -> bool {
         let each_effect_has_own_key = self.each_effect_has_own_key();
-        // A retry needs no effect if its original, like "book", failed but took effect.
+        // An *original* is a task like "book", which failed but took effect. A retry must come after some original.
+        // Tasks are numbered in order of arrival, so it is enough to compare with the first.
         let first_original = self.failed_tasks_with_effect().next();
         let first_concurrent_original = self
             .failed_tasks_with_effect()
@@ -35,7 +37,7 @@ impl Judge<'_> {
             }
 
             // If the client runs several operations at the same time, "lamp" can come between an original and its
-            // retry. Any later task may then be the retry. Tasks are numbered in order of arrival.
+            // retry. Any later task may then be the retry.
             if first_concurrent_original.is_some_and(|original| original < task) {
                 return true;
             }
@@ -49,10 +51,12 @@ impl Judge<'_> {
     }
 
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        let has_key_of_original = self.links.possible_original_took_effect(task, Link::SameCallerAndKey);
-        // A single request can fail although its task succeeds through another request. Its key counts as well.
-        let previous_request_with_key_failed = self.ledger.tasks.all[task].follows_failure_under_key;
-        has_key_of_original || previous_request_with_key_failed
+        // "One book" has the key of "book", for which the client never received a success.
+        if self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
+            return true;
+        }
+        // Or "book" had timed out when "one book" reused its key, but an identical retry of "book" succeeded later.
+        self.ledger.tasks.all[task].reuses_key_of_failed_call
     }
 
     /// A retry can be rejected for its key. Suppose that a client uses one key for everything, and that the service

@@ -47,7 +47,7 @@ impl Judge<'_> {
         let tasks = self.tasks_with_effect().map(|task| &self.ledger.tasks.all[task]);
         for task in tasks.filter(|task| task.identity.is_named_by_user()) {
             let is_repeat = !seen.insert((task.identity.name, task.identity.payload.stable));
-            if is_repeat && task.follows_failure {
+            if is_repeat && task.began_after_unresolved_failure {
                 return true;
             }
         }
@@ -65,7 +65,9 @@ impl Judge<'_> {
             // First try this task as B, against the earlier tasks.
             let began_before_last_call_of =
                 |pattern: &RetryPattern| last_call_by_pattern.get(pattern).is_some_and(|last| task.first_call < *last);
-            if task.follows_failure && (began_before_last_call_of(&same_key) || began_before_last_call_of(&any_key)) {
+            if task.began_after_unresolved_failure
+                && (began_before_last_call_of(&same_key) || began_before_last_call_of(&any_key))
+            {
                 return true;
             }
 

@@ -8,8 +8,14 @@
 //! The heading names a [`List`], and each line is `phrase | example`. This example must contain "timed out", and the
 //! reader must classify it as [`Rule::Timeout`]. Each rule belongs to a broader [`Kind`], such as `Success`.
 //!
-//! The `read_*` helpers classify an example. `read_flagged` takes it as a result of the tool `pay` with the flag
-//! `"isError": true`, `read_unflagged` as one without, `read_logged` as a result in a log, and `read_http` as a body.
+//! Four helpers classify an example, each in another setting:
+//!
+//! - `read_flagged`: a result of the tool `pay` that has the flag `"isError": true`.
+//! - `read_unflagged`: a result of that tool without the flag.
+//! - `read_logged`: a tool's result in a log.
+//! - `read_http`: the body of an HTTP response.
+//!
+//! A rule is *ambiguous* if the call may have succeeded unseen, as after a timeout.
 
 use super::super::phrases::{self, List};
 use super::*;
@@ -48,9 +54,10 @@ fn has_expected_reading(list: List, example: &str) -> bool {
     let flagged = read_flagged(example);
     let unflagged = read_unflagged(example);
     let both_are = |rule| flagged == rule && unflagged == rule;
+    // In the examples below, [brackets] mark the list's phrase within a longer text.
     match list {
         // --- Failures that are recognised even without the flag ---
-        // "The request timed out", or just "Timeout".
+        // "The request [timed out]", or just "Timeout".
         List::Timeout | List::BareTimeout => both_are(Rule::Timeout),
         List::Disconnect => both_are(Rule::Disconnect),
         List::ServerError => both_are(Rule::ServerError(500)),
@@ -59,15 +66,16 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::UnknownOutcome => both_are(Rule::UnknownOutcome),
         // "HTTP 404". A rule is called `Relayed` if the tool passes on an error from the service behind it.
         List::Status => matches!(unflagged, Rule::RelayedRefusalStatus(_) | Rule::ServerError(_)),
+        // A text that opens by announcing an error: "[fatal]: bad revision".
         List::ErrorOpening => unflagged.kind() == Kind::OrdinaryError,
 
         // --- Phrases that classify a flagged error ---
-        // "Keeps timing out" and "statement timeout".
+        // "[Gave up waiting] for the lock" and "statement [timeout]".
         List::Wait | List::TimeoutWord => flagged == Rule::Timeout,
         List::Aborted => flagged == Rule::Aborted,
         // "EOF", or a channel ("socket") together with a break ("reset").
         List::Network | List::Channel | List::Break => flagged == Rule::Disconnect,
-        // "The bank gave a 502".
+        // "The bank gave a [502]".
         List::StatusNumber => matches!(flagged, Rule::ServerError(_)),
         List::Uncertainty => flagged == Rule::UnknownOutcome,
         List::InvalidOutput => flagged == Rule::InvalidOutput,
@@ -77,24 +85,24 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::GenericError => flagged == Rule::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         List::HttpBodyPrefix => flagged == Rule::ErrorWithoutCause,
-        // "Invalid amount".
+        // "[Invalid] amount". An apparent refusal reads as if the tool declined the call, but does not prove that
+        // nothing happened.
         List::Refusal => flagged == Rule::ApparentRefusal,
         // Only a log can show that the harness did not run a call.
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
 
-        // --- Was the payment sent before a connection failed? Each list's phrase is in [brackets]. ---
+        // --- Was the payment sent before a connection failed? ---
         // "[Connection refused]": the payment was not sent.
         List::ConnectTimeout | List::NotConnected => flagged == Rule::RelayedNotSent,
         // "Could not [reach] the bank: connection refused": the payment was not sent.
         List::MainRequestVerb => flagged == Rule::RelayedNotSent,
-        // "[Could not] send the receipt: connection refused": a later step failed. The refusal is only apparent,
-        // because the payment may have been made.
+        // "[Could not] send the receipt: connection refused": a later step failed, so the payment may have been made.
         List::FailedTo => flagged == Rule::ApparentRefusal,
         // "Connection refused [after charging] the card": the payment may have been made here too.
         List::Sequence => flagged == Rule::ApparentRefusal,
 
         // --- Phrases that cancel another match ---
-        // "No error found" and "timeout set to 30" are not failures.
+        // "[No error] found" and "[timeout set] to 30" are not failures.
         List::Denial | List::Setting => unflagged.kind() == Kind::Success,
         // "Missing required argument: timeout" is not a timeout, and "line 502" is not a status.
         List::Input | List::Position => flagged.kind() == Kind::OrdinaryError,
@@ -123,7 +131,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         // A member such as `code` gives the cause of a failure. In all the examples, that cause is a timeout:
         // `{"ok":false,"code":"ETIMEDOUT"}`.
         List::ErrorDetail => unflagged == Rule::Timeout,
-        // `{"status":"unknown"}` is ambiguous, which means that the call may have succeeded unseen.
+        // `{"status":"unknown"}`.
         List::UnknownState => unflagged.is_ambiguous(),
         // The examples of these lists all report a failure, even under HTTP 200. The examples for `SuccessFlag` do so
         // by setting the flag to false: `{"ok":false}`.
