@@ -116,8 +116,8 @@ impl App {
     }
 
     fn pause_for_popup(&mut self) {
-        // No clock moves while a popup is open, so this only decides what happens after the popup closes. A lesson
-        // page plays on by itself. Any other screen stays paused.
+        // No playback advances while a popup is open, so this only decides what happens after the popup closes. A
+        // lesson page plays on by itself. Any other screen stays paused.
         if !self.is_on_lesson_page() {
             self.player.pause();
         }

@@ -18,8 +18,8 @@ use crate::screens::challenges::actions::{self as challenges, Graded};
 use crate::screens::reply::SaveRequest;
 
 impl App {
-    /// Starts the tasks that the current screen needs. The tasks of other screens are cancelled until the user returns
-    /// to them.
+    /// Starts the task of the open screen, and cancels the tasks of the screens that the user has left. A cancelled
+    /// task starts again when the user returns to its screen.
     pub(super) fn update_background_tasks(&mut self) {
         // The Why screen has no task, but its state is needed only while that screen is drawn.
         if self.drawn_view() != View::Why {
@@ -31,24 +31,24 @@ impl App {
             if is_advising {
                 advising.start_search_with(&self.spawner);
             } else {
-                // Suspend the search.
                 advising.search_mut().leave();
             }
         }
 
-        if self.view() == View::Search {
-            let appearance = self.appearance();
-            let search_screen = &mut self.evidence;
-            // The map is cached, and is computed again if the current run differs from this run.
-            let last_mapped_run = &mut self.advice_and_map.last_mapped_run;
+        let is_searching = self.view() == View::Search;
+        let appearance = self.appearance();
+        let Self { evidence: search_screen, advice_and_map, place, spawner, .. } = self;
+        if is_searching {
+            // The Map tab keeps its plot for as long as `current_run` equals `last_mapped_run`.
+            let current_run = place.grid.current_spec();
             search_screen.start_tab_unless_cached(
-                self.place.grid.current_spec(),
-                last_mapped_run,
+                current_run,
+                &mut advice_and_map.last_mapped_run,
                 appearance,
-                &self.spawner,
+                spawner,
             );
         } else {
-            self.search_screen_mut().suspend_task();
+            search_screen.suspend_task();
         }
     }
 
@@ -80,18 +80,18 @@ impl App {
         self.challenges().grading.submission_run_count().is_some()
     }
 
-    /// Records the results of the challenge's searches that have ended.
+    /// Records the results of the level's searches that have ended.
     pub(super) fn collect_grades(&mut self) {
         while self.awaits_grade_or_par()
             && let Some(finished) = self.analysis.challenges.grading.poll()
         {
-            // A level keeps the player's strategy in the scenario editor, whose state is `edit`.
-            let Analysis { challenges, edit, .. } = &mut self.analysis;
-            let graded = edit.as_mut().and_then(|edit| challenges::apply_finished_search(challenges, edit, finished));
+            // The player's strategy is in the scenario editor.
+            let Analysis { challenges, edit: Some(editor), .. } = &mut self.analysis else { continue };
+            let graded = challenges::apply_finished_search(challenges, editor, finished);
             let Some(Graded { grade, editor_has_counterexample, failure_outside_moves }) = graded else { continue };
 
-            // Grading first tries the level's *moves*, which are the faults that it offers. If they break the fix,
-            // they have already been added to the run in the editor.
+            // Grading first tries the level's *moves*, which are the faults that the level offers. If a lost response
+            // breaks the fix, for example, `apply_finished_search` adds that fault to the run in the editor.
             if editor_has_counterexample {
                 self.show_edited();
             }
@@ -118,8 +118,8 @@ impl App {
 
     /// The tasks of Search, Map and Advice. Grading is polled separately, by `collect_grades`.
     pub(super) fn background_searches(&mut self) -> impl Iterator<Item = &mut dyn AnyTask> {
-        let advising = self.analysis.advising.iter_mut().map(|advising| advising.search_mut() as &mut dyn AnyTask);
-        let search_screen = &mut self.evidence;
+        let Self { evidence: search_screen, analysis, .. } = self;
+        let advising = analysis.advising.iter_mut().map(|advising| advising.search_mut() as &mut dyn AnyTask);
         search_screen.tasks().into_iter().chain(advising)
     }
 }

@@ -1,18 +1,9 @@
-//! The size of the letters in which a verdict and a headline are shown.
+//! Enlarges two pieces of text, so that an audience can read them. One key switches large type on and off for both.
 //!
-//! A run's verdict appears either as a *bar* of ordinary text, or as a taller *banner*. The run screen chooses between
-//! them. For example, it shows a bar until the run has finished. This module chooses the banner's [`LetterSize`]:
-//! `Normal` is ordinary text, and `Large` and `Huge` are drawn with block characters.
-//!
-//! A headline is enlarged in another way: some terminals can draw a whole line in *double size*.
-//!
-//! `App::big` holds the user's choice:
-//!
-//! | `big` | Verdict | Headline |
-//! |---|---|---|
-//! | `None` (no choice yet) | `Large` letters if it is a banner and the terminal has room | Double size if possible |
-//! | `Some(true)` | Always a banner, in the largest letters that fit | Double size if possible |
-//! | `Some(false)` | `Normal` letters | Normal size |
+//! - A run's verdict is drawn in a [`LetterSize`]. `Normal` is ordinary text, and `Large` and `Huge` letters are built
+//!   from block characters.
+//! - A *headline* states the point of a page in one line. The terminal itself enlarges that line, if it supports lines
+//!   of *double size*.
 
 use ratatui::layout::{Position, Rect, Size};
 
@@ -33,18 +24,40 @@ pub(super) enum LineSizes {
     NormalAndDouble,
 }
 
+/// The size of type that the user has asked for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Preference {
+    /// The user has not chosen a size.
+    Automatic,
+    Largest,
+    Normal,
+}
+
 impl App {
-    /// Whether the user has asked for large type. `_size` remains for API compatibility.
-    pub fn is_large_on(&self, _size: Size) -> bool {
-        self.big == Some(true)
+    const fn type_preference(&self) -> Preference {
+        match self.big {
+            None => Preference::Automatic,
+            Some(true) => Preference::Largest,
+            Some(false) => Preference::Normal,
+        }
     }
 
+    /// Whether the user has asked for large type. `_size` remains for API compatibility.
+    pub fn is_large_on(&self, _size: Size) -> bool {
+        self.type_preference() == Preference::Largest
+    }
+
+    /// The size of the verdict's letters.
     pub(crate) const fn letter_size(&self, screen: Size) -> LetterSize {
-        match self.big {
-            Some(true) => largest_letter_size(screen),
-            // A recorded run has no rows to spare, and ASCII lacks the block characters that form large letters.
-            None if fits(screen, LARGE_FROM) && !self.is_observed() && !self.appearance().ascii => LetterSize::Large,
-            None | Some(false) => LetterSize::Normal,
+        match self.type_preference() {
+            Preference::Largest => largest_letter_size(screen),
+            Preference::Normal => LetterSize::Normal,
+            Preference::Automatic => {
+                // A run that was observed from a real client needs all the rows of the screen.
+                let has_room = fits(screen, LARGE_FROM) && !self.is_observed();
+                let has_block_characters = !self.appearance().ascii;
+                if has_room && has_block_characters { LetterSize::Large } else { LetterSize::Normal }
+            }
         }
     }
 
@@ -54,7 +67,7 @@ impl App {
     }
 
     pub(super) fn allows_double_headline(&self) -> bool {
-        self.line_sizes == LineSizes::NormalAndDouble && self.big != Some(false)
+        self.line_sizes == LineSizes::NormalAndDouble && self.type_preference() != Preference::Normal
     }
 
     /// Whether the headline is in double size now. That depends on its length, so this draws a frame off screen.
@@ -66,29 +79,25 @@ impl App {
         double_headline_row.is_some()
     }
 
-    /// Switches to the largest type, or back to normal type if the text is already as large as it can be.
+    /// Switches large type off if it appears to be on, and on otherwise. This goes by what is drawn, because
+    /// `Automatic` can give either large or normal text.
     pub(super) fn toggle_letter_size(&mut self) {
         let screen = self.terminal_size();
-        // A double headline counts as the largest size.
-        if self.shows_double_headline(screen) {
-            self.big = Some(false);
-            return;
-        }
-
-        let current_size =
-            if self.shows_verdict_as_bar(screen) { LetterSize::Normal } else { self.letter_size(screen) };
-        let can_grow = current_size != largest_letter_size(screen);
-        self.big = Some(can_grow);
+        let looks_big = self.shows_double_headline(screen) || self.has_largest_verdict(screen);
+        self.big = Some(!looks_big);
     }
 
-    /// Asks the run screen, with the input from which it would be drawn. That screen calls the verdict its *status*.
-    fn shows_verdict_as_bar(&self, screen: Size) -> bool {
-        let view = self.view_input(Rect::from((Position::ORIGIN, screen)));
-        if self.drawn_view() != View::Run {
-            return false;
+    fn has_largest_verdict(&self, screen: Size) -> bool {
+        // The run screen sometimes reduces the verdict to a status bar of ordinary text, whatever the letter size. It
+        // does so during an unfinished run, for example, unless the user has asked for large type.
+        if self.drawn_view() == View::Run {
+            let view_input = self.view_input(Rect::from((Position::ORIGIN, screen)));
+            let page_input = self.page_input(&view_input);
+            if run::view::is_status_a_bar(&self.run_input(&page_input)) {
+                return false;
+            }
         }
-        let page = self.page_input(&view);
-        run::view::is_status_a_bar(&self.run_input(&page))
+        self.letter_size(screen) == largest_letter_size(screen)
     }
 }
 

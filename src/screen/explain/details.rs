@@ -26,9 +26,9 @@ pub(crate) type Paragraph = (Topic, String);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Disclosure {
     /// Only the settings, because the audience is still guessing what happens.
-    Settings,
-    Fault,
-    Outcome,
+    SettingsOnly,
+    UpToFault,
+    UpToOutcome,
 }
 
 /// The task, as a sentence.
@@ -51,7 +51,7 @@ pub(crate) fn prepend_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid
 
 pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph> {
     // Some paragraphs are copied from the text that `retryscope run` prints.
-    let includes_outcome = disclosure == Disclosure::Outcome;
+    let includes_outcome = disclosure == Disclosure::UpToOutcome;
     let printed = by_topic(trace, includes_outcome);
     let scenario = trace.scenario();
     let is_simulated = trace.observed().is_none();
@@ -63,10 +63,10 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
 
     // A simulated run states its fault even if nothing fails. A recording states only a fault that it lists.
     let has_fault_to_state = is_simulated || !scenario.fault.plan.is_empty();
-    if disclosure >= Disclosure::Fault && has_fault_to_state {
+    if disclosure >= Disclosure::UpToFault && has_fault_to_state {
         paragraphs.push((Topic::Fault, sentence(&wording::faults(&scenario.fault.plan))));
     }
-    if disclosure == Disclosure::Outcome {
+    if disclosure == Disclosure::UpToOutcome {
         paragraphs.push((Topic::Outcome, outcome(trace)));
     }
     paragraphs.extend(with_topics(&printed, &[Topic::Warning]));
@@ -142,7 +142,7 @@ fn strategy(trace: &Trace) -> [Paragraph; 3] {
 /// The first keys in full, each beside its badge (the short name that the stage shows), and then how a key is made.
 fn keys(trace: &Trace, disclosure: Disclosure) -> Option<Paragraph> {
     // A second key could be the answer to the audience's question.
-    let keys_shown = if disclosure == Disclosure::Settings { 1 } else { KEYS_MAX };
+    let keys_shown = if disclosure == Disclosure::SettingsOnly { 1 } else { KEYS_MAX };
     let mut sentences = Vec::new();
     for key in first_keys(trace).into_iter().take(keys_shown) {
         let badge = wording::key_name(trace, key);

@@ -28,12 +28,13 @@ mod what_if;
 use std::sync::{Arc, OnceLock};
 
 use circumstances::Circumstances;
+use column::ColumnKey;
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope_core::trace::{OutcomeKind, Tally, Trace};
-use specs::SpecDetails;
+use specs::OwnSpecs;
 
 use super::clock;
 
@@ -49,9 +50,9 @@ pub struct Cell {
 pub struct Sets {
     pub strategies: Vec<Strategy>,
     pub faults: Vec<Fault>,
-    /// Whether all other preset strategies follow `strategies`.
+    /// Whether to show all other preset strategies too, after `strategies`.
     pub every_strategy: bool,
-    /// Whether all other preset faults follow `faults`.
+    /// Whether to show all other preset faults too, after `faults`.
     pub every_fault: bool,
 }
 
@@ -67,8 +68,8 @@ impl Default for Sets {
 /// Variations of one scenario by strategy and fault, and optionally a recorded run.
 #[derive(Clone, Debug)]
 pub struct Grid {
-    /// The template for every cell, which replaces only its strategy and its fault. It starts as a copy of the user's
-    /// scenario, but the user can then switch it to another contract.
+    /// Each cell copies this scenario, and replaces the strategy and the fault. At first this is the user's scenario,
+    /// but the user can switch it to another contract.
     pub base: Scenario,
     pub sets: Sets,
     /// Two versions of the user's scenario: as opened, and as last edited. The strategies, faults and contracts of both
@@ -78,12 +79,18 @@ pub struct Grid {
     pub strategies: Vec<Strategy>,
     /// The rows: those of `sets`, then those of `own`.
     pub faults: Vec<Fault>,
-    /// The inputs that the released fields above cannot hold, such as whether a key is pinned.
-    details: SpecDetails,
 
-    /// The cell of the current run.
+    // The released types `Strategy` and `Scenario` cannot say whether a key is hashed or pinned. These fields add that.
+    /// How each of `strategies` makes its key.
+    column_keys: Vec<ColumnKey>,
+    /// The two scenarios of `own`, with their keys and circumstances.
+    stored_own_specs: OwnSpecs,
+    /// Supplies the keys of any further agents in `base`, such as a second worker.
+    spec_with_other_agents_keys: RunSpec,
+
+    /// The cell whose run the user has opened.
     pub chosen: Cell,
-    /// The cell under the cursor on the Summary screen, which may differ from the current run.
+    /// The cursor on the Summary screen. Moving the cursor opens no run.
     pub choice: Cell,
     /// A run that was recorded from a real client. It belongs to no cell.
     pub seen: Option<Arc<Trace>>,
@@ -103,8 +110,8 @@ pub struct Grid {
     /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
 
-    /// `[requested, shown]`: the time that the user was at before switching to the current cell, and the time at which
-    /// that cell's run opened. They differ if, for example, the run ends before the requested time.
+    /// The `[requested, shown]` times of the last switch between cells. If the user switches at 90 s to a run that ends
+    /// at 34 s, this is `[90 s, 34 s]`.
     pub clock: [Time; 2],
 }
 
@@ -121,28 +128,6 @@ impl Grid {
             return format!("the {all} runs");
         }
         format!("the {standard} runs, plus {} with {}", all - standard, custom_names.join(" and "))
-    }
-
-    /// The cell under the cursor on the Summary screen.
-    pub(crate) const fn cursor(&self) -> Cell {
-        self.choice
-    }
-
-    pub(crate) const fn set_cursor(&mut self, cell: Cell) {
-        self.choice = cell;
-    }
-
-    pub(crate) const fn move_cursor_to_column(&mut self, column: usize) {
-        self.choice.strategy = column;
-    }
-
-    /// Whether the grid holds a run that was recorded from a real client, even if another run is on screen.
-    pub(crate) const fn has_recorded_run(&self) -> bool {
-        self.seen.is_some()
-    }
-
-    pub(crate) fn inherit_recorded_run(&mut self, other: &Self) {
-        self.seen.clone_from(&other.seen);
     }
 
     /// Every cell, row by row.
@@ -174,19 +159,19 @@ impl Grid {
         self.current_run().spec()
     }
 
-    /// Selects a cell, and returns the time at which to show its run. `at` is the time on the clock before the switch.
+    /// Makes `cell` the chosen cell, and returns the time at which to show its run.
     ///
     /// The new run normally opens at the same time, rounded down to a whole second or an event.
     ///
     /// A short run must not make the user lose their place. Suppose that they switch at 90 s to a run that ends at
     /// 34 s. That run opens at 34 s. If they switch again without moving the clock, the next run opens at 90 s.
-    pub(crate) fn select_cell(&mut self, cell: Cell, at: Time) -> Time {
+    pub(crate) fn select_cell(&mut self, cell: Cell, time_before_switch: Time) -> Time {
         self.chosen = cell;
         self.shows_seen = false;
 
         let [last_requested, last_shown] = self.clock;
-        let has_clock_moved = at != last_shown;
-        let requested = if has_clock_moved { at } else { last_requested };
+        let has_clock_moved = time_before_switch != last_shown;
+        let requested = if has_clock_moved { time_before_switch } else { last_requested };
 
         let run = self.current_run();
         // `stop_before` finds the last whole second or event strictly before a time. Add 1 ms, so that it can also find
@@ -201,13 +186,13 @@ impl Grid {
         self.clock = [at; 2];
     }
 
-    /// The cell to select in `other`, to stay on the current strategy and fault.
+    /// The cell of `other` with this grid's chosen strategy and fault.
     pub(crate) fn chosen_cell_in(&self, other: &Self) -> Cell {
         self.matching_cell_in(other, self.chosen)
     }
 
     /// The cell of `other` with the same strategy and fault as `cell`. If the strategy is missing there, this falls
-    /// back to the column that is selected in `other`. A missing fault falls back to the selected row.
+    /// back to the chosen column of `other`. A missing fault falls back to its chosen row.
     fn matching_cell_in(&self, other: &Self, cell: Cell) -> Cell {
         let strategy = other.column_of(&self.strategies[cell.strategy]);
         let fault = other.faults.iter().position(|fault| *fault == self.faults[cell.fault]);
@@ -236,29 +221,9 @@ impl Grid {
         cell.fault * self.strategies.len() + cell.strategy
     }
 
-    const fn presets(&self) -> &Sets {
-        &self.sets
-    }
-
-    const fn scenario_as_opened_and_as_edited(&self) -> &[Scenario; 2] {
-        &self.own
-    }
-
-    pub(crate) const fn scenario_as_opened(&self) -> &Scenario {
-        let [opened, _edited] = &self.own;
-        opened
-    }
-
     /// Whether the user has switched to a contract that the scenario does not state, either as opened or as edited.
     pub(crate) fn is_contract_switched(&self) -> bool {
-        !self.has_own_contract()
-    }
-
-    /// Whether the cells use the contract of the user's scenario, either as opened or as edited.
-    pub fn has_own_contract(&self) -> bool {
-        let [opened, edited] = &self.own;
-        let current_contract = &self.base.contract;
-        opened.contract == *current_contract || edited.contract == *current_contract
+        self.own.iter().all(|scenario| scenario.contract != self.base.contract)
     }
 
     /// The selectable contracts: the original, the edited one, then the presets.
@@ -274,9 +239,44 @@ impl Grid {
     }
 }
 
-// Released methods that take or return a `Scenario` in place of a `RunSpec`.
+// The public fields are released, and cannot be renamed. These accessors give other modules clearer names for them.
 impl Grid {
-    /// The standard grid around `own`, which is selected.
+    /// The cell under the cursor on the Summary screen.
+    pub(crate) const fn cursor(&self) -> Cell {
+        self.choice
+    }
+
+    pub(crate) const fn set_cursor(&mut self, cell: Cell) {
+        self.choice = cell;
+    }
+
+    pub(crate) const fn move_cursor_to_column(&mut self, column: usize) {
+        self.choice.strategy = column;
+    }
+
+    /// Whether the grid holds a run that was recorded from a real client, even if another run is on screen.
+    pub(crate) const fn has_recorded_run(&self) -> bool {
+        self.seen.is_some()
+    }
+
+    pub(crate) fn inherit_recorded_run(&mut self, other: &Self) {
+        self.seen.clone_from(&other.seen);
+    }
+
+    pub(crate) const fn scenario_as_opened(&self) -> &Scenario {
+        let [opened, _edited] = &self.own;
+        opened
+    }
+}
+
+// Released methods that wrap the internal ones.
+impl Grid {
+    /// Whether the cells use the contract of the user's scenario, either as opened or as edited.
+    pub fn has_own_contract(&self) -> bool {
+        !self.is_contract_switched()
+    }
+
+    /// The standard grid around `own`, whose cell is chosen.
     pub fn new(own: Scenario) -> Self {
         Self::with_unchanged_presets(&RunSpec::from_scenario(own))
     }

@@ -66,10 +66,11 @@ impl Inbox {
         Ok(())
     }
 
-    /// Waits up to `limit` for a message and returns all pending ones. The result is empty on timeout.
-    pub(crate) fn wait(&self, limit: Option<Duration>) -> Vec<Message> {
-        let first = match limit {
-            Some(limit) => self.receiver.recv_timeout(limit),
+    /// Waits for a message, and returns the pending messages, up to `BATCH_MAX`. The result is empty if `timeout`
+    /// passes first. Without a timeout, this waits indefinitely.
+    pub(crate) fn wait(&self, timeout: Option<Duration>) -> Vec<Message> {
+        let first = match timeout {
+            Some(timeout) => self.receiver.recv_timeout(timeout),
             None => self.receiver.recv().map_err(RecvTimeoutError::from),
         };
         // The inbox holds a sender, so the channel never closes and an error is a timeout.
@@ -83,7 +84,8 @@ fn terminate(sender: &Sender<Message>, signal: i32) -> ! {
     if sender.send(Message::Signal(Signal::Terminate(signal))).is_ok() {
         thread::sleep(GRACE);
     }
-    // This harmless message only tests whether the receiver still exists.
+    // The event loop drops its receiver when it ends, and a sender can detect that only by sending. Send `Resize`,
+    // because a loop that is still running merely redraws the screen.
     let has_loop_ended = sender.send(Message::Signal(Signal::Resize)).is_err();
     if has_loop_ended {
         // The loop's caller is cleaning up, and normally exits the process before this sleep ends.
@@ -134,7 +136,7 @@ mod tests {
             inbox.sender.send(Message::Signal(Signal::Resize)).expect("an open inbox");
         }
         assert_eq!(
-            [None, None, Some(Duration::from_millis(1))].map(|limit| inbox.wait(limit).len()),
+            [None, None, Some(Duration::from_millis(1))].map(|timeout| inbox.wait(timeout).len()),
             [BATCH_MAX, 30, 0]
         );
     }

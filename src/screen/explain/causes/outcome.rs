@@ -1,12 +1,14 @@
 //! Why a run without a duplicate ended as it did.
 //!
-//! The explanation is a list of *causes* about one agent. There are three kinds:
+//! The explanation has a headline, a line of detail, and a list of *causes* that tell one agent's story. For example:
 //!
-//! 1. An *obstacle* is something that went wrong, such as a lost response.
-//! 2. A *shortcut* took the place of a new effect: the harness's record or cache, a replayed response, or a lookup.
-//! 3. The agent's report is a cause too, unless the agent rightly reported "completed".
+//! 1. Response 1 was lost.
+//! 2. The harness resent its pinned key.
+//! 3. The service replayed its first response.
 //!
-//! For example: response 1 was lost (an obstacle), and no response settled the outcome, so the agent asked a person.
+//! Cause 1 is an *obstacle*: something that went wrong. Cause 3 is a *shortcut*: the agent got its result without a new
+//! effect. A lookup that finds the charge is a shortcut too. Other stories end with the agent giving up, or with a
+//! person deciding the outcome.
 //!
 //! A [`History`] is a run's `trace`, together with a `snapshot` of its state at the time on the clock.
 
@@ -44,9 +46,9 @@ impl<'a> History<'a> {
             return Explanation { headline, detail, causes: Vec::new() };
         }
 
-        // If the worst outcome is `Right`, every agent is right. Prefer an agent with a shortcut, because the other
-        // agents may have met no obstacle to explain.
         if kind == OutcomeKind::Right {
+            // Every agent is right, so choose the most telling story. If worker 1 charges normally and worker 2 gets a
+            // replay, only worker 2's shortcut explains why there is one charge.
             return self.explain_success(self.last_agent_with_shortcut().unwrap_or(worst_agent));
         }
         self.explain_other_outcome(worst_agent, kind)
@@ -65,8 +67,9 @@ impl<'a> History<'a> {
             None => (outcome, String::new()),
         };
 
+        // Also say what led to the shortcut. In the example above, the resent key (cause 2) explains the replay.
         if shortcut.is_some() {
-            causes.extend(self.resent_record(agent));
+            causes.extend(self.resent_pinned_key(agent));
         }
         // If a person has decided the outcome, list that decision as the cause instead of the shortcut.
         causes.extend(decision.or(shortcut));
@@ -77,21 +80,23 @@ impl<'a> History<'a> {
     fn explain_other_outcome(self, agent: AgentId, kind: OutcomeKind) -> Explanation {
         let shortcut = self.shortcut(agent, kind);
         let decision = self.decision_of_person(agent);
-        let is_decided_by_person = decision.is_some();
         let report_cause = self.reason_for_report(agent, kind, shortcut.as_ref());
         let mut causes = self.obstacle_causes(agent, kind);
-        // If a person has decided the outcome, list that decision as the cause instead of the shortcut.
-        causes.extend(decision.or(shortcut));
 
-        let last_cause = causes.last().map(|cause| cause.sentence.clone()).unwrap_or_default();
-        let (headline, detail) = if kind == OutcomeKind::HonestUnknown && is_decided_by_person {
-            // The usual headline says that the agent asks a person. The person has already decided here, so use the
-            // decision as the headline.
-            (last_cause, String::new())
-        } else {
-            (self.outcome_sentence(agent, kind), last_cause)
+        let outcome = self.outcome_sentence(agent, kind);
+        let (headline, detail) = match &decision {
+            // `outcome` says that the agent "asks a person", which is out of date once the person has decided.
+            Some(decision) if kind == OutcomeKind::HonestUnknown => (decision.sentence.clone(), String::new()),
+            Some(decision) => (outcome, decision.sentence.clone()),
+            None => {
+                let last_obstacle = causes.last();
+                let main_cause = shortcut.as_ref().or(last_obstacle);
+                (outcome, main_cause.map(|cause| cause.sentence.clone()).unwrap_or_default())
+            }
         };
 
+        // If a person has decided the outcome, list that decision as the cause instead of the shortcut.
+        causes.extend(decision.or(shortcut));
         causes.extend(report_cause);
         Explanation { headline, detail, causes: latest_causes(causes) }
     }
@@ -159,7 +164,7 @@ impl<'a> History<'a> {
     }
 
     /// The cause for a last attempt in which the harness resent a key that it had pinned earlier.
-    fn resent_record(self, agent: AgentId) -> Option<Cause> {
+    fn resent_pinned_key(self, agent: AgentId) -> Option<Cause> {
         let request = self.last_request(agent)?;
         let sends_record =
             steps::at(self.trace, agent, request.sent_at).any(|step| matches!(step.what, StepKind::Sends(..)));

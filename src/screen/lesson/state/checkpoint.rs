@@ -26,7 +26,7 @@ pub(crate) struct LessonCheckpoint {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct PollCheckpoint {
-    /// Whether the answer has been shown.
+    /// Whether the question is closed, as it is after its answer, a quiz's results or a jump to the next chapter.
     is_closed: bool,
     is_second_round: bool,
     /// Whether phone votes are visible before the answer.

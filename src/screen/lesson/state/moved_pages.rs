@@ -4,9 +4,9 @@
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, because page 15 now shows the
 //! answer.
 //!
-//! A question has two *rounds* of voting, before and after a discussion. The votes are stored under their round's ID,
-//! which [`round_number`] computes from the question's position in the lesson. If the question moves, its rounds
-//! therefore get new IDs.
+//! A question has two *rounds* of voting, before and after a discussion. Votes are stored under a *round number*, which
+//! is unique in the lesson, and is computed from the question's position. If the question moves, its rounds therefore
+//! get new numbers.
 
 use std::collections::BTreeSet;
 
@@ -28,22 +28,22 @@ impl QuestionBeats {
         Self((0..beats.len()).filter(|beat| beats[*beat].question.is_some()).collect())
     }
 
-    /// Recovers the questions' positions from the round IDs of saved votes. This is for the oldest format of save file,
-    /// which does not list the positions. Votes in a quiz are ignored.
-    pub fn of_rounds(round_ids: impl Iterator<Item = u32>) -> Self {
-        let beats: BTreeSet<usize> = round_ids.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
+    /// Recovers the questions' positions from the round numbers of saved votes. This is for the oldest format of save
+    /// file, which does not list the positions. Votes in a quiz are ignored.
+    pub fn of_rounds(round_numbers: impl Iterator<Item = u32>) -> Self {
+        let beats: BTreeSet<usize> = round_numbers.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
         Self(beats.into_iter().collect())
     }
 
-    /// A round's new ID after the questions have moved from `self` to `new_beats`. `None` if either list lacks the
-    /// round's question.
-    pub fn moved_round(&self, round_id: u32, new_beats: &Self) -> Option<u32> {
-        // The rounds of a quiz belong to no beat of the lesson, and keep their IDs.
-        let Some((old_beat, first_or_second)) = beat_of_round(round_id) else { return Some(round_id) };
+    /// A round's new number after the questions have moved from `self` to `new_beats`. `None` if either list lacks
+    /// the round's question.
+    pub fn moved_round(&self, old_number: u32, new_beats: &Self) -> Option<u32> {
+        // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
+        let Some((old_beat, before_or_after_discussion)) = beat_of_round(old_number) else { return Some(old_number) };
         let question_index = self.0.binary_search(&old_beat).ok()?;
         let new_beat = *new_beats.0.get(question_index)?;
         let quiz = None;
-        Some(round_number(quiz, new_beat, first_or_second))
+        Some(round_number(quiz, new_beat, before_or_after_discussion))
     }
 
     /// The index of each question's page. Every earlier question adds the page of its answer.
@@ -52,6 +52,7 @@ impl QuestionBeats {
     }
 }
 
+// A checkpoint is the saved progress of a lesson: its page, and the state of each question.
 impl LessonCheckpoint {
     /// Moves the saved page to its place in the edited `lesson`. `saved` has the questions' positions before the edit.
     pub(crate) fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
@@ -69,23 +70,20 @@ impl LessonCheckpoint {
         self.page = moved_page.min(first_unrevealed_question_page).min(last_main_page);
     }
 
-    /// Whether `questions` lists exactly as many questions as the talk had reached when it was saved.
+    /// Whether `questions` lists exactly as many questions as the speaker had asked.
     ///
-    /// [`QuestionBeats::of_rounds`] misses any question on which nobody voted. Such an incomplete list would give the
-    /// wrong landmarks.
+    /// Suppose that the speaker has asked the questions at beats 2 and 5, and revealed both answers. If nobody voted on
+    /// the first, [`QuestionBeats::of_rounds`] gives `[5]`, and beat 5 would be mistaken for the first question. This
+    /// check rejects that list, because it has one entry for two questions.
     pub(crate) fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         let QuestionBeats(beats) = questions;
-        let revealed = self.revealed_questions();
+        let revealed_answers = self.revealed_questions();
 
-        // The talk may have been saved on a question whose answer was still hidden. For example, the beats are [2, 5],
-        // and one answer was revealed. That answer adds a page, so the open question is on page 5 + 1 = 6. If the talk
-        // was saved on page 6, the list must have the revealed question and the open one.
-        let open_question_page = beats.last().map(|beat| beat + revealed);
-        if open_question_page == Some(self.page) {
-            return beats.len() == revealed + 1;
-        }
-
-        // On any other page, the list must have just the revealed questions.
-        beats.len() == revealed
+        // Each revealed answer stands for one asked question. One more was asked if the workshop was saved during a
+        // vote. The saved page then shows the last question in the list. For `[2, 5]` with one revealed answer, that is
+        // page 5 + 1 = 6.
+        let was_saved_during_vote = beats.last().is_some_and(|last_beat| self.page == last_beat + revealed_answers);
+        let asked_questions = if was_saved_during_vote { revealed_answers + 1 } else { revealed_answers };
+        beats.len() == asked_questions
     }
 }

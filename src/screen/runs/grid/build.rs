@@ -18,7 +18,7 @@ use retryscope_core::trace::Trace;
 use super::circumstances::Circumstances;
 use super::column::Column;
 use super::column_list::list_columns;
-use super::specs::{OwnSpecs, SpecDetails};
+use super::specs::OwnSpecs;
 use super::{Cell, Grid, Sets};
 
 /// The inputs of a grid. To change one, take them out with `Grid::to_builder`, and `build` a new grid.
@@ -55,13 +55,13 @@ impl GridBuilder {
 
     /// Builds the grid, and computes every cell's outcome.
     ///
-    /// `chosen` is the run to show. It also supplies the task, contract and network of all cells. At first it is the
-    /// user's own scenario, but the user may choose another cell before the grid is rebuilt.
-    pub(super) fn build(self, chosen: &RunSpec) -> Grid {
+    /// `run_to_show` also supplies the task, contract and network of all cells. At first it is the user's own scenario,
+    /// but the user may choose another cell before the grid is rebuilt.
+    pub(super) fn build(self, run_to_show: &RunSpec) -> Grid {
         let Self { sets, own_specs, circumstances, preset_timeout } = self;
 
         let own_columns = [&own_specs.opened, &own_specs.edited].map(Column::of_spec);
-        let chosen_column = Column::of_spec(chosen);
+        let chosen_column = Column::of_spec(run_to_show);
         let columns = list_columns(&sets, &own_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
         let (strategies, column_keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
@@ -72,28 +72,31 @@ impl GridBuilder {
         let column = strategies.iter().position(|strategy| *strategy == chosen_column.strategy);
         let chosen_cell = Cell {
             strategy: column.expect("`list_columns` always includes the chosen column"),
-            fault: find_or_push(&mut faults, &chosen.base_scenario().fault),
+            fault: find_or_push(&mut faults, &run_to_show.base_scenario().fault),
         };
         let cell_count = strategies.len() * faults.len();
 
-        // The cursor starts on the chosen run, at 00:00. The grid keeps two times, because the user can later request
-        // a time after the end of a run, and is then shown that end.
-        let summary_cursor = chosen_cell;
-        let requested_and_shown_time = [Time::ZERO; 2];
         let mut grid = Grid {
-            // The inputs of the runs.
-            base: chosen.base_scenario().clone(),
-            own: own_scenarios,
-            sets,
-            strategies,
-            faults,
+            // What all cells share.
+            base: run_to_show.base_scenario().clone(),
+            spec_with_other_agents_keys: without_drift(run_to_show),
             circumstances,
-            preset_timeout,
-            details: SpecDetails::new(chosen, own_specs, column_keys),
 
+            // The columns and rows.
+            strategies,
+            column_keys,
+            faults,
+
+            // Kept for rebuilding the grid.
+            sets,
+            own: own_scenarios,
+            stored_own_specs: own_specs,
+            preset_timeout,
+
+            // The run opens at 00:00, with the summary's cursor (`choice`) on its cell.
             chosen: chosen_cell,
-            choice: summary_cursor,
-            clock: requested_and_shown_time,
+            choice: chosen_cell,
+            clock: [Time::ZERO; 2],
 
             // A new grid has only simulated runs, and no run that was seen in a real client's traffic.
             seen: None,
@@ -121,7 +124,7 @@ impl Grid {
         GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
     }
 
-    /// The standard grid around an existing run. The presets take its timeout, but not its crash or rewording.
+    /// The grid around an existing run, either simulated or recorded from a real client. It shares only the timeout.
     pub fn around(run: Trace) -> Self {
         let spec = run.spec();
         let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
@@ -137,7 +140,7 @@ impl Grid {
         grid
     }
 
-    /// The standard grid around an edited scenario. The scenario as opened stays selectable.
+    /// The grid around an edited scenario, which shares all three settings. The scenario as opened stays selectable.
     pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
         let mut builder = GridBuilder::new(edited).share_timeout(edited).share_crash_and_rewording(edited);
         // The opened and the edited version normally get a column or a row each. But an edit in a challenge keeps the
@@ -165,22 +168,30 @@ impl Grid {
 
     /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
     pub(crate) fn with_contract_and_sets(&self, contract: Contract, sets: Sets) -> Self {
-        let chosen = self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
-        let grid = GridBuilder { sets, ..self.to_builder() }.build(&chosen);
+        let run_to_show =
+            self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
+        let grid = GridBuilder { sets, ..self.to_builder() }.build(&run_to_show);
         let cursor = self.matching_cell_in(&grid, self.cursor());
+        // If a recorded run is on screen, it stays there. The app copies the recording itself into the new grid.
         Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
     }
 
     /// Rebuilds this grid to share the chosen strategy's crash and rewording. `None` if the grid stays as it is.
     pub(crate) fn with_shared_crash_and_rewording(&self) -> Option<Self> {
-        let chosen = self.spec_without_circumstances(self.chosen);
+        let run_to_show = self.spec_without_circumstances(self.chosen);
         let is_already_shared = !self.circumstances.settings_to_share.is_empty();
-        let has_nothing_to_share = crash_and_rewording_of_strategy(chosen.base_scenario()).is_empty();
+        let has_nothing_to_share = crash_and_rewording_of_strategy(run_to_show.base_scenario()).is_empty();
         if self.has_recorded_run() || is_already_shared || has_nothing_to_share {
             return None;
         }
-        Some(self.to_builder().share_crash_and_rewording(&chosen).build(&chosen))
+        Some(self.to_builder().share_crash_and_rewording(&run_to_show).build(&run_to_show))
     }
+}
+
+/// Makes a spec cheap to copy for every cell. Its strategy's `drift`, the arguments that a retry changes, may be large.
+/// No cell needs that list, because each cell takes the strategy of its column.
+fn without_drift(spec: &RunSpec) -> RunSpec {
+    spec.with(|parts| parts.base_scenario.strategy.drift = None)
 }
 
 /// The preset faults, and then any other fault of the user's scenarios.

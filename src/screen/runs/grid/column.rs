@@ -17,7 +17,8 @@ pub(super) struct Column {
 pub(super) enum ColumnKey {
     /// The key is pinned with the default options for each run.
     PinnedPreset,
-    SameInEveryRun(KeySource),
+    /// Every run of the column makes its key in this way.
+    Source(KeySource),
 }
 
 impl Column {
@@ -26,7 +27,7 @@ impl Column {
         if is_pinned_preset_apart_from_timeout(&strategy) && has_default_pin_options(spec) {
             return Self { strategy, key: ColumnKey::PinnedPreset };
         }
-        Self { strategy, key: ColumnKey::SameInEveryRun(key) }
+        Self { strategy, key: ColumnKey::Source(key) }
     }
 
     pub(super) fn of_preset(strategy: &Strategy) -> Self {
@@ -35,12 +36,12 @@ impl Column {
         if Policy::is_pinned_key_preset(&strategy) {
             return Self { strategy, key: ColumnKey::PinnedPreset };
         }
-        Self { strategy, key: ColumnKey::SameInEveryRun(key) }
+        Self { strategy, key: ColumnKey::Source(key) }
     }
 
     pub(super) fn hashed() -> Self {
         let Policy { strategy, key } = Policy::hashed();
-        Self { strategy, key: ColumnKey::SameInEveryRun(key) }
+        Self { strategy, key: ColumnKey::Source(key) }
     }
 
     /// Replaces the timeout, unless the strategy has SDK retries (`transport`), which its own timeout has to outlast.
@@ -60,13 +61,13 @@ impl Column {
     }
 
     pub(super) fn is_hashed(&self) -> bool {
-        matches!(&self.key, ColumnKey::SameInEveryRun(key) if key.is_hashed())
+        matches!(&self.key, ColumnKey::Source(key) if key.is_hashed())
     }
 
     /// Whether the strategy leaves open which key a reworded retry carries. If a `per-intent` key is neither hashed nor
     /// pinned, the harness could resend its first key, or compute another from the new words.
     pub(super) fn is_ambiguous_under_rewording(&self) -> bool {
-        matches!(&self.key, ColumnKey::SameInEveryRun(key) if !key.defines_reworded_retry(&self.strategy))
+        matches!(&self.key, ColumnKey::Source(key) if !key.defines_reworded_retry(&self.strategy))
     }
 }
 

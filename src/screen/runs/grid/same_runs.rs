@@ -17,7 +17,7 @@ use super::{Grid, Sets};
 impl Grid {
     /// Whether this grid has the same runs as a fresh grid for `spec`.
     pub(crate) fn matches_fresh_grid_for(&self, spec: &RunSpec) -> bool {
-        let has_standard_presets = *self.presets() == Sets::default();
+        let has_standard_presets = self.sets == Sets::default();
         // A fresh grid has only simulated runs, and none that was recorded from a real client.
         !self.has_recorded_run()
             && has_standard_presets
@@ -37,9 +37,9 @@ impl Grid {
         // If the model rewords its retries, a grid also gets a column with a hashed key, to show that key failing.
         let model_rewords = self.has_rewording();
         let fresh_columns =
-            list_columns(self.presets(), &columns_from_edits, &Column::of_spec(spec), model_rewords, timeout_override);
+            list_columns(&self.sets, &columns_from_edits, &Column::of_spec(spec), model_rewords, timeout_override);
 
-        let has_same_keys = fresh_columns.iter().map(|column| &column.key).eq(&self.details.column_keys);
+        let has_same_keys = fresh_columns.iter().map(|column| &column.key).eq(&self.column_keys);
         let has_same_timeouts = fresh_columns
             .iter()
             .zip(&self.strategies)
@@ -61,8 +61,8 @@ impl Grid {
 
     /// Whether the user's scenario adds a column or a row that a fresh grid for `wanted` would lack.
     fn has_custom_cells_besides(&self, wanted: &Scenario) -> bool {
-        let presets = self.presets();
-        self.scenario_as_opened_and_as_edited().iter().any(|Scenario { strategy, fault, .. }| {
+        let Self { sets: presets, own: opened_and_edited, .. } = self;
+        opened_and_edited.iter().any(|Scenario { strategy, fault, .. }| {
             let adds_column = *strategy != wanted.strategy && !presets.strategies.contains(strategy);
             let adds_row = *fault != wanted.fault && !presets.faults.contains(fault);
             adds_column || adds_row

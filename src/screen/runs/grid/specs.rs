@@ -1,51 +1,22 @@
 //! Builds the *spec* of a cell: the complete input of its run.
 //!
-//! A spec is a `Scenario` plus the circumstances and a hashed or pinned key. For example,
-//! the cell "pinned key, lost-ack" is the grid's base scenario with that column's strategy and key, that row's fault,
-//! and the circumstances of the whole grid. `spec.with(|parts| …)` returns a changed copy.
+//! A [`Grid`] has a column for each strategy, and a row for each fault. The cell "pinned key, lost-ack" is the grid's
+//! `base` scenario with that column's strategy and key, that row's fault, and the circumstances of the whole grid.
 //!
-//! The grid's public fields are released, and their types cannot hold a whole spec. [`SpecDetails`] keeps the rest:
-//!
-//! | Public field | Holds | Is completed by |
-//! |---|---|---|
-//! | `base` | The scenario that all cells share | `details.template` |
-//! | `own` | The user's scenario, as opened and as last edited | `details.own_specs` |
-//! | `strategies` | The strategy of each column | `details.column_keys` |
-//!
-//! A user of the library can change a public field at any time. If it then disagrees with the details, the public field
-//! wins.
+//! A spec is never changed in place: `spec.with(|parts| …)` returns a changed copy.
 
-use retryscope_core::internal::spec::{Policy, RunSpec};
-use retryscope_core::model::Scenario;
+use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
+use retryscope_core::model::{Scenario, Strategy};
 
 use super::circumstances::Circumstances;
 use super::column::ColumnKey;
 use super::{Cell, Grid};
-
-#[derive(Clone, Debug)]
-pub(super) struct SpecDetails {
-    /// A run can have several agents, and a column gives only the first agent's key. This spec is kept for the keys of
-    /// the other agents.
-    template: RunSpec,
-    own_specs: OwnSpecs,
-    /// How each column makes its key.
-    pub(super) column_keys: Vec<ColumnKey>,
-}
 
 /// The user's scenario, as opened and as last edited.
 #[derive(Clone, Debug)]
 pub(super) struct OwnSpecs {
     pub(super) opened: RunSpec,
     pub(super) edited: RunSpec,
-}
-
-impl SpecDetails {
-    pub(super) fn new(spec: &RunSpec, own_specs: OwnSpecs, column_keys: Vec<ColumnKey>) -> Self {
-        // A strategy's `drift` (the arguments that a retry changes) may be large. Each cell replaces the strategy
-        // anyway, so drop it to make the copies cheap.
-        let template = spec.with(|parts| parts.base_scenario.strategy.drift = None);
-        Self { template, own_specs, column_keys }
-    }
 }
 
 impl Grid {
@@ -61,22 +32,24 @@ impl Grid {
         }
         spec.with(|parts| {
             circumstances.add_to(parts);
-            // The options of a pinned key list the material arguments. For the preset `pinned-key`, that list leaves
-            // out any argument that the model rewords. The circumstances may have added a rewording, so pin the key
-            // again to update the list.
-            if self.details.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedPreset) {
+            // The preset `pinned-key` does not treat an argument as material if the model rewords it. The circumstances
+            // may have added a rewording, so let `pin_key` recompute the list of material arguments.
+            if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedPreset) {
                 parts.pin_key();
             }
         })
     }
 
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
-        // Everything in the template is replaced, except the keys of the other agents.
-        self.details.template.with(|parts| {
+        let strategy = &self.strategies[cell.strategy];
+
+        // A column gives the strategy and the key of the first agent. A scenario can add other agents with keys of
+        // their own. Start from the spec that has those keys, and replace everything else.
+        self.spec_with_other_agents_keys.with(|parts| {
             // `..self.base.clone()` would also copy the base's strategy, which may be large.
             let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
             parts.base_scenario = Scenario {
-                strategy: self.strategies[cell.strategy].clone(),
+                strategy: strategy.clone(),
                 fault: self.faults[cell.fault].clone(),
                 name: name.clone(),
                 task: task.clone(),
@@ -90,15 +63,12 @@ impl Grid {
             };
             parts.circumstances.clear();
 
-            match self.details.column_keys.get(cell.strategy) {
+            match self.column_keys.get(cell.strategy) {
                 Some(ColumnKey::PinnedPreset) => parts.pin_key(),
-                Some(ColumnKey::SameInEveryRun(key)) if key.to_key_policy() == parts.base_scenario.strategy.key => {
-                    parts.set_key(key.clone());
-                }
-                // A user of the library has changed `strategies`, so the stored key is outdated or missing.
-                Some(ColumnKey::SameInEveryRun(_)) | None => {
-                    parts.set_policy(Policy::of(parts.base_scenario.strategy.clone()));
-                }
+                Some(ColumnKey::Source(source)) if agrees_with(source, strategy) => parts.set_key(source.clone()),
+                // `strategies` is public, so a user of the library can change or add a strategy after the grid was
+                // built. The column's key is then outdated or missing. Derive the key from the strategy instead.
+                Some(ColumnKey::Source(_)) | None => parts.set_key(Policy::of(strategy.clone()).key),
             }
         })
     }
@@ -116,12 +86,13 @@ impl Grid {
         self.cells().filter(|cell| self.faults[cell.fault] == *fault).find(|cell| self.spec(*cell) == *spec)
     }
 
-    /// Combines the scenarios in the public field `own` with their stored keys and circumstances.
+    /// The specs of the user's scenario. They include any change that a user of the library has made to the public
+    /// field `own` since the specs were stored.
     pub(super) fn own_specs(&self) -> OwnSpecs {
         let [opened, edited] = &self.own;
         OwnSpecs {
-            opened: self.details.own_specs.opened.with(|parts| parts.base_scenario = opened.clone()),
-            edited: self.details.own_specs.edited.with(|parts| parts.base_scenario = edited.clone()),
+            opened: self.stored_own_specs.opened.with(|parts| parts.base_scenario = opened.clone()),
+            edited: self.stored_own_specs.edited.with(|parts| parts.base_scenario = edited.clone()),
         }
     }
 
@@ -129,6 +100,11 @@ impl Grid {
     pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
         let [opened, _edited] = &mut self.own;
         *opened = reloaded.base_scenario().clone();
-        self.details.own_specs.opened = reloaded;
+        self.stored_own_specs.opened = reloaded;
     }
+}
+
+/// Whether `source` makes the kind of key that the strategy asks for, such as a new key per attempt.
+fn agrees_with(source: &KeySource, strategy: &Strategy) -> bool {
+    source.to_key_policy() == strategy.key
 }

@@ -56,6 +56,7 @@ fn duplicate_after_restart(original: Facts<'_>, changed: Facts<'_>) -> Option<St
     let sentence = if changed.has_no_key() && changed.looks_up_before_retry() {
         "The restarted agent has forgotten request 1, and it makes no lookup before a first attempt.".to_owned()
     } else if changed.has_no_key() {
+        // For example, "which makes another charge" or "which sends another e-mail".
         format!("The restarted agent has forgotten request 1 and sends it again, which {verb} another {noun}.")
     } else if changed.has_key_per_attempt() && changed.same_key_would_help() {
         "The restarted agent has forgotten request 1, and sends it again with a new key.".to_owned()
@@ -110,12 +111,12 @@ fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> 
     // If the run has a pinned key, simulate it again with a hashed key, which ignores the operation ID. If the second
     // effect disappears in that simulation, then the ID is the reason why the effect exists.
     if changed.hash_would_suppress_effect_of(second_agent) {
-        if changed.trace.scenario().contract.stores_keys() {
-            return because_of_id(&format!("it gets its own key and its own {noun}"));
-        }
-        // This service stores no keys, so a key of its own cannot have helped the operation. The two runs differ only
-        // in what the harness does, and the sentence credits the harness instead.
-        return because_of_id("the harness sends it");
+        // The sentence may credit the operation's own key only if the service makes use of keys.
+        return if changed.trace.scenario().contract.stores_keys() {
+            because_of_id(&format!("it gets its own key and its own {noun}"))
+        } else {
+            because_of_id("the harness sends it")
+        };
     }
 
     if changed.has_duplicate() {
@@ -131,30 +132,40 @@ fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> 
 pub(super) fn second_worker(changed: Facts<'_>) -> Option<String> {
     let first_worker = AgentId::default();
     let second_worker = changed.trace.agents().last()?;
-    let both_have_effect = changed.has_effect_of(first_worker) && changed.has_effect_of(second_worker);
+
+    if changed.has_effect_of(first_worker)
+        && changed.has_effect_of(second_worker)
+        && let Some(sentence) = why_both_workers_took_effect(changed)
+    {
+        return Some(sentence.to_owned());
+    }
+
+    let has_sent_harmlessly = changed.effect_count() == 1 && changed.has_sent(second_worker);
+    let has_stable_hash = changed.has_hashed_key() && !changed.model_rewords();
     let has_waited =
         changed.total_request_count() == 1 && changed.has_harness_step(|step| matches!(step, StepKind::Waits(_)));
-    let acts_once = changed.effect_count() == 1;
-    let has_stable_hash = changed.has_hashed_key() && !changed.model_rewords();
-
-    let sentence = if both_have_effect && changed.has_no_key() && changed.same_key_would_help() {
-        "Neither worker knows of the other, and without a key, the service acts for both."
-    } else if both_have_effect && changed.has_key_per_attempt() && changed.same_key_would_help() {
-        "Each worker makes its own keys, so the service acts for both."
-    } else if both_have_effect && changed.has_effects_with_different_hashes() && changed.same_key_would_help() {
-        "Each worker's model has its own words, so the two hashes differ, and the service acts for both."
-    } else if has_stable_hash && acts_once && changed.has_sent(second_worker) && changed.key_prevents_duplicate() {
+    let sentence = if has_sent_harmlessly && has_stable_hash && changed.key_prevents_duplicate() {
         "The two hashes are equal only because both workers use exactly the same words."
     } else if has_waited && changed.pinning_prevents_request() {
         "The second worker finds the first one's request in the record, so it waits and sends nothing."
-    } else if changed.has_pinned_key()
-        && acts_once
-        && changed.has_sent(second_worker)
-        && changed.key_prevents_duplicate()
-    {
+    } else if has_sent_harmlessly && changed.has_pinned_key() && changed.key_prevents_duplicate() {
         "Both workers find the same key under the operation ID, so the service acts only once."
     } else {
         return None;
     };
     Some(sentence.to_owned())
+}
+
+fn why_both_workers_took_effect(changed: Facts<'_>) -> Option<&'static str> {
+    let sentence = if changed.has_no_key() {
+        "Neither worker knows of the other, and without a key, the service acts for both."
+    } else if changed.has_key_per_attempt() {
+        "Each worker makes its own keys, so the service acts for both."
+    } else if changed.has_effects_with_different_hashes() {
+        "Each worker's model has its own words, so the two hashes differ, and the service acts for both."
+    } else {
+        return None;
+    };
+    // Each sentence blames the keys, which is right only if a shared key would have helped.
+    changed.same_key_would_help().then_some(sentence)
 }

@@ -61,7 +61,7 @@ pub struct Cell {
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Shape {
     start_x: u64,
-    columns: u64,
+    width_in_cells: u64,
     role: StyleRole,
     is_outbound: bool,
 }
@@ -77,10 +77,11 @@ impl Band {
         for message in visible_messages(trace, axis, until).filter(|message| only.is_none_or(|only| only == message.id))
         {
             let line = Line::of(message, trace, axis, rows);
-            // Skip a line that would look the same as the previous line of the same strength.
+            // In a long run, many messages fall on the same dots. Skip a line that would only retrace the previous line
+            // of the same strength.
             let shape = Shape {
                 start_x: line.start_x,
-                columns: line.width / CELL_WIDTH,
+                width_in_cells: line.width / CELL_WIDTH,
                 role: line.role,
                 is_outbound: message.is_outbound(),
             };
@@ -120,41 +121,22 @@ impl Band {
         }
     }
 
-    fn draw_point(&mut self, line: &Line, Point { x, y, at, fills_cell_height }: Point) {
-        let Some(cell) = self.cell(x, y) else { return };
-        let [left_bits, right_bits] = BRAILLE;
-        let column_bits = if x.is_multiple_of(CELL_WIDTH) { left_bits } else { right_bits };
-        let dot_at_point = column_bits[usize::try_from(y % CELL_HEIGHT).unwrap_or(0)];
-        // One point of a vertical line can stand for the cell's whole column of dots.
-        let drawn_dots = if fills_cell_height { column_bits.iter().sum() } else { dot_at_point };
-
-        let before = *cell;
-        cell.dots |= drawn_dots;
-        if line.is_strong() {
-            cell.strong |= drawn_dots;
-        }
+    fn draw_point(&mut self, line: &Line, point: Point) {
+        let Some(cell) = self.cell(point.x, point.y) else { return };
 
         // A cell can show many dots, but has only one time, slope and colour. A weak line leaves those three to any
         // strong line in the cell.
-        if !line.is_strong() && before.strong != 0 {
-            return;
+        let has_strong_line = cell.strong != 0;
+        if line.is_strong() || !has_strong_line {
+            cell.set_time_slope_and_colour(line, &point);
         }
 
-        let dots_of_same_strength = if line.is_strong() { before.strong } else { before.dots };
-        let dots_at_other_points = dots_of_same_strength & !dot_at_point;
-        if dots_at_other_points == 0 {
-            // This point has the cell to itself.
-            cell.at = at;
-            cell.slope = line.ascii_symbol(y % CELL_HEIGHT);
-        } else {
-            // Several points share the cell, which takes the earliest of their times.
-            cell.at = before.at.min(at);
-            // The slope must belong to a line of the cell's colour, so a new colour brings a new slope.
-            if before.role != Some(line.role) {
-                cell.slope = line.ascii_symbol(y % CELL_HEIGHT);
-            }
+        // One point of a vertical line can stand for the cell's whole column of dots.
+        let new_dots = if point.fills_cell_height { column_bits(&point).iter().sum() } else { dot_bit(&point) };
+        cell.dots |= new_dots;
+        if line.is_strong() {
+            cell.strong |= new_dots;
         }
-        cell.role = Some(line.role);
     }
 
     fn mark_loss(&mut self, line: &Line, axis: &Axis, until: Time) {
@@ -166,6 +148,36 @@ impl Band {
             *cell = Cell { end: Some(loss_marker), role: Some(line.role), at, ..*cell };
         }
     }
+}
+
+impl Cell {
+    /// Updates the cell for a point that is about to be drawn in it.
+    fn set_time_slope_and_colour(&mut self, line: &Line, point: &Point) {
+        let weak_dots = self.dots & !self.strong;
+        let dots_of_same_strength = if line.is_strong() { self.strong } else { weak_dots };
+        // A point that is drawn exactly over the only earlier dot replaces that dot, and so counts as the first too.
+        let is_first_of_its_strength = dots_of_same_strength == 0 || dots_of_same_strength == dot_bit(point);
+
+        // If points at 3 s and 4 s share the cell, it keeps the earlier time.
+        self.at = if is_first_of_its_strength { point.at } else { self.at.min(point.at) };
+
+        // The slope must belong to a line of the cell's colour, so a new colour brings a new slope.
+        let changes_colour = self.role != Some(line.role);
+        if is_first_of_its_strength || changes_colour {
+            self.slope = line.ascii_symbol(point.y % CELL_HEIGHT);
+        }
+        self.role = Some(line.role);
+    }
+}
+
+/// The bits of the four dots in the point's half of its cell, from top to bottom.
+const fn column_bits(point: &Point) -> [u8; 4] {
+    let [left, right] = BRAILLE;
+    if point.x.is_multiple_of(CELL_WIDTH) { left } else { right }
+}
+
+fn dot_bit(point: &Point) -> u8 {
+    column_bits(point)[usize::try_from(point.y % CELL_HEIGHT).unwrap_or(0)]
 }
 
 /// The column and row of a message, if it is in flight.
