@@ -32,16 +32,14 @@ pub use questionnaire::{
 
 /// Judges the scenario's policy without looking for a fix. If `stop` is raised, the result is incomplete.
 pub fn judge(scenario: &Scenario, stop: &AtomicBool) -> Advice {
-    Advice {
-        scenario: scenario.clone(),
-        ..SpecAdvice::judge(&RunSpec::from_scenario(scenario.clone()), stop).into_advice()
-    }
+    let advice = SpecAdvice::judge(&RunSpec::from_scenario(scenario.clone()), stop).into_advice();
+    // `SpecAdvice` removes the scenario's fault, so put the caller's scenario back.
+    Advice { scenario: scenario.clone(), ..advice }
 }
 
 /// Judges the scenario's policy and looks for a fix. If `stop` is raised, the result is incomplete.
 pub fn advise(scenario: &Scenario, stop: &AtomicBool) -> Advice {
-    Advice {
-        scenario: scenario.clone(),
-        ..SpecAdvice::advise(&RunSpec::from_scenario(scenario.clone()), stop).into_advice()
-    }
+    let advice = SpecAdvice::advise(&RunSpec::from_scenario(scenario.clone()), stop).into_advice();
+    // `SpecAdvice` removes the scenario's fault, so put the caller's scenario back.
+    Advice { scenario: scenario.clone(), ..advice }
 }

@@ -294,7 +294,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
         if self.rules.is_some() {
             self.state.rules_state.reset(1 + self.participants.others().len());
-            self.schedule_separate_crashes();
+            self.schedule_additional_restarts();
         }
 
         let mut messages_past_horizon = 0;

@@ -4,8 +4,13 @@
 //! response. That run is the counterexample. [`SpecAdvice::with_fix`] then pins the client's key and searches again.
 //! The changed client is the recommended policy.
 //!
-//! The results go into the released [`Advice`]. That type holds only a `Scenario`, which has no room for a pinned key
-//! or a circumstance, so [`SpecAdvice`] keeps the whole spec beside it.
+//! The results go into the released [`Advice`]:
+//!
+//! - `now`: the outcomes of the current policy.
+//! - `mend`: the changes that make the policy safe. Some of them may be changes to the service.
+//! - `meanwhile`: the best that the client can do until the service has changed.
+//!
+//! An `Advice` has no room for a pinned key or a circumstance, so [`SpecAdvice`] keeps the whole spec beside it.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -42,6 +47,11 @@ pub(super) fn ready_for_fault_injection(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
 }
 
+/// The current policy under the fault that the user's scenario file states.
+pub(super) fn with_stated_fault(spec: &RunSpec) -> RunSpec {
+    ready_for_fault_injection(spec).with_fault(spec.base_scenario().fault.clone())
+}
+
 /// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
 pub(super) fn with_time_for_requests_to_overlap(scenario: &Scenario) -> Scenario {
     let mut scenario = scenario.clone();
@@ -66,7 +76,7 @@ impl SpecAdvice {
     pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         let input = ready_for_fault_injection(spec);
         let mut outcomes = sweep::check(&input, &bounds(spec.settings()), stop, progress);
-        add_failure_under_file_fault(&mut outcomes, &input.with_fault(spec.base_scenario().fault.clone()));
+        add_failure_under_stated_fault(&mut outcomes, &with_stated_fault(spec));
 
         let closest_scenario = spec.to_scenario();
         let scenario = without_fault(&closest_scenario);
@@ -136,10 +146,9 @@ impl SpecAdvice {
         let check_criteria = &DUPLICATE_OR_FALSE_REPORT;
         let extra_runs = self.extra_runs();
 
-        // The report shows one failing run, and first lists the assumptions that this run breaks. If no run does harm,
-        // the check can still fail because the service refuses every request. The report then shows a refused run.
+        // A policy can fail the check without doing harm, if the service rejects all its requests.
         let shown_failure = self.failure().or_else(|| extra_runs.failure_if_always_rejected(check_criteria));
-        extra_runs.judge_assumptions(&self.run_with_file_fault(), check_criteria, shown_failure.as_ref())
+        extra_runs.judge_assumptions(&with_stated_fault(&self.spec), check_criteria, shown_failure.as_ref())
     }
 
     /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
@@ -149,11 +158,6 @@ impl SpecAdvice {
             return faultless.with_fault(lost_response());
         }
         self.counterexample().unwrap_or(faultless)
-    }
-
-    /// The current policy under the fault that the user's scenario file states.
-    pub(super) fn run_with_file_fault(&self) -> RunSpec {
-        ready_for_fault_injection(&self.spec).with_fault(self.spec.base_scenario().fault.clone())
     }
 
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
@@ -168,9 +172,11 @@ impl SpecAdvice {
             return policy;
         }
 
-        // Even the recommended client is unsafe, so a full search with `explore` would always fail in CI. The user can
-        // still run `retryscope check`, which simulates only the fault in the saved file. If the client survives a lost
-        // response, save that fault. CI then passes today, and fails if someone adds an unsafe retry.
+        // Fixing the client is not always enough. If the service ignores keys, a redelivered request still charges
+        // twice. A search with `explore` would then always fail in CI.
+        //
+        // `retryscope check` is still useful, because it simulates only the fault in the saved file. So save a lost
+        // response, if the client survives that fault. CI passes today, and fails if someone adds an unsafe retry.
         let with_fault = policy.with_fault(lost_response());
         let passes_check = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
         if passes_check { with_fault } else { policy }
@@ -207,13 +213,12 @@ fn lost_response() -> Fault {
 /// 1. A failure from the search that the client can prevent, such as a duplicate after a lost response.
 /// 2. This run, because the user asked about its fault.
 /// 3. A failure from the search that only the service can prevent.
-fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
+fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec) {
     let file_plan = &file_run.base_scenario().fault.plan;
     if file_plan.is_empty() {
         return;
     }
-    // `results.wrong` is the search's example. Keep it if the client can prevent that failure.
-    if let Some((example_plan, _)) = &results.wrong
+    if let Some((example_plan, _)) = results.shown_failure()
         && !needs_service_change(file_run.settings(), example_plan)
     {
         return;
@@ -227,10 +232,9 @@ fn add_failure_under_file_fault(results: &mut SweepResult, file_run: &RunSpec) {
 
     // Count this plan only if it is certainly new. A search without failures cannot have tried it, but a search with
     // failures may have counted it already.
-    if results.wrong.is_none() {
-        let SweepResult { plans: tried_plans, wrongs: failed_plans, .. } = results;
-        *tried_plans += 1;
-        *failed_plans += 1;
+    if results.shown_failure().is_none() {
+        results.plans += 1;
+        results.count_forbidden_plan();
     }
-    results.wrong = Some((file_plan.clone(), outcome));
+    results.set_shown_failure(file_plan, outcome);
 }

@@ -33,7 +33,8 @@ use crate::trace::{OutcomeKind, Snapshot, Trace};
 pub struct Score {
     /// In a `mend` challenge, the number of tested runs in which the fix asks a person. Otherwise 0.
     pub escalations: u64,
-    /// In a `mend` challenge, the most calls that the fix makes in a run. Otherwise the number of faults injected.
+    /// In a `mend` challenge, the most calls that the fix makes in a run without an added circumstance. Otherwise the
+    /// number of faults injected.
     pub cost: u32,
 }
 

@@ -93,15 +93,20 @@ impl SweepResult {
     }
 
     /// The plan that is shown to the user as an example of a forbidden outcome, with that outcome.
-    pub(super) const fn shown_failure(&self) -> Option<&(FaultPlan, OutcomeKind)> {
+    pub(crate) const fn shown_failure(&self) -> Option<&(FaultPlan, OutcomeKind)> {
         self.wrong.as_ref()
     }
 
-    pub(super) fn set_shown_failure(&mut self, plan: &FaultPlan, outcome: OutcomeKind) {
+    pub(crate) fn set_shown_failure(&mut self, plan: &FaultPlan, outcome: OutcomeKind) {
         self.wrong = Some((plan.clone(), outcome));
     }
 
-    pub(super) const fn count_forbidden_plan(&mut self) {
+    /// Notes that a run was too long to simulate.
+    pub(super) const fn mark_inconclusive(&mut self) {
+        self.too_long += 1;
+    }
+
+    pub(crate) const fn count_forbidden_plan(&mut self) {
         self.wrongs += 1;
     }
 

@@ -172,7 +172,8 @@ struct Branch {
     /// How many calls, from the first, have been given a fault or no fault. Later calls run without one for now.
     decided_calls: u32,
     decided_lookups: u32,
-    /// The random delay whose range may still be split.
+    /// The random delay whose range may still be split. Before each run, the mean of the range is written into the
+    /// plan. That adds the pause or the late message to the plan, or overwrites its length from an earlier run.
     delay: Option<RandomDelay>,
     /// The product of the probabilities of all choices so far, except the range of `delay`, which may still shrink.
     /// If 10 % of requests are late and the range covers half of those, this is 0.1, and [`Self::probability`] is 0.05.
@@ -194,7 +195,7 @@ impl Branch {
     /// Shortcut 3: stops splitting the branch's random delay, if it has one. The delay's range becomes a fixed choice.
     fn freeze_delay(self, plan: &mut FaultPlan, chances: &Chances) -> Self {
         let Some(delay) = self.delay else { return self };
-        // A sibling branch may have left another length in the shared plan.
+        // The branch is about to forget this delay, so the plan must hold its final length.
         delay.write_mean_into(plan);
         Self { delay: None, probability_of_fixed_choices: self.probability(chances), is_exact: false, ..self }
     }
@@ -218,7 +219,7 @@ enum Choice {
 /// Visits the tree depth first. Each level of the tree is one round of this recursion:
 ///
 /// ```text
-/// visit                        for each range of the branch's random delay, writes its mean into the plan
+/// visit                        splits the branch's random delay into ranges, and for each range calls:
 /// └─ simulate_and_descend      runs the plan, and finds the next random choice
 ///    ├─ visit_each_option      calls `visit` with a pause as the random delay, or with each fault of a message
 ///    └─ add_leaf               if the branch is pruned, or no choice is left
@@ -231,7 +232,7 @@ struct Tree<'a> {
     chances: &'a Chances,
     cut: f64,
     simulator: Simulator,
-    /// Splits the lengths of a delay into ranges with one order of events each. Its name for a range is *stretch*.
+    /// Splits the lengths of a delay into ranges with one order of events each.
     sweep: Sweep,
     sums: Odds<Sum>,
     /// The last run.
@@ -249,7 +250,6 @@ impl Tree<'_> {
         let Some(delay) = branch.delay else { return self.simulate_and_descend(plan, branch) };
         if branch.probability(self.chances) < self.cut {
             // This branch will be pruned, so splitting it is wasted work.
-            delay.write_mean_into(plan);
             return self.simulate_and_descend(plan, Branch { is_exact: false, ..branch });
         }
 
@@ -257,12 +257,14 @@ impl Tree<'_> {
         // timeout, and the late request can arrive before or after that timeout.
         for range in self.split_by_event_order(plan, delay) {
             let narrowed = RandomDelay { range, ..delay };
-            narrowed.write_mean_into(plan);
             self.simulate_and_descend(plan, Branch { delay: Some(narrowed), ..branch });
         }
     }
 
     fn simulate_and_descend(&mut self, plan: &mut FaultPlan, branch: Branch) {
+        if let Some(delay) = branch.delay {
+            delay.write_mean_into(plan);
+        }
         self.events.clear();
         let seed = self.participants.scenario.seed;
         if let Err(problem) = self.simulator.run_under(self.participants, plan, seed, &mut self.events) {
@@ -289,7 +291,7 @@ impl Tree<'_> {
                 let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };
                 let delay = RandomDelay::new(source, pause.shortest, pause.longest);
                 self.visit(plan, Branch { delay: Some(delay), ..branch });
-                // Remove the pause that `visit` has written into the plan.
+                // Remove that pause again.
                 plan.pauses.clear();
             }
             Choice::FaultOf(target) => self.visit_each_fault(plan, branch, target),
@@ -309,6 +311,7 @@ impl Tree<'_> {
         // Shortcut 2: if the branch already has a random delay, a pause is no choice. The simulator draws its length.
         let pause = if branch.delay.is_none() { self.simulator.jittered_pauses().first().copied() } else { None };
 
+        // Choices are made in time order, so an undecided message comes first only if it is sent before the pause.
         let events_before_pause = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
         let mut sent = self.events.iter().take(events_before_pause).filter_map(Target::sent_in);
         match sent.find(|&target| !branch.has_decided(target) && can_have_fault(target, self.chances)) {
@@ -327,13 +330,13 @@ impl Tree<'_> {
         let earlier_call_faults = plan.calls.len();
         let earlier_lookup_faults = plan.lookups.len();
 
-        let chance_of_any_fault: f64 = possible_faults(target, chances).map(|(_, probability)| probability).sum();
+        let chance_of_any_fault: f64 = target.possible_faults(chances).map(|(_, probability)| probability).sum();
         let no_fault = (1.0 - chance_of_any_fault).max(0.0);
         if no_fault > 0.0 {
             self.visit(plan, branch.scaled(no_fault));
         }
 
-        for (kind, probability) in possible_faults(target, chances) {
+        for (kind, probability) in target.possible_faults(chances) {
             self.visit_with_fault(plan, branch.scaled(probability), target, kind);
             // Remove that fault again.
             plan.calls.truncate(earlier_call_faults);
@@ -364,7 +367,7 @@ impl Tree<'_> {
             Lateness::Tail { from, to } => {
                 let branch = branch.freeze_delay(plan, chances);
                 let delay = RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to);
-                // `visit` sets the fault, once for each range of the delay.
+                // As the branch's random delay, the fault is written into the plan before each run.
                 self.visit(plan, Branch { delay: Some(delay), ..branch });
             }
         }
@@ -403,12 +406,7 @@ impl Tree<'_> {
 fn can_have_fault(target: Target, chances: &Chances) -> bool {
     // With a limit of 4, faults can hit calls 1 to 4 and lookups 1 to 4.
     let is_within_limit = target.number() <= chances.calls;
-    is_within_limit && possible_faults(target, chances).next().is_some()
-}
-
-/// The faults whose probability for this call or lookup is above zero, each with its probability.
-fn possible_faults(target: Target, chances: &Chances) -> impl Iterator<Item = (FaultKind, f64)> {
-    chances.likely(target.is_lookup())
+    is_within_limit && target.possible_faults(chances).next().is_some()
 }
 
 /// A sum that keeps its rounding error, so that tiny weights are not lost (Neumaier 1974).

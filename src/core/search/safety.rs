@@ -1,18 +1,18 @@
 //! The safety check of a policy.
 //!
 //! The check first searches every *plan* (list of faults) within [`Bounds`], such as 3 faults in 4 calls. It then adds
-//! the [`ExtraRuns`], which no such plan reaches:
+//! the [`ExtraRuns`], for situations that the search leaves out:
 //!
-//! | The extra run | What it can expose |
-//! |---|---|
-//! | The agent crashes after its charge, and restarts. | A key that is not stored |
-//! | *Exhaustion*: every attempt fails. | A false report at the end |
-//! | An *ordinary event* occurs, such as a 500. | A guessed report, such as "failed" |
-//! | A *witness*: something that the policy assumes is false. | An unsafe assumption |
+//! | [`Trigger`] | What happens in the run | Example of a defect that it exposes |
+//! |---|---|---|
+//! | `Crash` | The agent crashes after its charge, and restarts. | The key was not stored. |
+//! | `Exhaustion` | Every attempt fails. | The agent reports "completed" anyway. |
+//! | `OrdinaryEvent` | An everyday error from a fixed list, such as a 500 after the charge | The agent reports "failed". |
+//! | `Witness` | Something that the policy assumes is false. | Two overlapping requests both charge. |
 //!
-//! For example, a hashed key assumes that every retry has the same arguments, so a witness rewords the retry.
+//! Some witnesses have a more specific trigger. For example, a hashed key assumes that every retry has the same
+//! arguments. The witness that rewords the retry has the trigger `Rewording`.
 //!
-//! Each run has a [`Trigger`], which says what kind of run it is.
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
 pub(crate) mod assumed;
@@ -38,7 +38,7 @@ use crate::trace::{OutcomeKind, Trace, Verdict};
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Failure {
-    /// The part of the check that found it.
+    /// The part of the check that found it. A plan from the search has [`Trigger::Faults`].
     pub trigger: Trigger,
     /// Its fault plan and outcome.
     pub counterexample: Counterexample,
@@ -65,19 +65,19 @@ impl Failure {
     /// What goes wrong in the run, as a clause.
     pub fn describe(&self) -> String {
         match self.trigger {
-            // `Faults` is a plan from the search. `ServiceCrash` is a witness.
+            // These runs have few faults, so each fault is listed.
             Trigger::Faults | Trigger::OrdinaryEvent | Trigger::ServiceCrash => {
                 self.describe_causes(FaultPlan::describe)
             }
-            Trigger::Crash(agent) => crash::describe(self.spec.settings(), agent),
-            // Every attempt has a fault, so a long list is abridged: "…; the same up to call 9".
-            Trigger::Exhaustion => describe_abridged(&self.counterexample.plan),
+            Trigger::SecondOperation => format!("the key is hashed; {}", self.describe_causes(FaultPlan::describe)),
 
-            // All remaining triggers are witnesses. `Witness` stands for those without a name of their own.
-            // A witness is abridged too if it can have a fault on every attempt.
+            // These runs can have a fault on every attempt, so a long list is abridged: "…; the same up to call 9".
+            Trigger::Exhaustion => describe_abridged(&self.counterexample.plan),
             Trigger::LateRequests | Trigger::Witness => self.describe_causes(describe_abridged),
             Trigger::Rewording => format!("the key is hashed; {}", self.describe_causes(describe_abridged)),
-            Trigger::SecondOperation => format!("the key is hashed; {}", self.describe_causes(FaultPlan::describe)),
+
+            // In these runs, the agent's crash is the cause.
+            Trigger::Crash(agent) => crash::describe(self.spec.settings(), agent),
             Trigger::LateRestart(agent) => crash::describe_late_restart(self.spec.settings(), agent),
         }
     }
@@ -136,8 +136,8 @@ impl Failure {
 }
 
 impl Bounds {
-    /// Whether the check makes its [`ExtraRuns`]. It does so only if the bounds allow every default kind of fault. A
-    /// user who selects only lost responses, for example, has not asked about crashes.
+    /// Whether the check makes its [`ExtraRuns`]. It does so only if the bounds allow all the usual kinds of fault.
+    /// A user who selects only lost responses, for example, has not asked about crashes.
     pub(super) fn has_extra_runs(&self) -> bool {
         self.faults > 0 && FaultKind::USUAL.iter().all(|kind| self.kinds.contains(kind))
     }
@@ -224,7 +224,7 @@ impl ExtraRuns {
         self.assumptions = assumption::of(spec);
         for (index, assumption) in self.assumptions.iter().enumerate() {
             for witness in assumption.witnesses() {
-                let trigger = witness.report_label;
+                let trigger = witness.trigger;
                 match witness.run_within(bounds, spec) {
                     Some(Ok(run)) => self.runs.push(ExtraRun { trigger, run, assumption_index: Some(index) }),
                     Some(Err(TooManyEvents)) => self.is_partial = true,

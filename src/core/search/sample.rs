@@ -21,7 +21,7 @@ pub struct Sample {
     pub counts: Counts,
     /// Runs skipped for too many events.
     pub too_long: u64,
-    /// The sum of the times until the first agent's report, in milliseconds.
+    /// The time until the first agent's report, summed over all runs, in milliseconds.
     pub reported_after_ms: u64,
     /// Runs in which the first agent asked a person.
     pub escalations: u64,
@@ -137,13 +137,14 @@ fn draw_plan(plan: &mut FaultPlan, chances: &Chances, max_faulty_calls: u32, see
             [(Target::Call(number), Stream::CallFault), (Target::Lookup(number), Stream::LookupFault)]
         {
             // A random number from 0 to 1 picks the fault, if any. What is left of that roll picks the delay.
-            let roll = draw::share(draw::bits(seed, stream, u64::from(number)));
-            let weighted_faults = chances.likely(target.is_lookup());
+            let random_bits = draw::bits(seed, stream, u64::from(number));
+            let roll = draw::share(random_bits);
+            let weighted_faults = target.possible_faults(chances);
             let Some((kind, delay_roll)) = pick_weighted(weighted_faults, roll) else { continue };
             // Only a fault that makes a message late uses this.
             let late_delivery = match &chances.lateness {
                 Lateness::Listed(delays) => {
-                    // Rounding can leave the total weight just below the roll.
+                    // Rounding can leave the total weight just below the roll. The last delay is then used.
                     let picked = pick_weighted(delays.iter().copied(), delay_roll).or(delays.last().copied());
                     MessageDelivery::Delayed(picked.map_or(SimDuration::ZERO, |(delay, _)| delay))
                 }

@@ -7,13 +7,13 @@
 //! ├─ request 1 is lost
 //! │  └─ and response 2 is lost
 //! └─ request 1 is late                  not a complete plan yet, because the delay is undecided
-//!    ├─ and arrives at 20 s
+//!    ├─ and arrives at 30 s             too late for its response to beat the timeout
 //!    │  └─ and response 2 is lost       call 2 is the retry, which is sent at 31 s
 //!    └─ and response 2 is lost          request 1 is still in flight
 //!       └─ and request 1 arrives at 40 s
 //! ```
 //!
-//! Decisions are made in the order of simulated time. Above, an arrival at 20 s is decided before the retry's fault,
+//! Decisions are made in the order of simulated time. Above, an arrival at 30 s is decided before the retry's fault,
 //! and an arrival at 40 s after it. This order leaves only one path to each plan. It also ensures that no fault is
 //! planned for a call that is never made.
 //!

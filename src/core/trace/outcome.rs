@@ -41,7 +41,8 @@ pub struct Tally {
     reported_at: Time,
     /// The number of charges of each task. Each simulated agent has one task.
     ///
-    /// An observed run can have more tasks than fit here. It uses only entry 0, for the count of its worst task.
+    /// An observed run can have more tasks than fit here. It uses only entry 0, for the highest count.
+    /// `Trace::tally` lowers a count of 1 to 0 if another task has no charge.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 

@@ -201,15 +201,15 @@ impl Trace {
 
     /// Checks the crash in the agent's strategy, and a second one if `agent-restarts` adds it at another time.
     fn unused_crashes(&self, agent: AgentId) -> impl Iterator<Item = String> {
-        let separate_crashes = self
+        let additional_restarts = self
             .spec
             .circumstances()
             .iter()
-            .filter_map(move |circumstance| circumstance.separate_crash_of(agent.index(), self.scenario()));
+            .filter_map(move |circumstance| circumstance.additional_restart_of(agent.index(), self.scenario()));
         self.strategy_of(agent)
             .crash
             .iter()
-            .chain(separate_crashes)
+            .chain(additional_restarts)
             .filter_map(move |crash| self.unused_crash(agent, crash))
     }
 

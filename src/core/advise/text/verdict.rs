@@ -10,7 +10,7 @@
 //! *extra runs*, such as an agent crash.
 
 use super::general_caveats;
-use crate::advise::spec::{SpecAdvice, ready_for_fault_injection};
+use crate::advise::spec::{SpecAdvice, ready_for_fault_injection, with_stated_fault};
 use crate::model::kind::words;
 use crate::model::spec::HasSpec as _;
 use crate::search::assumption::proviso;
@@ -78,7 +78,7 @@ impl SpecAdvice {
 
     /// A sentence that names what the check has left out. The fault in the user's file counts as tested.
     pub fn not_tested(&self) -> String {
-        let run = self.run_with_file_fault();
+        let run = with_stated_fault(self.spec());
         let untested = coverage::untested_given_file_fault(FileFault::Tested, &run, &self.bounds(), self.extra_runs());
         format!("Not tested: {untested}.")
     }

@@ -5,13 +5,15 @@
 //!
 //! A *move* is a fault or a circumstance that the player adds to the run. A file offers moves in one of two ways:
 //!
-//! - It lists `tricks`, and the player can make only those. With `"tricks": ["lose", "crash"]`, the player can lose
-//!   messages, and can choose a moment at which to crash the agent.
+//! - It lists `tricks`, each of which stands for a fault (`lose`) or a circumstance (`crash`). The game *stops* while a
+//!   message is in flight, and the player can then make one of those tricks.
 //! - It has no `tricks`. The player can then inject faults, and switch on any of the file's `circumstances` before the
 //!   run. With `"circumstances": ["agent-restarts"]`, the player decides whether the agent restarts, but not when.
 //!
-//! A file without `tricks` can restrict the faults. With `"without": ["copies"]`, a run with a copied request is not
-//! accepted as a solution. With `"bestWithout": ["copies"]`, that run is accepted, but does not get the best mark.
+//! In both cases, the file's top-level field `faults` limits the number of faults in one run.
+//!
+//! A file without `tricks` can restrict the faults. With `"without": ["copies"]`, a run with a copied request does not
+//! count as a solution. With `"bestWithout": ["copies"]`, that run counts, but does not get the best mark.
 
 use serde::Deserialize;
 
@@ -84,8 +86,8 @@ impl RulesFile {
             ..ChallengeRules::default()
         };
 
-        // `challenge.faults` is the most faults in one run, and each circumstance can be used once. For example,
-        // `"faults": 1` and two circumstances make three moves available.
+        // Each circumstance can be used once. With `"faults": 1` and `"tricks": ["lose", "crash"]`, the player has two
+        // moves: one fault and one circumstance.
         let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
         let available_moves = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
         if available_moves == 0 {
@@ -176,8 +178,8 @@ impl RulesFile {
                 return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
             }
         }
-        // When the game pauses, the screen offers the tricks in a single row of buttons. The trick `reword` is offered
-        // at a separate pause, just before the retry, so it needs no place in that row.
+        // When the game stops, the screen offers the tricks in a single row of buttons. The trick `reword` is offered
+        // at a separate stop, just before the retry, so it needs no place in that row.
         let buttons = count_buttons(&self.tricks);
         if buttons > BUTTONS_MAX {
             return refuse(
@@ -219,8 +221,15 @@ fn check_offer(
 
     // To reproduce a run with a restart at 3 s, the player needs that very restart. So prefer the scenario's version.
     let offered = in_scenario.cloned().unwrap_or(entry);
-    let with_all = spec.with(|parts| earlier.iter().chain([&offered]).for_each(|added| parts.add(added.clone())));
-    match with_all.check() {
+
+    // The player may combine circumstances, so they must be valid together.
+    let combined = spec.with(|parts| {
+        for circumstance in earlier {
+            parts.add(circumstance.clone());
+        }
+        parts.add(offered.clone());
+    });
+    match combined.check() {
         Ok(()) => Ok(offered),
         Err(errors) => Err(errors.into_iter().map(|error| error.message).collect::<Vec<_>>().join("; ")),
     }

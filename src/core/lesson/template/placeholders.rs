@@ -34,7 +34,7 @@ const NAME_COLUMNS: usize = 16;
 /// The width of a noun or a verb in a sentence.
 const WORD_COLUMNS: usize = 14;
 /// The width of an argument's name in the title of a chapter.
-const FIELD_COLUMNS: usize = 11;
+const TITLE_NAME_COLUMNS: usize = 11;
 /// The width of a function's name, and of a comment, in a listing.
 const CODE_COLUMNS: usize = 28;
 
@@ -53,6 +53,7 @@ pub(super) type Placeholders = Vec<(&'static str, Filling)>;
 
 pub(super) fn placeholders(subject: &Subject<'_>) -> Placeholders {
     let groups = [
+        tasks(subject),
         vocabulary(subject.task),
         match payer(subject.task) {
             Some(customer) => payment_story(subject.task, &customer),
@@ -78,6 +79,23 @@ fn words(text: &str) -> Filling {
     Filling::Words(Text::new(text).replace('`', "'"))
 }
 
+/// The inputs of the lesson's runs.
+fn tasks(subject: &Subject<'_>) -> Placeholders {
+    let Subject { task, task_with_free_text, second_task, .. } = subject;
+    vec![
+        // The opening run. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
+        ("task", Filling::Task(Task { id: operation_id(task), ..Task::clone(task) })),
+        // The same task with the same ID, plus a description if the model would otherwise have no text to reword.
+        // The lesson has two names for this one value.
+        ("task with free text", Filling::Task(task_with_free_text.clone())),
+        ("operation", Filling::Task(task_with_free_text.clone())),
+        // `invoice-8`
+        ("second operation", Filling::Task(second_task.clone())),
+        // A look-alike effect that is in the ledger before the run.
+        ("earlier entry", Filling::Args(task.args.clone())),
+    ]
+}
+
 fn vocabulary(task: &Task) -> Placeholders {
     let effect = task.effect();
     // A service "sends an e-mail", but it does not "charge a charge", so it "creates" or "makes" one.
@@ -85,17 +103,15 @@ fn vocabulary(task: &Task) -> Placeholders {
     let creates = if effect.is_charge() { "creates" } else { &*effect.verb };
     let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
     vec![
-        // The task of the opening run. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
-        ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
-        // A look-alike effect that is in the ledger before the run.
-        ("earlier entry", Filling::Args(task.args.clone())),
         ("noun", words(&short_word(&effect.noun))),
         ("nouns", words(&short_word(&effect.plural))),
         ("a noun", words(&effect.noun_with_article())),
         ("creates", words(&fit(creates, WORD_COLUMNS, "…"))),
         ("makes", words(&fit(makes, WORD_COLUMNS, "…"))),
         ("Create", words(&capital(&fit(&create, WORD_COLUMNS, "…")))),
+        // As in: No e-mail was sent.
         ("made", words(&short_word(effect.made()))),
+        // As in the title: Charged twice
         ("Done", words(&capital(&effect.done))),
         // The ID of the first effect in the ledger.
         ("id 1", words(&effect.id(1))),
@@ -186,7 +202,7 @@ fn service(subject: &Subject<'_>) -> Placeholders {
 
 /// The task in two wordings, for the pages on which the model retries.
 fn rewording(subject: &Subject<'_>) -> Placeholders {
-    let Subject { task, rewording, task_with_free_text, .. } = subject;
+    let Subject { task, rewording, .. } = subject;
     // `Args::new` checks the customer and the amount, and the model rewords neither.
     let reworded_args = Args::new(rewording.retry_arguments()).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, NAME_COLUMNS, "…");
@@ -202,8 +218,6 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
         format!("It may reword any free text, such as the \"{name}\".")
     };
     vec![
-        // The model needs some text to reword. If `task` has none, this copy has an added description.
-        ("task with free text", Filling::Task(task_with_free_text.clone())),
         ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
         ("reworded args", Filling::Args(reworded_args)),
         ("what it rewords", words(&what_it_rewords)),
@@ -227,8 +241,8 @@ fn pinned_key(subject: &Subject<'_>) -> Placeholders {
     let material = subject.material_names();
     let preset = &Policy::recipe().strategy;
 
-    // The preset assumes that the model rewords the task's longest free text. If the author chose another argument,
-    // the strategy is written out with its own list of material arguments.
+    // The argument that the model rewords must not be material. By default, that is the longest free text, which the
+    // preset already excludes. If the speaker chose another argument, the strategy needs its own `material` list.
     let rewords_default_argument = subject.rewording.name == Wordings::free_text_argument(subject.task);
     let strategy = if rewords_default_argument {
         json!(preset.name)
@@ -302,15 +316,15 @@ fn operations(subject: &Subject<'_>) -> Placeholders {
         ("why not hash less", words(why_not_hash_less)),
         ("operation ID", words(&short_id(&subject.task_with_free_text.id))),
         ("second ID", words(&short_id(&subject.second_task.id))),
-        ("operation", Filling::Task(subject.task_with_free_text.clone())),
-        ("second operation", Filling::Task(subject.second_task.clone())),
     ]
 }
 
 /// The task with another value for an argument that matters, such as the amount.
+///
+/// The words complete sentences such as "If the {{material field}} changes, ask a person."
 fn material_change(subject: &Subject<'_>) -> Placeholders {
     let Some((name, value)) = subject.material_change() else {
-        // "changed args" needs no value, because the page that uses it is left out for such a task.
+        // The task has no material argument. The page that uses "changed args" is then left out.
         return vec![
             ("material field", words("rest of the call")),
             ("material fields", words("rest of the call")),
@@ -339,7 +353,7 @@ fn field_in_words(name: &str) -> String {
     match phrase.trim() {
         "to" | "cc" => "recipient".to_owned(),
         noun @ ("amount" | "customer") => noun.to_owned(),
-        noun if (3..=FIELD_COLUMNS).contains(&width(noun)) && !noun.contains("  ") => format!("\"{noun}\""),
+        noun if (3..=TITLE_NAME_COLUMNS).contains(&width(noun)) && !noun.contains("  ") => format!("\"{noun}\""),
         // The name would read badly: `id` is too short, `a__b` leaves a double space, and others are too long.
         _ => "content".to_owned(),
     }
@@ -354,6 +368,7 @@ pub(super) fn of_earlier_releases() -> Placeholders {
         ("step 3", words(recipe::STEPS[2])),
         ("step 4", words(recipe::STEPS[3])),
         ("reworded field", words("\"description\"")),
+        // A moment in a run: the harness skips the call for invoice-8, because invoice-7 had the same arguments.
         ("second call", Filling::Json(json!({ "event": "call-skipped" }))),
         ("why not skip", words("Because a second invoice can have exactly the same arguments.")),
         ("result of skipping", words("Here invoice-8 is reported as completed, and never sent.")),

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | None | 3 s to 8 s |
 //! | 5 s to 20 s | 3 s to 20 s, because crashes that overlap are merged |
-//! | 60 s to 70 s | Unchanged. The simulator gets the restart as a *separate crash*. |
+//! | 60 s to 70 s | Unchanged. The simulator schedules an *additional restart*. |
 //!
 //! `scenario.strategy` belongs to the first agent. An agent in `scenario.others` whose strategy is `None` inherits that
 //! strategy, including its crash.
@@ -49,19 +49,19 @@ fn add_crash(strategy: &mut Strategy, crash: &Crash) {
     match &mut strategy.crash {
         None => strategy.crash = Some(added),
         Some(existing) if existing.overlaps(&added) => *existing = existing.merged(&added),
-        // The restart is a separate crash, which the simulator gets from `separate_crash_of`.
+        // The strategy has no room for the restart, so the simulator gets it from `additional_restart_of`.
         Some(_) => {}
     }
 }
 
 impl Circumstance {
-    /// The separate crash that the simulator must schedule for `agent`, as in the last row of the table above.
+    /// The additional restart that the simulator must schedule for `agent`, as in the last row of the table above.
     ///
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
-    pub(crate) fn separate_crash_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
+    pub(crate) fn additional_restart_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
         let Self::Restart { crash, all_agents } = self else { return None };
-        // An agent in `others` that holds a strategy needs no separate crash. Either that agent does not restart, or
-        // its strategy had room for the restart.
+        // An agent in `others` that holds a strategy needs no additional restart. Either that agent does not restart,
+        // or its strategy had room for the restart.
         let restarts_with_first_strategy = agent == 0 || (*all_agents && settings.others[agent - 1].strategy.is_none());
         if !restarts_with_first_strategy {
             return None;

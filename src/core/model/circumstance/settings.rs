@@ -2,7 +2,7 @@
 //! and `second-worker` adds an agent, unless the file has an identical agent already.
 //!
 //! Some circumstances fit no field, such as "lose every response". Those are *rules*, which the simulator applies.
-//! A few need both a field and a rule. A rewording writes its first words into the task, and a rule rewords the retry.
+//! A rewording needs both: "March invoice" goes into the task's arguments, and a rule rewords the retry.
 //!
 //! A scenario's `strategy` and `task` are those of its first agent. An agent in `others` inherits them if its own are
 //! `None`.
@@ -18,12 +18,11 @@ use crate::model::{Scenario, SimDuration, Strategy, Task};
 pub(in crate::model) struct TooManyAgents;
 
 impl Circumstance {
-    /// Applies this circumstance to `scenario`, which other circumstances may have changed already. `original` is the
-    /// scenario as its file states it.
+    /// Applies this circumstance to `scenario`, which other circumstances may have changed already.
     pub(in crate::model) fn apply_settings(
         &self,
         scenario: &mut Scenario,
-        original: &Scenario,
+        scenario_in_file: &Scenario,
     ) -> Result<(), TooManyAgents> {
         match *self {
             Self::LongerTimeout(timeout) => {
@@ -33,7 +32,7 @@ impl Circumstance {
             Self::Rewording(ref rewording) => rewording.set_first_call_arguments(scenario),
             Self::SecondWorker(starts_at) => add_worker(scenario, starts_at)?,
             Self::SecondOperation(starts_at) => add_operation(scenario, starts_at)?,
-            Self::Restart { ref crash, all_agents } => apply_restart(scenario, original, crash, all_agents),
+            Self::Restart { ref crash, all_agents } => apply_restart(scenario, scenario_in_file, crash, all_agents),
             Self::IgnoredKeys => scenario.contract.keys = Keys::Ignored,
             Self::KeyExpiry(retention) => {
                 let current = scenario.contract.retention.limit().unwrap_or(retention);
@@ -60,13 +59,11 @@ impl Circumstance {
             | Self::Rejected
             | Self::NoResponses
             | Self::PersonDecides(_) => true,
-            // A restart is normally written into the strategy's `crash` field, which has room for one crash. If the
-            // file already uses that field for a crash at another time, the simulator must add the restart.
+            // A restart goes into the `crash` field of the first agent's strategy. If the file already uses that field
+            // for a crash at another time, the simulator must schedule an additional restart.
             Self::Restart { .. } => {
-                // Even with `all_agents`, a restart skips the agents to which the file gives a separate strategy. So
-                // only the first agent's strategy can have this conflict.
                 let first_agent = 0;
-                self.separate_crash_of(first_agent, settings).is_some()
+                self.additional_restart_of(first_agent, settings).is_some()
             }
             Self::LongerTimeout(_)
             | Self::NoRetry

@@ -16,7 +16,8 @@ pub(super) fn start(value: &Value, columns: usize) -> String {
         let whole_characters = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
         let text = Text::new(whole_characters);
         let is_complete = bytes.len() < limit;
-        if is_complete || width(&text) > 2 * columns {
+        let is_clearly_too_wide = width(&text) > 2 * columns;
+        if is_complete || is_clearly_too_wide {
             return text.as_str().to_owned();
         }
         limit *= 2;

@@ -19,9 +19,8 @@ pub(crate) struct RunRules<'a> {
     args: Vec<(TaskId, Args)>,
     /// Whether any agent sends the *intent key*, a hash of the operation ID and the call, without pinning it.
     ///
-    /// Suppose that agent 1 sends the intent key, and agent 2 pins a key for the same operation. A real pinned key can
-    /// have any value, so the service may see two keys and charge twice. To show that duplicate, the simulator must
-    /// give agent 2 a value other than the intent key.
+    /// The simulator normally uses the intent key as the value of a pinned key too. If this flag is set, pinned keys
+    /// get another value. Otherwise two agents would share a key by accident, which would hide their duplicate.
     pub(crate) has_unpinned_intent_key: bool,
     /// Every response is lost.
     pub(crate) loses_responses: bool,
@@ -39,9 +38,8 @@ pub(crate) struct RunRules<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
-    /// A strategy has room for only one `crash`. If the circumstance `agent-restarts` adds a crash at another time, the
-    /// separate crash is stored here.
-    pub(crate) separate_crash: Option<&'a Crash>,
+    /// The crash of the circumstance `agent-restarts`, if the strategy's `crash` field is taken by another crash.
+    pub(crate) additional_restart: Option<&'a Crash>,
     args: AttemptArgs,
 }
 
@@ -77,8 +75,8 @@ impl<'a> RunRules<'a> {
             Circumstance::NoResponses => self.loses_responses = true,
             Circumstance::ErrorAfterEffect => self.fails_first_effect = true,
             Circumstance::Rejected => self.rejects_requests = true,
-            Circumstance::TurnRepeats(after) => self.turn_repeats_at = Some(Time::ZERO + *after),
-            Circumstance::PersonDecides(after) => self.person_waits = Some(*after),
+            Circumstance::TurnRepeats(since_start) => self.turn_repeats_at = Some(Time::ZERO + *since_start),
+            Circumstance::PersonDecides(wait) => self.person_waits = Some(*wait),
             // These need no rule for the whole run. They change fields of the scenario, or `AgentRules::new` handles
             // them for each agent.
             Circumstance::LongerTimeout(_)
@@ -118,14 +116,14 @@ impl<'a> AgentRules<'a> {
         table: &mut IdTable<'_>,
     ) -> Self {
         let key = parts.key_of(index);
-        let separate_crash =
-            parts.circumstances.iter().find_map(|circumstance| circumstance.separate_crash_of(index, settings));
+        let additional_restart =
+            parts.circumstances.iter().find_map(|circumstance| circumstance.additional_restart_of(index, settings));
 
         // To simulate a reworded retry, we must know which key it carries. A pinned key stays, and a hashed key
         // changes. A custom strategy that says only `"key": "per-intent"` could mean either, so it is never reworded.
         let is_key_known_after_rewording = key.defines_reworded_retry(agent.strategy);
         let rewording = if is_key_known_after_rewording { parts.rewording() } else { None };
-        Self { key, separate_crash, args: AttemptArgs::new(agent, rewording, table) }
+        Self { key, additional_restart, args: AttemptArgs::new(agent, rewording, table) }
     }
 
     /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent

@@ -3,8 +3,14 @@
 //! Several of them compute the *intent key*, which is made of the operation ID, the tool and a hash of the arguments:
 //! `task-42:create_charge:d92921d3b53e`.
 //!
-//! A strategy can have a `drift`, which changes some arguments in a retry. Its option `keyFollows` says whether the
-//! intent key is then computed again from the changed arguments.
+//! If a retry changes the arguments, a harness may keep its first intent key, or compute a new one. A strategy says
+//! which in its `drift`, a setting such as "from attempt 2 on, send another description". For `"key": "per-intent"`:
+//!
+//! | The strategy has | Variant | The key of a changed retry |
+//! |---|---|---|
+//! | No `drift` | `PerIntent` | Unspecified |
+//! | A `drift` | `PerIntent` | The first key |
+//! | A `drift` with `keyFollows` | `HashedWithId` | A new key |
 
 use serde::{Deserialize, Serialize};
 
@@ -19,8 +25,7 @@ pub enum KeySource {
     None,
     /// A new key for each attempt.
     PerAttempt,
-    /// The same intent key on every attempt, as long as the arguments do not change. Unlike a pinned key, it is not
-    /// saved in a record.
+    /// The intent key on every attempt. Unlike a pinned key, it is not saved in a record.
     PerIntent,
     /// A new key when the agent first starts, and after each restart that loses the key.
     PerRun,
@@ -30,8 +35,7 @@ pub enum KeySource {
     Hashed,
     /// A key that is saved in a record with the first arguments. Every retry resends both.
     Pinned(#[serde(skip)] Pin),
-    /// The intent key, computed again from the arguments of each call. A file selects this variant by combining `"key":
-    /// "per-intent"` with `drift.keyFollows`.
+    /// The intent key, computed again from the arguments of each call. This variant has no name in a file.
     #[serde(skip)]
     HashedWithId,
 }
@@ -55,8 +59,7 @@ impl KeySource {
     /// Whether it is known which key the harness sends after the model rewords its call.
     pub fn defines_reworded_retry(&self, strategy: &Strategy) -> bool {
         match self {
-            // A real harness could repeat its key in two ways: by remembering the key, or by computing it again. After
-            // a rewording, the two ways give different keys. Only a strategy with a `drift` says which way applies.
+            // Only a `drift` says whether the harness keeps its first key.
             Self::PerIntent => strategy.drift.is_some(),
             _ => true,
         }

@@ -1,7 +1,7 @@
 //! The user's client has charged twice or reported falsely. Which parts of the recipe should it be told to adopt?
 //!
-//! Every part is a candidate. [`without_no_ops`] makes each change in turn on a copy of the run, and keeps those that
-//! alter it. So "Drop the lookup" is advised for `verify-then-retry`, but not for `naive-retry`, which has no lookup.
+//! Every part is a candidate, and [`without_no_ops`] discards the candidates that would change no setting. So "Drop the
+//! lookup" is advised for `verify-then-retry`, but not for `naive-retry`, which has no lookup.
 //!
 //! The candidates depend on the key's *lifetime*: how long the harness may resend it. With a timeout of 30 s:
 //!
@@ -26,11 +26,11 @@ pub(crate) use change::ClientChange;
 const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// The changes to advise for this one run: each part of the recipe that an agent lacks.
-pub(crate) fn recipe_for_this_run(run: &RunSpec) -> Vec<ClientChange> {
-    let timeout_change = needed_timeout(run).map(ClientChange::RaiseTimeout);
+pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
+    let timeout_change = needed_timeout(spec).map(ClientChange::RaiseTimeout);
     // Compute the lifetime with the raised timeout, because resends must end at least one timeout before the service
     // forgets the key.
-    let with_timeout = with_changes(run, timeout_change.as_slice());
+    let with_timeout = with_changes(spec, timeout_change.as_slice());
 
     let mut changes = match lifetime::longest_safe_resend_period(&with_timeout) {
         Some(SimDuration::ZERO) => recipe_for_sending_once(&with_timeout),
@@ -40,24 +40,24 @@ pub(crate) fn recipe_for_this_run(run: &RunSpec) -> Vec<ClientChange> {
 
     // After an "unknown", a person may look in the ledger while a request is still in flight, find nothing, and have
     // the operation run again. So they have to wait for the changed client's slowest request.
-    if run.person_waits().is_some() {
-        let changed_run = with_changes(run, &changes);
-        changes.extend(person::wait_for_this_run(&changed_run).map(ClientChange::LetPersonWait));
+    if spec.person_waits().is_some() {
+        let changed_spec = with_changes(spec, &changes);
+        changes.extend(person::wait_for_this_run(&changed_spec).map(ClientChange::LetPersonWait));
     }
     changes
 }
 
 /// The changes with which the client survives all the faults that `explore` tries, and not only this run's fault.
-pub(super) fn recipe_for_all_faults(run: &RunSpec) -> Vec<ClientChange> {
-    let mut changes = recipe_for_this_run(run);
-    // Suppose that the client's retry changes the amount from $49 to $99. Usually the pinned key's record stops that
+pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
+    let mut changes = recipe_for_this_run(spec);
+    // Suppose that the customer owes $49, but the client's retry says $99. Usually the pinned key's record stops that
     // retry. But `explore` also tries a first call that cannot connect. The record then knows that nothing was charged,
-    // and accepts new arguments, so the customer pays $99. Only a client that keeps its arguments avoids this.
-    changes.extend(without_no_ops(run, vec![ClientChange::KeepArguments]));
+    // and accepts the retry, so the customer pays the wrong amount.
+    changes.extend(without_no_ops(spec, vec![ClientChange::KeepArguments]));
 
     // So far, the person's wait covers the delays of this run. It has to cover the delays that `explore` tries.
-    let changed_run = with_changes(run, &changes);
-    if let Some(wait) = person::wait_for_all_faults(&changed_run) {
+    let changed_spec = with_changes(spec, &changes);
+    if let Some(wait) = person::wait_for_all_faults(&changed_spec) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
         changes.push(ClientChange::LetPersonWait(wait));
     }
@@ -65,16 +65,16 @@ pub(super) fn recipe_for_all_faults(run: &RunSpec) -> Vec<ClientChange> {
 }
 
 /// The timeout to advise. `None` if every agent waits long enough for a request without faults.
-fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
-    let processing = run.settings().contract.processing;
-    let latency = run.settings().network.latency;
+fn needed_timeout(spec: &RunSpec) -> Option<SimDuration> {
+    let processing = spec.settings().contract.processing;
+    let latency = spec.settings().network.latency;
     let round_trip = processing + latency + latency;
     // A file cannot state a timeout above `MAX`, so no timeout would help with a longer round trip.
     if round_trip > SimDuration::MAX {
         return None;
     }
 
-    let times_out = strategies(run).any(|strategy| {
+    let times_out = strategies(spec).any(|strategy| {
         strategy.timeout < round_trip || strategy.transport.as_ref().is_some_and(|sdk| sdk.timeout < round_trip)
     });
     if !times_out {
@@ -88,78 +88,77 @@ fn needed_timeout(run: &RunSpec) -> Option<SimDuration> {
 }
 
 /// The recipe for a service that keeps keys long enough for a resend. `lifetime` is `None` if they never expire.
-fn recipe_for_resending(run: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> {
+fn recipe_for_resending(spec: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> {
     use ClientChange::{
-        EscalateAtEnd, ExcludeWordingFromMaterial, PinKey, RepeatKeyInSdk, ShortenLifetime, StopRetryingRefusal,
+        EscalateAtEnd, PinKey, RepeatKeyInSdk, ShortenLifetime, StopRetryingRefusal, TreatRewordingAsRetry,
     };
     let mut candidates = vec![PinKey];
     candidates.extend(lifetime.map(ShortenLifetime));
-    candidates.extend([ExcludeWordingFromMaterial, RepeatKeyInSdk]);
+    candidates.extend([TreatRewordingAsRetry, RepeatKeyInSdk]);
 
-    let pinned_run = with_changes(run, &candidates);
-    candidates.extend(changes_for_honest_reports(&pinned_run));
+    let pinned_spec = with_changes(spec, &candidates);
+    candidates.extend(changes_for_honest_reports(&pinned_spec));
 
     // Retrying a request that the service has refused only wastes attempts. That is too minor to raise with a client
     // whose keys already work, so mention it only to a client that has to change its keys anyway.
-    let is_new_to_stable_keys = !sends_stable_keys(run);
-    if is_new_to_stable_keys {
+    if !sends_stable_keys(spec) {
         candidates.push(StopRetryingRefusal);
     }
     candidates.push(EscalateAtEnd);
-    without_no_ops(run, candidates)
+    without_no_ops(spec, candidates)
 }
 
 /// The recipe for a service that takes no keys, or forgets them too soon.
-pub(super) fn recipe_for_sending_once(run: &RunSpec) -> Vec<ClientChange> {
+pub(super) fn recipe_for_sending_once(spec: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{DropLookupByKey, EscalateAtEnd, SendOnce, TurnOffSdkRetries};
     // `SendOnce` restrains only the harness. An SDK would still resend, and a lookup cannot rely on stored keys.
     let mut candidates = vec![SendOnce, TurnOffSdkRetries, DropLookupByKey];
     // `SendOnce` also pins the key, with a lifetime of zero.
-    let pinned_run = with_changes(run, &[SendOnce]);
-    candidates.extend(changes_for_honest_reports(&pinned_run));
+    let pinned_spec = with_changes(spec, &[SendOnce]);
+    candidates.extend(changes_for_honest_reports(&pinned_spec));
     candidates.push(EscalateAtEnd);
-    without_no_ops(run, candidates)
+    without_no_ops(spec, candidates)
 }
 
 /// The changes that prevent false reports. The report after the last attempt has its own change, `EscalateAtEnd`.
-fn changes_for_honest_reports(pinned_run: &RunSpec) -> Vec<ClientChange> {
+fn changes_for_honest_reports(pinned_spec: &RunSpec) -> Vec<ClientChange> {
     // A cache or a lookup that compares arguments mistakes a second, equal order for the first. The client then reports
     // "completed" for an order that never took effect.
     let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookupByArguments];
 
     // A client that reports "completed" after a timeout is guessing. It should retry instead, or report unknown if the
-    // key's lifetime in `pinned_run` leaves no time for a retry.
-    changes.extend(GuessedReportFix::all_for(pinned_run).map(ClientChange::StopGuessing));
-    changes.extend([ClientChange::EscalateFailedLookup, ClientChange::StopCallingRefusalCompleted]);
+    // key's lifetime in `pinned_spec` leaves no time for a retry.
+    changes.extend(GuessedReportFix::all_for(pinned_spec).map(ClientChange::StopGuessing));
+    changes.extend([ClientChange::EscalateFailedLookup, ClientChange::ReportRefusalAsFailed]);
     changes
 }
 
-/// Keeps the changes that alter the run, once those before them are made.
-fn without_no_ops(run: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
-    let mut changed_run = run.clone();
+/// Keeps the changes that alter a setting, once the earlier changes are made.
+fn without_no_ops(spec: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
+    let mut changed_spec = spec.clone();
     changes.retain(|change| {
-        let next = changed_run.with(|parts| change.apply(parts));
-        let alters_run = next != changed_run;
-        changed_run = next;
-        alters_run
+        let next = changed_spec.with(|parts| change.apply(parts));
+        let alters_spec = next != changed_spec;
+        changed_spec = next;
+        alters_spec
     });
     changes
 }
 
-/// A copy of the run with these changes, made in order.
-fn with_changes(run: &RunSpec, changes: &[ClientChange]) -> RunSpec {
-    run.with(|parts| {
+/// A copy of the spec with these changes, made in order.
+fn with_changes(spec: &RunSpec, changes: &[ClientChange]) -> RunSpec {
+    spec.with(|parts| {
         for change in changes {
             change.apply(parts);
         }
     })
 }
 
-fn strategies(run: &RunSpec) -> impl Iterator<Item = &Strategy> {
-    run.settings().all_agent_settings().map(|(_, strategy, _)| strategy)
+fn strategies(spec: &RunSpec) -> impl Iterator<Item = &Strategy> {
+    spec.settings().all_agent_settings().map(|(_, strategy, _)| strategy)
 }
 
 /// Whether each agent sends the same key with every attempt, with or without a record.
-pub(crate) fn sends_stable_keys(run: &RunSpec) -> bool {
-    run.agents().all(|agent| matches!(run.key_of(agent), KeySource::PerIntent | KeySource::Pinned(_)))
+pub(crate) fn sends_stable_keys(spec: &RunSpec) -> bool {
+    spec.agents().all(|agent| matches!(spec.key_of(agent), KeySource::PerIntent | KeySource::Pinned(_)))
 }

@@ -81,7 +81,7 @@ pub(in crate::search) struct Witness {
     spec: RunSpec,
     plan: FaultPlan,
     /// What a report names as the trigger if this run fails, such as `Trigger::ServiceCrash`.
-    pub(in crate::search) report_label: Trigger,
+    pub(in crate::search) trigger: Trigger,
     affects_verdict: bool,
 }
 
@@ -92,7 +92,7 @@ impl Witness {
     }
 
     pub(super) fn of_spec(spec: RunSpec) -> Self {
-        Self { spec, plan: FaultPlan::default(), report_label: Trigger::Witness, affects_verdict: true }
+        Self { spec, plan: FaultPlan::default(), trigger: Trigger::Witness, affects_verdict: true }
     }
 
     pub(super) fn settings(&self) -> &Scenario {
@@ -148,8 +148,8 @@ impl Witness {
         self.affects_verdict_if(false)
     }
 
-    pub(super) fn with_report_label(self, report_label: Trigger) -> Self {
-        Self { report_label, ..self }
+    pub(super) fn with_trigger(self, trigger: Trigger) -> Self {
+        Self { trigger, ..self }
     }
 
     /// Runs the witness for the check of `checked_spec`, with each delay replaced by the nearest one that `bounds`

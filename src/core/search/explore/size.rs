@@ -12,7 +12,8 @@
 //! 3. [`estimate_after_one_fault`] allows for a fault that makes the run much longer. Long runs are slow to simulate,
 //!    so this estimate also weights the plans by the length of their run.
 //!
-//! In [`Bounds`], `faults` is the most faults in a plan, and only the first `calls` calls can get a fault.
+//! [`Bounds`] limits the search. With `faults: 2, calls: 4, pauses: 3`, a plan has at most 2 faults, all within the
+//! first 4 calls. If jitter gives the backoffs a random length, the first 3 backoffs are tried at several lengths.
 
 use std::ops::ControlFlow;
 
@@ -25,28 +26,6 @@ use crate::search::walk::every_plan_while;
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, EventKind};
 
-/// A way to guess the number of critical delays from the length of a run. A late message arrives in a gap between two
-/// events, so a run with more events has more critical delays.
-#[derive(Clone, Copy)]
-enum DelayGuess {
-    /// Every fourth gap matters.
-    Low,
-    /// Every gap matters.
-    High,
-    /// The search tries both ends of every gap.
-    WorstCase,
-}
-
-impl DelayGuess {
-    fn for_events(self, event_count: u64) -> u64 {
-        match self {
-            Self::Low => (event_count / 4).max(1),
-            Self::High => event_count,
-            Self::WorstCase => 2 * event_count,
-        }
-    }
-}
-
 /// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
     is_spec_affordable(&RunSpec::from_scenario(scenario.clone()), bounds)
@@ -54,13 +33,15 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
-    // No estimate is needed if the search is affordable even with the longest possible run.
-    let most_critical_delays = DelayGuess::WorstCase.for_events(EVENTS_MAX.into());
+    // No estimate is needed if the search is affordable even with the longest possible run. A late message arrives in a
+    // gap between two events, and at worst both ends of every gap are critical.
+    let most_critical_delays = 2 * u64::from(EVENTS_MAX);
     plans_at_most(participants, bounds, most_critical_delays) <= Bounds::PLANS_MAX
         || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
 }
 
-/// Estimates an upper bound on the number of plans. Stops counting above [`Bounds::PLANS_MAX`].
+/// Estimates an upper bound on the size of the search, in plans. A plan with a long run may count several times.
+/// Stops counting above [`Bounds::PLANS_MAX`].
 pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
     highest_estimate(&RunSpec::from_scenario(scenario.clone()).participants(), bounds)
 }
@@ -85,8 +66,9 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     // A run that exceeds the event limit fails, but its events up to that limit still give its length.
     Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
 
-    // If this guess is too low, the other estimates raise the result.
-    let critical_delays = DelayGuess::Low.for_events(events.len() as u64);
+    // As a rule of thumb, there is one critical delay for every four events. If that is too low, the other estimates
+    // raise the result.
+    let critical_delays = (events.len() as u64 / 4).max(1);
     plans_at_most(participants, bounds, critical_delays)
 }
 
@@ -119,24 +101,23 @@ const EVENTS_PER_TYPICAL_RUN: u64 = 100;
 ///
 /// For example, a service may store an error under the key, and replay it to every retry. A policy with a thousand
 /// attempts then uses them all. A second fault that delays a message has many more critical delays in that run.
+///
+/// So this simulates each possible first fault, and estimates how many plans the other faults would add to that run.
 fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     if bounds.faults < 2 {
         return 0;
     }
-    // Leave out the kinds that delay a message. They need a run for each delay, and `estimate_from_first_call` has
-    // already counted those runs.
+    // `estimate_from_first_call` already covers a late message as the first fault.
     let kinds = bounds.kinds.iter().copied().filter(|kind| !kind.is_late()).collect();
-    // With jitter, a backoff has a random length, and the search tries its first `pauses` backoffs at several lengths.
-    // This estimate does so only for the first backoff, and uses a rule of thumb for the later ones.
     let first_fault = Bounds { calls: 1, faults: 1, kinds, pauses: 1, ..Bounds::default() };
     let other_faults = Bounds { faults: bounds.faults - 1, ..bounds.clone() };
 
-    // Simulate each possible first fault, and estimate how many plans the other faults would add to that run.
     let mut highest: u64 = 0;
     every_plan_while(participants, &first_fault, |_, _, events| {
         let event_count = events.len() as u64;
-        let critical_delays = DelayGuess::High.for_events(event_count);
-        // The first fault was tried on call 1 only, but it could hit any call.
+        // The critical delays of this run are never counted, so make a cautious guess: one for every event.
+        let critical_delays = event_count;
+        // `first_fault` covers only call 1 and backoff 1, so scale up to the other calls and backoffs.
         let plans = plans_at_most(participants, &other_faults, critical_delays)
             .saturating_mul(bounds.calls.into())
             .saturating_mul(factor_for_later_backoffs(participants.scenario, bounds, events));
@@ -174,7 +155,8 @@ pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
     // Under `turn-repeats`, an agent finishes its operation and then runs it again.
     let repeats_operation = rules.is_some_and(|rules| rules.turn_repeats_at.is_some());
     let calls = participants.agents().zip((0..).map(AgentId)).map(|(agent, id)| {
-        let crashes_again = rules.is_some_and(|rules| rules.for_agent(id).separate_crash.is_some());
+        // `agent-restarts` can add a restart to the crash in the strategy.
+        let crashes_again = rules.is_some_and(|rules| rules.for_agent(id).additional_restart.is_some());
         let strategy = agent.strategy;
         let resends = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get());
         // After each crash, repeated operation or person's decision, the agent may use all its attempts again.

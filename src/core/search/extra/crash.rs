@@ -67,21 +67,19 @@ fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     // Each agent crashes alone.
     let mut cases: Vec<_> = spec.agents().map(|agent| (agent, CrashScope::OneAgent)).collect();
 
-    // The circumstance `agent-restarts` can add another crash, say at 60 s, for all agents that share the first
-    // agent's strategy. An agent with its own strategy is spared. For worker 2 of two such agents, that means:
-    //
-    //     Scope            Worker 2's strategy   Worker 2 crashes
-    //     OneAgent         its own copy          at the worst moment
-    //     SharedStrategy   still shared          at the worst moment, and at 60 s
-    //
-    // Only the second row tests both crashes together, so add that case.
-    let has_separate_crash = |agent: &AgentId| {
+    // The circumstance `agent-restarts` can cause an additional restart, say at 60 s. That restart hits the first
+    // agent, and can also hit the agents that inherit its strategy.
+    let has_additional_restart = |agent: &AgentId| {
         let mut circumstances = spec.circumstances().iter();
-        circumstances.any(|circumstance| circumstance.separate_crash_of(agent.index(), spec.settings()).is_some())
+        circumstances.any(|circumstance| circumstance.additional_restart_of(agent.index(), spec.settings()).is_some())
     };
-    let agents_with_separate_crash: Vec<AgentId> = spec.agents().filter(has_separate_crash).collect();
-    if agents_with_separate_crash.len() > 1 {
-        cases.extend(agents_with_separate_crash.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
+    let restarted_agents: Vec<AgentId> = spec.agents().filter(has_additional_restart).collect();
+
+    // `OneAgent` gives agent 2 a copy of the strategy. Agent 2 then no longer inherits, and so escapes the restart at
+    // 60 s. To test the crash together with that restart, the strategy must stay shared.
+    let restart_is_inherited = restarted_agents.len() > 1;
+    if restart_is_inherited {
+        cases.extend(restarted_agents.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
     }
     cases
 }

@@ -112,14 +112,15 @@ pub(super) fn collect_times(
 
 /// Adds the times that are known before the run: a repeated turn, each agent's start and crashes, and the outages.
 fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_ms: &mut Vec<u64>) {
-    // `rules` holds the circumstances, such as the model's whole turn running again.
+    // The circumstance `turn-repeats` makes the first agent run its operation again.
     times_ms.extend(participants.rules().and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
     for (settings, agent) in participants.agents().zip((0..).map(AgentId)) {
         times_ms.push(settings.starts_at.as_ms());
         times_ms.extend(pinned_key_deadlines(participants, agent, settings.starts_at).map(Time::as_ms));
         times_ms.extend(settings.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
-        let separate_crash = participants.rules().and_then(|rules| rules.for_agent(agent).separate_crash);
-        times_ms.extend(separate_crash.map(|crash| crash.at.as_ms()));
+        // The circumstance `agent-restarts` can add a restart to the crash in the strategy.
+        let additional_restart = participants.rules().and_then(|rules| rules.for_agent(agent).additional_restart);
+        times_ms.extend(additional_restart.map(|crash| crash.at.as_ms()));
     }
     times_ms.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
 }
@@ -130,21 +131,21 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
     [contract.retention.limit(), contract.lock.limit()].into_iter().flatten().map(move |period| stored_at + period)
 }
 
-/// The harness's deadlines for a pinned key, counted from `start`. Other keys have none.
+/// The harness's three deadlines for a pinned key. Other keys have none.
 ///
-/// For example, attempt 1 sends a key with a lifetime of 60 s at 0 s. Attempt 2 starts at 40 s, and the agent restarts
-/// just afterwards. The harness waits for the result of attempt 2 until 50 s, and may then need until 51 s to resend.
-/// It can afford that wait, because the key expires only at 60 s.
+/// 1. The harness stops waiting for the result of an earlier attempt.
+/// 2. After that wait, the harness has had time to resend the request.
+/// 3. The key's lifetime ends, so the harness may no longer resend it.
 ///
-/// The expiry counted from attempt 1, and the wait from attempt 2. This function does not work out which deadline
-/// belongs to which start. It returns all three, because a needless time is harmless.
+/// `start` is a time at which an agent starts, restarts or makes an attempt. Not every such time sets every deadline,
+/// but a needless time is harmless.
 fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, start: Time) -> impl Iterator<Item = Time> {
     let timeout = participants.spec(agent).strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key.pin());
     pin.into_iter().flat_map(move |pin| {
-        let key_expiry = start + pin.key_lifetime;
         let end_of_wait = start + wait_before_resend(timeout);
         let end_of_resend = end_of_wait + SENDING_MARGIN;
+        let key_expiry = start + pin.key_lifetime;
         [end_of_wait, end_of_resend, key_expiry]
     })
 }

@@ -4,8 +4,8 @@
 //! run in which the assumption is false, here because the retry is reworded. That run charges twice, so the report
 //! blames the assumption: "It wrongly assumes that …".
 //!
-//! An assumption that is not blamed is *relied on*, and the verdict states it: "Safe, if every retry arrives within
-//! 24 h."
+//! The check does not run a far-fetched witness, such as a retry that arrives a day late. An assumption without a
+//! harmful run is not blamed, but *relied on*. The verdict states it: "Safe, if every retry arrives within 24 h."
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
 //! `forbid` lists the outcomes that fail the check, such as a duplicate.
@@ -70,8 +70,8 @@ impl Assumptions {
 
     /// Whether the service rejects every request even without a fault, as when a required key is missing.
     pub fn never_works(&self) -> bool {
-        // The assumption "the service accepts the requests" is listed only if it is false. So it is enough to find it
-        // in either list.
+        // Only a policy whose requests are all rejected has the assumption `RequestsAccepted`. Search both lists,
+        // because a check that forbids only duplicates does not blame that assumption.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
     }
@@ -93,7 +93,7 @@ impl ExtraRuns {
         };
 
         // The user's file may go wrong under its own fault too, and for other reasons than the shown failure.
-        let file_failure = failure_under_file_fault(file_spec, forbid);
+        let file_failure = failure_under_stated_fault(file_spec, forbid);
         let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
         // Each blamed assumption comes with one run as evidence. The best evidence is the user's own file. The next
@@ -136,12 +136,12 @@ impl ExtraRuns {
     }
 
     /// A witness that fails for the same reason as the run under the file's fault.
-    pub(in crate::search) fn failure_with_same_cause_as(
+    pub(in crate::search) fn witness_for_stated_fault(
         &self,
         file_spec: &RunSpec,
         forbid: &[Forbid],
     ) -> Option<Failure> {
-        let causes = self.causes_of(&failure_under_file_fault(file_spec, forbid)?);
+        let causes = self.causes_of(&failure_under_stated_fault(file_spec, forbid)?);
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
@@ -175,7 +175,7 @@ impl ExtraRuns {
 }
 
 /// The run of the file as it is, if that has a fault and ends in a forbidden outcome.
-fn failure_under_file_fault(file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
+fn failure_under_stated_fault(file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
     if file_spec.base_scenario().fault.plan.is_empty() {
         return None;
     }

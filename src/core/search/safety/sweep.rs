@@ -1,7 +1,11 @@
 //! Runs the safety check for `retryscope advise`, the command that recommends a fix for a retry policy.
 //!
-//! The check searches every *plan* (list of faults) within the bounds, such as 3 faults. It then adds [`ExtraRuns`],
-//! such as an agent crash. Both parts go into one [`SweepResult`]: totals over the plans, and one failure to show.
+//! The check searches every *plan* (list of faults) within the bounds, such as 3 faults. It then adds [`ExtraRuns`].
+//! The [`Trigger`] of an extra run says what happens in it: for example, the agent crashes (`Crash`), or every attempt
+//! fails (`Exhaustion`).
+//!
+//! Both parts go into one [`SweepResult`]. It holds one failure to show to the user, and totals, such as how many plans
+//! were tried and how many of them failed.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -56,17 +60,12 @@ pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepRes
 
     // Judge the run as the search did: by the number of effects, whatever their arguments.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
-    failure_of(trigger_for_wording(plan), &run, &forbid).or_else(|| ExtraRuns::of(spec, bounds).failure(&forbid))
-}
+    // The result stores no trigger. A long plan is labelled `Exhaustion`, so that its
+    // description is abridged: "…; the same up to call 5".
+    let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };
 
-/// A failure's [`Trigger`] decides how its plan is described. A [`SweepResult`] stores no trigger, so this picks one.
-fn trigger_for_wording(plan: &FaultPlan) -> Trigger {
-    let is_long_plan = exhaustion::is_abridged(plan);
-    if is_long_plan {
-        Trigger::Exhaustion // Ends in "…; the same up to call 5".
-    } else {
-        Trigger::Faults // Lists every fault.
-    }
+    let failure_from_plan_alone = failure_of(trigger, &run, &forbid);
+    failure_from_plan_alone.or_else(|| ExtraRuns::of(spec, bounds).failure(&forbid))
 }
 
 impl ExtraRuns {
@@ -80,7 +79,7 @@ impl ExtraRuns {
     ) {
         // If an extra run had too many events to simulate, the whole check is inconclusive.
         if self.is_partial {
-            result.too_long += 1;
+            result.mark_inconclusive();
         }
 
         let mut shown_rank = result.shown_failure().map(|(plan, kind)| Rank::of(settings, plan, *kind));
@@ -99,13 +98,11 @@ impl ExtraRuns {
                 result.set_shown_failure(plan, kind);
             }
 
-            // The totals count plans. A run in which all 5 attempts fail is just one more plan, with 5 faults. The
-            // other kinds of extra run can involve more than a plan, such as a crash, and are not counted.
-            let fails_every_attempt = *trigger == Trigger::Exhaustion;
-            if fails_every_attempt && !is_counted_by_search(plan, bounds) {
+            // The totals count only plans. A crash is not a plan, but "lose every request" is.
+            if *trigger == Trigger::Exhaustion && !is_counted_by_search(plan, bounds) {
                 let calls = exhaustion::MessageCount::of(&run.trace).calls;
-                // Each agent has an outcome. `count_plan` asks whether any agent escalated or falsely said "failed".
-                result.count_plan(calls, |outcome| run.outcomes.contains(&outcome));
+                let any_agent_has = |outcome| run.outcomes.contains(&outcome);
+                result.count_plan(calls, any_agent_has);
                 if run_failure.is_some() {
                     result.count_forbidden_plan();
                 }

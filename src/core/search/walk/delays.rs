@@ -2,11 +2,12 @@
 //!
 //! Suppose that request 1 is late, and the client times out at 30 s. An arrival at 10 s gives the same order of events
 //! as one at 20 s, but an arrival at 40 s does not. So the possible times are split into *stretches* with one order of
-//! events each, and only the two ends of each stretch are tried. The helper `self.sweep` finds the stretches by making
-//! trial runs.
+//! events each, and only the two ends of each stretch are tried. The helper `self.sweep` finds the stretches. It makes
+//! two trial runs 1 ms apart, sees which events move, and computes when a moving event would overtake another.
 //!
 //! The search is a tree. A [`Node`] is a partly decided plan, and each child adds one decision, such as "request 1
 //! arrives at 40 s". `self.events` is the node's own run, in which a message with an undecided delay never arrives.
+//! [`Walk`] holds the state of the search, including the scenario and its agents (`participants`).
 
 use super::frontier::{Frontier, PauseStart};
 use super::{Node, Target, TooManyDelays, Walk};
@@ -84,12 +85,9 @@ impl Walk<'_> {
             None => last_report.at + horizon,
         };
 
-        // In some scenarios, a person resolves an "unknown": they wait, look in the ledger, and have the operation run
-        // again if its effect is missing. A request that arrives after their look then causes a duplicate.
-        //
-        // The last report comes after that look. If the horizon counted from the report, the search would always find
-        // such a request, however long the person waits, and no policy could pass. So in these scenarios, the horizon
-        // counts from the start of the delay.
+        // After an "unknown", a person waits, reads the ledger, and has the operation run again if the effect is
+        // missing. That is safe only if the wait outlasts every request, so the delay needs a fixed limit. With a
+        // horizon of 1 h, no message is more than 1 h late, and a person who waits 2 h is safe.
         if self.participants.can_person_decide() {
             return Some(latest.min(start_of_delay + horizon));
         }
@@ -113,9 +111,8 @@ impl Walk<'_> {
                 let plan = node.plan_with_pause(end - start.at);
                 self.simulator.run_under(participants, &plan, participants.scenario.seed, trial_events).ok();
             }
-            // The sweep lengthens the pause by 1 ms, sees which events move, and computes when one of them would
-            // overtake another. So some event has to move with the pause. None does if the client is also waiting
-            // for a longer `Retry-After`, so add a dummy event at the end of the pause.
+            // The sweep needs an event that moves with the end of the pause. Normally that is the retry, but a longer
+            // `Retry-After` can hold the retry back. So add a marker event.
             add_end_of_pause(trial_events, end);
         };
         let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, possible_ends, simulate_pause);

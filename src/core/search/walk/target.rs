@@ -3,6 +3,7 @@
 use crate::model::fault::{Call, FaultPlan, MessageDelivery};
 use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
+use crate::search::chances::Chances;
 use crate::trace::{Event, EventKind, Message, MessageId, Payload};
 
 /// A call or a lookup with its number. Calls and lookups are numbered separately, from 1 in sending order.
@@ -47,6 +48,11 @@ impl Target {
         matches!(self, Self::Lookup(_))
     }
 
+    /// The faults whose probability for this target is above zero, each with its probability.
+    pub(in crate::search) fn possible_faults(self, chances: &Chances) -> impl Iterator<Item = (FaultKind, f64)> {
+        chances.likely(self.is_lookup())
+    }
+
     pub(super) fn has_fault_in(self, plan: &FaultPlan) -> bool {
         match self {
             Self::Call(number) => plan.call(number).is_some(),
@@ -56,7 +62,9 @@ impl Target {
 
     /// Sets or replaces this target's fault in `plan`. `delay` applies only to a late message or a copy.
     pub(in crate::search) fn set_fault(self, plan: &mut FaultPlan, kind: FaultKind, delay: SimDuration) {
-        self.set_fault_with_delivery(plan, kind, MessageDelivery::Delayed(delay), delay);
+        let late_delivery = MessageDelivery::Delayed(delay);
+        let copy_delay = delay;
+        self.set_fault_with_delivery(plan, kind, late_delivery, copy_delay);
     }
 
     /// Like [`Self::set_fault`], but a late message can have any delivery, such as a random delay.

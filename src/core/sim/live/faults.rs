@@ -102,7 +102,7 @@ impl Live {
         self
     }
 
-    /// Applies none of the scenario's faults until [`Live::restart_faults`]. Call it before the first request.
+    /// Suspends the call faults and outages until [`Live::restart_faults`]. Call it before the first request.
     pub fn suspend_faults(&mut self) {
         self.faults.suspend();
     }
@@ -135,7 +135,7 @@ impl Faults {
         }
     }
 
-    /// Applies none of the scenario's faults until `restart`. That includes its outages, in which the service is down.
+    /// Suspends the scenario's call faults and outages until `restart`. The faults of lookups still apply.
     fn suspend(&mut self) {
         self.plan_start = PlanStart::Suspended;
         self.plan.outages.clear();

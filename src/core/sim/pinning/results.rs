@@ -3,7 +3,8 @@
 //! For example, attempt 1 times out, so the record becomes `Unknown`. Attempt 2 is rejected, and the agent wants to
 //! report "failed". But attempt 1 may have charged, so the report becomes "unknown".
 //!
-//! The methods are `#[cold]` to keep them out of the fast path of runs without a pinned key.
+//! A [`Run`] is the simulation in progress. These methods update the record of its current agent's operation.
+//! They are `#[cold]` to keep them out of the fast path of runs without a pinned key.
 
 use crate::model::spec::Pin;
 use crate::sim::Run;
@@ -37,7 +38,7 @@ impl<R: Recorder> Run<'_, R> {
         Some(state)
     }
 
-    /// A lookup has found the effect, which settles the record as a person would.
+    /// Marks the record as completed, because a lookup has found the effect.
     #[cold]
     pub(in crate::sim) fn confirm_record(&mut self) {
         if self.pin_options().is_some()

@@ -3,7 +3,7 @@
 //! A [`Pin`] holds the options of a pinned key, such as the *lifetime* for which the key may be resent.
 
 use super::ClientChange;
-use super::material::{exclude_wording_from_material, keep_arguments};
+use super::material::{keep_arguments, treat_rewording_as_retry};
 use crate::model::spec::{KeySource, Parts, Pin};
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::{SimDuration, Strategy};
@@ -23,7 +23,7 @@ impl ClientChange {
                     pin.key_lifetime = lifetime;
                 }
             }),
-            Self::ExcludeWordingFromMaterial => exclude_wording_from_material(parts),
+            Self::TreatRewordingAsRetry => treat_rewording_as_retry(parts),
             Self::KeepArguments => keep_arguments(parts),
             Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
             _ => parts.change_policies(|strategy, _key| self.apply_to_strategy(strategy)),
@@ -58,7 +58,7 @@ impl ClientChange {
                 strategy.on_unverified = Reaction::Escalate;
             }
             Self::StopRetryingRefusal if strategy.on_refused == Reaction::Retry => strategy.on_refused = Reaction::Fail,
-            Self::StopCallingRefusalCompleted if strategy.on_refused == Reaction::Completed => {
+            Self::ReportRefusalAsFailed if strategy.on_refused == Reaction::Completed => {
                 strategy.on_refused = Reaction::Fail;
             }
             Self::EscalateAtEnd => strategy.on_exhausted = OnExhausted::Escalate,

@@ -27,7 +27,7 @@ pub(crate) enum ClientChange {
     /// was charged, and accepts new arguments. The customer is then charged the wrong amount.
     KeepArguments,
     /// Stops treating free text, such as a description, as material.
-    ExcludeWordingFromMaterial,
+    TreatRewordingAsRetry,
     /// Makes an SDK that retries on its own send the same key each time.
     RepeatKeyInSdk,
     /// Stops an SDK from retrying on its own.
@@ -46,7 +46,7 @@ pub(crate) enum ClientChange {
     /// Reports "failed" instead of retrying, if the service refuses the key or the arguments.
     StopRetryingRefusal,
     /// Reports "failed" instead of "completed" after such a refusal.
-    StopCallingRefusalCompleted,
+    ReportRefusalAsFailed,
     /// Reports unknown and asks a person, if the last attempt does not succeed.
     EscalateAtEnd,
     /// Makes a person wait this long, so that they read the ledger only after the slowest request has taken effect.
@@ -83,9 +83,7 @@ impl ClientChange {
             Self::KeepArguments => {
                 "Do not change a material argument in a retry. That makes it another operation.".into()
             }
-            Self::ExcludeWordingFromMaterial => {
-                "State the material arguments, so that new words count as a retry.".into()
-            }
+            Self::TreatRewordingAsRetry => "State the material arguments, so that new words count as a retry.".into(),
             Self::RepeatKeyInSdk => "Make the SDK's retries send the same key.".into(),
             Self::TurnOffSdkRetries => "Turn off the SDK's retries.".into(),
             Self::DropArgumentCache => "Drop the cache that mistakes equal arguments for the same operation.".into(),
@@ -94,7 +92,7 @@ impl ClientChange {
             Self::StopGuessing(correction) => correction.sentence(run),
             Self::EscalateFailedLookup => "If the lookup fails, report unknown.".into(),
             Self::StopRetryingRefusal => "Stop if the key or the arguments are refused.".into(),
-            Self::StopCallingRefusalCompleted => "Report a refusal as \"failed\".".into(),
+            Self::ReportRefusalAsFailed => "Report a refusal as \"failed\".".into(),
             Self::EscalateAtEnd => "After the last attempt, report unknown.".into(),
         }
     }

@@ -4,7 +4,7 @@
 //!
 //! | The retry has | The mistake | The fix |
 //! |---|---|---|
-//! | "Invoice for March" | The description should not be material. | [`exclude_wording_from_material`] |
+//! | "Invoice for March" | The description should not be material. | [`treat_rewording_as_retry`] |
 //! | $99 | The client should not change the amount. | [`keep_arguments`] |
 //!
 //! Each fix edits the [`Parts`] of a copy of the user's spec, which is then simulated to see whether the fix works.
@@ -17,12 +17,25 @@ use crate::model::circumstance::Rewording;
 use crate::model::spec::{Parts, Pin};
 
 /// Edits each [`Pin`] (the options of a pinned key), so that a call in other words counts as a retry.
-pub(super) fn exclude_wording_from_material(parts: &mut Parts) {
+pub(super) fn treat_rewording_as_retry(parts: &mut Parts) {
     // These are the options that retryscope recommends. They treat the amount as material, but not the description.
     let recommended_pin = Pin::for_run(parts);
+
+    let mut names_to_exclude: Vec<String> = Vec::new();
+    if let Some(rewording) = parts.rewording() {
+        names_to_exclude.extend(rewording.retry_arguments().keys().cloned());
+    }
+    // A client whose SDK resends on its own needs this fix even if the scenario states no rewording:
+    //
+    // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
+    // 2. The harness sees only the last error. It concludes that nothing was charged, so a new call seems harmless.
+    // 3. The model rewords the description. If that is material, the call gets a new key, and charges again.
+    let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
+    if has_sdk {
+        names_to_exclude.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
+    }
     // A scenario may "reword" even the amount, which has to stay material.
-    let names_to_exclude: Vec<String> =
-        arguments_changed_by_rewording(parts).into_iter().filter(|name| !recommended_pin.is_material(name)).collect();
+    names_to_exclude.retain(|name| !recommended_pin.is_material(name));
 
     change_pins(parts, |current_pin| {
         let treats_wording_as_material = names_to_exclude.iter().any(|name| current_pin.is_material(name));
@@ -36,26 +49,6 @@ pub(super) fn exclude_wording_from_material(parts: &mut Parts) {
     });
 }
 
-/// The names of the arguments that the model may change when it rewords a retry.
-fn arguments_changed_by_rewording(parts: &Parts) -> Vec<String> {
-    let mut names = Vec::new();
-    if let Some(rewording) = parts.rewording() {
-        names.extend(rewording.retry_arguments().keys().cloned());
-    }
-
-    // A material change normally goes to a person. There is one exception: if the harness believes that nothing has
-    // taken effect, it sends the changed call under a new key.
-    //
-    // An SDK that resends on its own can make that belief wrong. Its first request charges unnoticed, its resend cannot
-    // connect, and it reports only that last error. If the description is material, "Invoice for March" then charges
-    // again. So protect a client with an SDK from a rewording, even if the scenario states none.
-    let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
-    if has_sdk {
-        names.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
-    }
-    names
-}
-
 /// Stops the client's retries from changing an argument that identifies the operation, such as the amount.
 ///
 /// A strategy lists the new values of its retries in its `drift`: `{"amountCents": 9900}`.
@@ -63,20 +56,18 @@ pub(super) fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
-        // This client's retries change no argument, so there is nothing to fix. Leave the strategy as it is, because
-        // any edit would make this fix appear in the user's advice.
-        if drift.args.is_empty() {
-            continue;
-        }
-
+        let had_changes = !drift.args.is_empty();
         drift.args.retain(|name, new_value| !tasks.iter().any(|task| changes_operation(task, name, new_value)));
-        if drift.args.is_empty() {
+
+        // Remove only a drift that this fix has emptied. The user is advised of every fix that alters the spec.
+        if had_changes && drift.args.is_empty() {
             strategy.drift = None;
         }
     }
 }
 
-/// Whether the new value makes the call another operation. That is a fact about the task, whatever a pin says.
+/// Whether the new value makes the call another operation. A new amount does. A new description does not, even if the
+/// user has declared the description material.
 fn changes_operation(task: &Task, argument: &str, new_value: &Value) -> bool {
     task.identifies_operation(argument) && task.args.map().get(argument).is_some_and(|first| first != new_value)
 }

@@ -1,9 +1,9 @@
-//! What an agent has to assume about the arguments of its calls, such as that no retry changes them.
+//! What a client has to assume about the arguments of its calls, such as that no retry changes them.
 //!
-//! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
-//! returns one such condition as a [`Row`], if this agent needs it.
+//! The verdict of `explore` names the conditions under which the user's client is safe: "Safe, if …". Each rule here
+//! returns one such condition as a [`Row`], if this client needs it.
 //!
-//! A [`Profile`] holds the settings of one agent and its service. `agent.pin()` is `None` unless the key is pinned.
+//! A [`Profile`] holds the settings of one client and its service. `profile.pin()` is `None` unless the key is pinned.
 
 use super::Row;
 use crate::model::Text;
@@ -15,60 +15,58 @@ use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::Profile;
 
 /// The assumption that every retry has exactly the arguments of the first call.
-pub(super) fn same_arguments(agent: &Profile) -> Option<Row> {
-    if !agent.uses_keys() {
+pub(super) fn same_arguments(profile: &Profile) -> Option<Row> {
+    if !profile.uses_keys() {
         return None;
     }
     #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
-    let is_needed = match agent.key_source() {
+    let is_needed = match profile.key_source() {
         // The attempts share no key, so changing the arguments makes nothing worse.
         KeySource::None | KeySource::PerAttempt => false,
         // The harness resends the saved arguments, even if the model rewords its call.
         KeySource::Pinned(_) => false,
         // Changed arguments give a new key, which charges again.
         KeySource::Hashed | KeySource::HashedWithId => true,
-        // This client means to send one key on all attempts, but has no record. After a restart, it must compute the
-        // key again. A real client may do that from the arguments, and would then get a new key if they have changed.
+        // No record holds this key, so a restarted client must compute it again, perhaps from the changed arguments.
         KeySource::PerIntent => true,
-        // `PerRun` is a random key, made when the agent starts. `AfterFirst` sends no key until attempt 2, and
-        // `key_follows_arguments` says whether changed arguments then get a new key.
-        KeySource::PerRun | KeySource::AfterFirst => {
-            // Even if the key stays the same, the service may refuse a known key with changed arguments. A client that
-            // then reports "failed" is wrong if its earlier request has charged.
-            let reports_failed_after_change = agent.service.refuses_other_arguments
-                && agent.client.reactions.contains(&(Setback::Rejection, Reaction::Fail));
-            reports_failed_after_change || agent.key_follows_arguments()
-        }
+        // This key is random, so the arguments cannot affect it. But the service may refuse the changed retry.
+        KeySource::PerRun => reports_changed_retry_as_failed(profile),
+        // This key is sent from attempt 2 on. The strategy says whether changed arguments give a new key.
+        KeySource::AfterFirst => profile.key_follows_arguments() || reports_changed_retry_as_failed(profile),
     };
     let clause = "every retry has the first call's exact arguments, also after a restart";
     is_needed.then(|| Row::new(AssumptionKind::SameArguments, clause))
 }
 
+/// Whether the service refuses a known key with changed arguments, and the client then reports "failed". That report
+/// is false if an earlier request has charged.
+fn reports_changed_retry_as_failed(profile: &Profile) -> bool {
+    profile.service.refuses_other_arguments && profile.client.reactions.contains(&(Setback::Rejection, Reaction::Fail))
+}
+
 /// The assumption that a changed retry is what the user wants. If request 1 is lost and the retry has another amount,
 /// the only charge has that other amount.
-pub(super) fn change_intended(agent: &Profile) -> Option<Row> {
-    let changed = agent.changes_beyond_wording();
+pub(super) fn change_intended(profile: &Profile) -> Option<Row> {
+    let changed = profile.changes_beyond_wording();
     if changed.is_empty() {
         return None;
     }
     // With a pinned key, the user declares which arguments are material. A change to any other argument is never sent,
     // because the harness resends the saved value.
-    //
-    // A material change does need the assumption. It normally goes to a person, but the harness sends it if all earlier
-    // requests are known to have had no effect.
-    if agent.pin().is_some_and(|pin| !agent.changes_material_argument(pin)) {
+    if profile.pin().is_some_and(|pin| !profile.changes_material_argument(pin)) {
         return None;
     }
 
+    // Even a client with a pinned key sends a material change, if it knows that no earlier request had an effect.
     let names: Vec<&str> = changed.into_iter().map(String::as_str).collect();
     let names = truncated_name(&Text::new(&names.join(", ")));
     Some(Row::new(AssumptionKind::ChangeIntended, format!("a retry that changes {names} is meant to do so")))
 }
 
-/// The assumption that no other operation has the same arguments. An agent needs it if its lookup, cache or key
-/// identifies an operation by the arguments alone. That agent would mistake a second, equal order for a repeat.
-pub(super) fn unique_arguments(agent: &Profile) -> Option<Row> {
-    let key_is_arguments = *agent.key_source() == KeySource::Hashed && agent.uses_keys();
-    (agent.client.compares_arguments || key_is_arguments)
+/// The assumption that no other operation has the same arguments. A client needs it if its lookup, cache or key
+/// identifies an operation by the arguments alone. That client would mistake a second, equal order for a repeat.
+pub(super) fn unique_arguments(profile: &Profile) -> Option<Row> {
+    let key_is_arguments = *profile.key_source() == KeySource::Hashed && profile.uses_keys();
+    (profile.client.compares_arguments || key_is_arguments)
         .then(|| Row::new(AssumptionKind::UniqueArguments, "no other operation has the same arguments"))
 }

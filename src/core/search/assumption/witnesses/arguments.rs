@@ -40,7 +40,7 @@ pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
     } else if profile.key_source().is_hashed() {
         // Any model may reword, and a hashed key then changes. The user has not asked for these runs, so the report
         // says that the check has added a rewording.
-        all.extend(reworded.map(|run| run.with_report_label(Trigger::Rewording)));
+        all.extend(reworded.map(|run| run.with_trigger(Trigger::Rewording)));
     } else if profile.key_follows_arguments() {
         // The key is not hashed, but the strategy's drift says that changed arguments get a new key.
         all.extend(reworded);

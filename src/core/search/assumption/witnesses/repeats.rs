@@ -75,6 +75,6 @@ pub(super) fn requests_after_person_decides(profile: &Profile) -> Vec<Witness> {
 
     // This delay does not depend on the person's wait, so a policy can pass by waiting long enough. The output of
     // `explore` calls this run "every request being late".
-    let with_fixed_delay = late_by(LONGEST_SEARCHED_DELAY).with_report_label(Trigger::LateRequests);
+    let with_fixed_delay = late_by(LONGEST_SEARCHED_DELAY).with_trigger(Trigger::LateRequests);
     vec![just_after_decision, with_fixed_delay]
 }

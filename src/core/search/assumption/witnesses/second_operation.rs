@@ -56,7 +56,7 @@ fn without_faults(profile: &Profile) -> [Witness; 3] {
         Trigger::Witness
     };
     [long_after, round_trip(profile), SimDuration::ZERO]
-        .map(|at| with_second_operation(profile, at).with_report_label(label))
+        .map(|at| with_second_operation(profile, at).with_trigger(label))
 }
 
 /// The first operation's attempt fails, and its lookup may find the second operation's effect.

@@ -51,7 +51,7 @@ fn restarts_after_expiry(profile: &Profile, retention: SimDuration) -> [Witness;
     let round_downtime = retention;
     [round_downtime, shortest_downtime].map(|downtime| {
         with_restart_after_downtime(Witness::of(profile), profile, downtime)
-            .with_report_label(Trigger::LateRestart(AgentId::default()))
+            .with_trigger(Trigger::LateRestart(AgentId::default()))
             .affects_verdict_if(lifetime_exceeds_retention)
     })
 }
@@ -102,7 +102,7 @@ pub(super) fn expired_locks(profile: &Profile) -> Vec<Witness> {
 pub(super) fn service_crashes(profile: &Profile) -> Vec<Witness> {
     let crash = || Witness::of(profile).on_call(1, ServiceCrash);
     vec![
-        crash().with_report_label(Trigger::ServiceCrash),
+        crash().with_trigger(Trigger::ServiceCrash),
         crash().on_call(1, CopyAfter(profile.service.processing + ONE_SECOND)),
         with_restart(crash(), profile),
         with_second_worker_at(crash(), round_trip(profile) + ONE_MS),

@@ -64,7 +64,11 @@ impl Live {
 
         // A request has succeeded, but the count shows no effect at all.
         self.charges().is_empty()
-            && self.heuristics.awaiting_count.iter().any(|candidate| candidate.reason == Reason::UncountedSuccess)
+            && self
+                .heuristics
+                .pending_candidates
+                .iter()
+                .any(|candidate| candidate.reason == Reason::SuccessWithoutEffect)
     }
 
     /// Marks the verdict unknown if a failed call may have been retried with another payload.

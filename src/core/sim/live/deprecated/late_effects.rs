@@ -1,11 +1,11 @@
 //! Deprecated: guesses which request caused an effect that a real service shows only later.
 //!
 //! The caller counts the service's effects, for example by listing its orders. A *candidate* is a request that may have
-//! an effect which that count does not show yet, such as a request that timed out. If the count later grows by one,
-//! `made_late` credits the new effect to the likeliest candidate.
+//! an effect which that count does not show yet, such as a success whose order is not listed. If the count later grows
+//! by one, `made_late` credits the new effect to the likeliest candidate.
 //!
-//! A wrong guess can hide a duplicate. Suppose that task A has a charge, task B has none, and each has a request that
-//! timed out. The new effect is credited to B, but it may be A's second charge. The verdict then becomes unknown.
+//! A wrong guess can hide a duplicate. Suppose that task A has a charge, task B has none, and each has a candidate.
+//! The new effect is credited to B, but it may be A's second charge. The verdict then becomes unknown.
 //!
 //! All these rules are heuristics, kept for compatibility.
 
@@ -31,10 +31,10 @@ pub(super) struct Candidate {
 /// Why a request is a candidate, from the likeliest cause of a late effect to the least likely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Reason {
-    /// Its effects could not be counted.
-    UnknownEffects,
-    /// It succeeded, but the count did not grow.
-    UncountedSuccess,
+    /// The caller could not count the effects after this request.
+    CountUnavailable,
+    /// It succeeded, but the count that followed showed no new effect.
+    SuccessWithoutEffect,
     /// It succeeded as a repeat of a request that has a charge. The service may have replayed it, or run it again.
     PossibleReplay,
     /// There is no evidence for this request. But a trace must name a request for every effect, so this request is
@@ -45,7 +45,7 @@ pub(super) enum Reason {
 impl Heuristics {
     pub(super) fn add_candidate(&mut self, candidate: Candidate) {
         match candidate.reason {
-            Reason::UnknownEffects | Reason::UncountedSuccess => self.awaiting_count.push(candidate),
+            Reason::CountUnavailable | Reason::SuccessWithoutEffect => self.pending_candidates.push(candidate),
             Reason::PossibleReplay => self.possible_replays.push_back(candidate),
             Reason::Fallback => self.fallback = Some(candidate),
         }
@@ -67,13 +67,13 @@ impl Live {
     /// The number of requests that may have an uncounted effect.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub const fn owed(&self) -> usize {
-        self.heuristics.awaiting_count.len()
+        self.heuristics.pending_candidates.len()
     }
 
     /// Whether further effects may appear.
     #[deprecated(note = "use `evidence::Ledger`")]
     pub fn may_grow(&self) -> bool {
-        !(self.heuristics.awaiting_count.is_empty() && self.heuristics.possible_replays.is_empty())
+        !(self.heuristics.pending_candidates.is_empty() && self.heuristics.possible_replays.is_empty())
     }
 
     /// Credits effects that were counted late to the candidates. `made` is the number of new effects.
@@ -100,16 +100,16 @@ impl Live {
 
         // There are two signs of a hidden duplicate: weak evidence for a candidate that was chosen, and a rival
         // candidate that was passed over.
-        if has_weak_guess || credited_tasks.iter().any(|task| self.has_waiting_rival(*task)) {
+        if has_weak_guess || credited_tasks.iter().any(|task| self.has_pending_rival(*task)) {
             self.mark_unknown_because(TASK_UNCERTAIN);
         }
     }
 
     fn take_likeliest_candidate(&mut self) -> Option<Candidate> {
         // Prefer a task without a charge (`false` sorts first), and then the likelier reason.
-        let awaiting_count = self.heuristics.awaiting_count.iter().enumerate();
-        match awaiting_count.min_by_key(|(_, candidate)| (self.is_task_charged(candidate.call), candidate.reason)) {
-            Some((index, _)) => Some(self.heuristics.awaiting_count.remove(index)),
+        let pending_candidates = self.heuristics.pending_candidates.iter().enumerate();
+        match pending_candidates.min_by_key(|(_, candidate)| (self.is_task_charged(candidate.call), candidate.reason)) {
+            Some((index, _)) => Some(self.heuristics.pending_candidates.remove(index)),
             None => self.heuristics.possible_replays.pop_front(),
         }
     }
@@ -124,21 +124,27 @@ impl Live {
         if self.charges().is_empty() {
             return false;
         }
+
+        // The candidate's task B has no charge, but some task A has. So the new effect may be A's duplicate.
+        #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
         match candidate.reason {
-            // A count has already shown no effect of this request, or nothing points to the request at all.
-            Reason::UncountedSuccess | Reason::Fallback => true,
-            // No count speaks against a request with unknown effects. A possible replay normally does not get here,
-            // because its task has a charge.
-            Reason::UnknownEffects | Reason::PossibleReplay => false,
+            // Nobody has counted after B's request, so that request may well have made the effect.
+            Reason::CountUnavailable => false,
+            // The count after B's request showed nothing, so the service may have answered without acting.
+            Reason::SuccessWithoutEffect => true,
+            // Nothing points to B's request at all.
+            Reason::Fallback => true,
+            // A possible replay repeats a charged request, so the first `if` above normally covers it.
+            Reason::PossibleReplay => false,
         }
     }
 
     /// Whether a remaining candidate belongs to a task that has a charge, other than the `credited` task. In the
     /// example at the top of this file, the request of task A is such a rival.
-    fn has_waiting_rival(&self, credited: TaskId) -> bool {
-        let mut awaiting_tasks =
-            self.heuristics.awaiting_count.iter().filter_map(|candidate| self.charged_task_of(candidate.call));
-        awaiting_tasks.any(|task| task != credited)
+    fn has_pending_rival(&self, credited: TaskId) -> bool {
+        let mut charged_tasks =
+            self.heuristics.pending_candidates.iter().filter_map(|candidate| self.charged_task_of(candidate.call));
+        charged_tasks.any(|task| task != credited)
     }
 
     fn is_task_charged(&self, call: u32) -> bool {

@@ -5,6 +5,16 @@
 //!
 //! For example, `POST /orders` succeeds, but the list of orders has not grown. No effect is recorded yet. The order may
 //! still appear, as a *late effect*, so the request is remembered as a *candidate* for the cause of such an effect.
+//!
+//! The caller classifies each response as an [`UpstreamOutcome`]:
+//!
+//! | Outcome | The response | `is_success()` |
+//! |---|---|---|
+//! | `Done` | A success that is known to have had an effect | Yes |
+//! | `New` | A success that cannot be a replay, although its effect may not be visible yet | Yes |
+//! | `Unclear` | A success that may have had no effect, such as a redirect | Yes |
+//! | `Replayed` | The service has marked it as a replay. | No |
+//! | `Refused`, `Failed` | A rejection, an error or no response | No |
 
 use super::late_effects::{Candidate, Reason};
 use crate::sim::live::{Entry, Live, TaskName, UpstreamOutcome};
@@ -36,6 +46,7 @@ impl Live {
         for _ in 0..effects.unwrap_or(0) {
             self.commit_new_effect(request, call);
         }
+        // A replay shows that some earlier request had an effect. Add that effect if the ledger would miss it.
         if !has_new_effect && outcome == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
             let predates_run = true;
             self.commit_upstream(request, call, predates_run);
@@ -54,18 +65,18 @@ impl Live {
         self.send_upstream_response(request, call, outcome.response(charge, replayed))
     }
 
-    /// The number of effects that a response proves by itself. If it proves nothing, this marks the verdict unknown.
+    /// The number of new effects, judged by the response alone. If that is in doubt, the verdict becomes unknown.
     fn infer_effects(&mut self, call: u32, outcome: UpstreamOutcome) -> Option<u32> {
-        let doubt = match outcome {
-            // Without a count, only an ordinary success is taken as proof. All other responses share one warning,
-            // even a success that the service has marked as a replay.
-            UpstreamOutcome::Failed | UpstreamOutcome::Refused(_) | UpstreamOutcome::Replayed => {
-                FAILURE_MAY_HAVE_EFFECT
-            }
+        let doubt = if !outcome.is_success() {
+            // `Replayed` has no warning of its own, and gets this one too.
+            FAILURE_MAY_HAVE_EFFECT
+        } else if self.has_charged_key(call) {
             // A second success under one key may be a second effect, or a replay that the service has not marked.
-            _ if self.has_charged_key(call) => KEY_REPEATED,
-            UpstreamOutcome::Unclear => UNCLEAR,
-            UpstreamOutcome::Done | UpstreamOutcome::New => return Some(1),
+            KEY_REPEATED
+        } else if outcome == UpstreamOutcome::Unclear {
+            UNCLEAR
+        } else {
+            return Some(1);
         };
         self.mark_unknown_because(doubt);
         None
@@ -73,24 +84,23 @@ impl Live {
 
     /// Why a request may have an effect that is not counted yet. Its known `effects` are already in the ledger.
     fn reason_for_late_effect(&self, call: u32, effects: Option<u32>, outcome: UpstreamOutcome) -> Option<Reason> {
-        // A failure, a refusal or a marked replay claims no new effect.
         let claims_new_effect = outcome.is_success();
 
         if claims_new_effect && self.matching_charge(call, outcome).is_some() {
             return match effects {
-                // The request's own order has already appeared.
+                // The request's own effect has already appeared.
                 Some(1..) => None,
-                // The order is an earlier request's. The service may have replayed that request, or run it again.
+                // The effect is an earlier request's. The service may have replayed that request, or run it again.
                 None | Some(0) => Some(Reason::PossibleReplay),
             };
         }
-        // The orders could not be listed, so any response may hide an effect.
+        // The effects could not be counted, so any response may hide an effect.
         if effects.is_none() {
-            return Some(Reason::UnknownEffects);
+            return Some(Reason::CountUnavailable);
         }
-        // The response claims an order, but the ledger has no order that matches.
+        // The response claims an effect, but the ledger has no effect that matches.
         if claims_new_effect {
-            return Some(Reason::UncountedSuccess);
+            return Some(Reason::SuccessWithoutEffect);
         }
         None
     }
