@@ -389,10 +389,12 @@ impl LabOptions {
         Ok(options)
     }
 
-    /// Tells an omitted contract from an explicit `--contract keyed`, although `keyed` is the default.
+    /// Records whether the user typed `--contract keyed`, or left the contract to the lab. The mock of `--any-path`
+    /// needs this to decide whether the `--key` field is also an idempotency key:
     ///
-    /// The difference matters with `--any-path --key order_id`. By default, `order_id` only tells the lab which
-    /// requests belong to one task. If the user adds `--contract keyed`, the mock also deduplicates by `order_id`.
+    /// - `--key request_id`: yes, as the help of `--key` says.
+    /// - `--key order_id`: no. Every retry repeats the order's ID, so even a client that sends no key would pass.
+    /// - `--key order_id --contract keyed`: yes, because the user has asked the mock to deduplicate.
     fn contract_choice(&self) -> ContractChoice {
         match &self.contract {
             None if self.scenario.is_none() => ContractChoice::Omitted,
@@ -412,13 +414,15 @@ impl LabOptions {
             }
             None => None,
         };
-        // `struck` lists the requests into which the lab may inject a fault.
+        // Faults strike only the writes. Other requests pass through.
         Ok(Some(Upstream { address, struck: write_patterns, count, key: self.key.clone() }))
     }
 
-    /// The client's command line, safe to print.
+    /// The client's command line, with its secrets masked.
     pub(super) fn client_command(&self) -> String {
         let words = self.session.client.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        mask_command(words).iter().map(|word| Text::new(word).to_string()).collect::<Vec<_>>().join(" ")
+        // `Text` allows only visible characters and spaces, so a word cannot send control codes to the terminal.
+        let printable: Vec<String> = mask_command(words).iter().map(|word| Text::new(word).to_string()).collect();
+        printable.join(" ")
     }
 }

@@ -28,7 +28,7 @@ use crate::evidence::Source;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Coverage {
     /// Whether every effect is in the log, as in a run that retryscope exported.
-    pub is_complete: bool,
+    pub shows_every_effect: bool,
     /// Whether all calls are in one OpenTelemetry trace. Sampling keeps or drops such a trace as a whole, so a call
     /// without a server span then did not arrive.
     pub has_one_trace: bool,
@@ -36,7 +36,7 @@ pub(super) struct Coverage {
 
 impl Coverage {
     /// An event log may omit effects. It is not sampled, so it counts as one trace.
-    pub(super) const EVENT_LOG: Self = Self { is_complete: false, has_one_trace: true };
+    pub(super) const EVENT_LOG: Self = Self { shows_every_effect: false, has_one_trace: true };
     /// The same is true of an agent's transcript.
     pub(super) const TRANSCRIPT: Self = Self::EVENT_LOG;
 }
@@ -45,13 +45,13 @@ impl Coverage {
 pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: Coverage) -> bool {
     // A delivery's `source` says how its effect is known, and is `None` if nothing in the log shows an effect.
     let log_shows_writes =
-        coverage.is_complete || task.deliveries().any(|delivery| delivery.source == Some(Source::Observed));
+        coverage.shows_every_effect || task.deliveries().any(|delivery| delivery.source == Some(Source::Observed));
     let source = if log_shows_writes { Source::Observed } else { Source::Inferred };
     if only_reads(task, source) {
         return false;
     }
 
-    if coverage.is_complete {
+    if coverage.shows_every_effect {
         task.effect_source = Some(Source::Observed);
         task.uncertain_effects = task.uncertain_effects_of_deliveries();
     } else if task.deliveries().next().is_none() {

@@ -60,7 +60,7 @@ fn may_have_unlogged_effect(call: &Call) -> bool {
 
 impl Contribution {
     /// Adds the result of the charge to the delivery of the order.
-    pub(super) fn credit(self, outer_delivery: &mut Delivery) {
+    pub(super) fn add_to(self, outer_delivery: &mut Delivery) {
         // `write_kind` is set if the log shows that the shop wrote to its own database.
         let log_shows_own_effects = outer_delivery.write_kind.is_some() || outer_delivery.has_explicit_effects;
         if log_shows_own_effects {

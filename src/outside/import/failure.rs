@@ -4,18 +4,7 @@
 //! This module turns that into the importer's [`Outcome`]. For example, "timed out" has the kind `AmbiguousError` and
 //! the rule `Timeout`, and becomes `Outcome::TimedOut`.
 //!
-//! `Outcome::SUCCESS` and `Outcome::REJECTED` are constants for `Status(200)` and `Status(400)`. The importer invents
-//! these statuses: the log need not contain them.
-//!
-//! Agents meet ordinary errors all the time, and correct their calls. So `REJECTED`, `Declined` and `Failed` count as
-//! no effect. A later pass sees what happened next, and may revise `Declined` or `Failed` to `AmbiguousError`:
-//!
-//! | Outcome | Example message | May the call have had an effect? |
-//! |---|---|---|
-//! | `REJECTED` | "rate limit exceeded" | No. This outcome is never revised. |
-//! | `Declined` | "template not found" | Only if the same call later succeeds, so its arguments were not at fault. |
-//! | `Failed` | "something went wrong" | Only if the agent repeats the call instead of correcting it. |
-//! | `AmbiguousError` | A message that the outcome is unknown | Yes. |
+//! `Outcome::SUCCESS` and `Outcome::REJECTED` stand for the statuses 200 and 400, even if the log has no status.
 
 pub(super) mod command;
 mod error_lines;
@@ -25,25 +14,34 @@ pub(super) use self::unconfirmed::Receipt;
 use super::task::Outcome;
 use crate::evidence::reader::{self, Call, Input, Kind, Reading, Rule};
 
-/// The order of the arms matters, because a specific rule can override its kind. For example, `Rule::NotSent` has the
-/// kind `Rejection`, but must become `Outcome::NotSent`.
+/// Some rules have an outcome of their own. For all other rules, the kind decides.
 pub(super) const fn to_outcome(reading: Reading) -> Outcome {
-    match (reading.kind, reading.rule) {
-        (Kind::Success, _) => Outcome::SUCCESS,
-        // Unfinished work may still take effect, just like a call that timed out.
-        (Kind::Pending, _) | (_, Rule::Timeout | Rule::Aborted) => Outcome::TimedOut,
-        (_, Rule::Disconnect) => Outcome::Reset,
-        // `Relayed` means that the tool sent a request to another service, and reports that request's error.
-        (_, Rule::NotSent | Rule::RelayedNotSent) => Outcome::NotSent,
-        (_, Rule::ServerError(status) | Rule::RelayedRefusalStatus(status)) => Outcome::Status(status),
-        // A rate limit is not `Declined`, which is revised if the same call later succeeds. Rate limits expire, so a
-        // later success is expected, and does not suggest that the first call took effect.
-        (Kind::Rejection, _) | (_, Rule::RateLimit) => Outcome::REJECTED,
-        // "Template not found", or a program that the tool could not start. The tool itself did run.
-        (_, Rule::ApparentRefusal | Rule::NotStarted) => Outcome::Declined,
-        // A partial failure says that some work was done, whatever the agent does next.
-        (Kind::AmbiguousError, _) | (_, Rule::PartialFailure) => Outcome::AmbiguousError,
-        (Kind::OrdinaryError, _) => Outcome::Failed,
+    match reading.rule {
+        Rule::Timeout | Rule::Aborted => Outcome::TimedOut,
+        Rule::Disconnect => Outcome::Reset,
+        // A tool may relay the error of a request that it sent to another service. That counts as the call's own error.
+        Rule::NotSent | Rule::RelayedNotSent => Outcome::NotSent,
+        Rule::ServerError(status) | Rule::RelayedRefusalStatus(status) => Outcome::Status(status),
+        // "Template not found", or a program that the tool could not start. This counts as no effect for now. But if
+        // the agent sends the same call again and succeeds, the template was not at fault. A later pass then changes
+        // the first call's `Declined` to `AmbiguousError`.
+        Rule::ApparentRefusal | Rule::NotStarted => Outcome::Declined,
+        // "Rate limit exceeded" had no effect, and that is final. Limits expire, so a later success is no surprise.
+        Rule::RateLimit => Outcome::REJECTED,
+        // Some of the work was done.
+        Rule::PartialFailure => Outcome::AmbiguousError,
+        _ => match reading.kind {
+            Kind::Success => Outcome::SUCCESS,
+            // Unfinished work may still take effect, just like a call that timed out.
+            Kind::Pending => Outcome::TimedOut,
+            // The call was never run, for example because the request was invalid.
+            Kind::Rejection => Outcome::REJECTED,
+            // "Something went wrong". Agents meet such errors all the time, and correct their calls. So this counts as
+            // no effect, unless a later pass finds that the agent repeated the call unchanged.
+            Kind::OrdinaryError => Outcome::Failed,
+            // The call may have had an effect, for example because it was killed while it ran.
+            Kind::AmbiguousError => Outcome::AmbiguousError,
+        },
     }
 }
 
@@ -67,7 +65,8 @@ pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
     if names_status || got_no_response { Some(outcome) } else { None }
 }
 
-/// The outcome of a failed span that is not an HTTP request. `None` if the message does not say.
+/// The outcome of a failed OpenTelemetry span that is not an HTTP request, such as a tool call. `None` if the message
+/// does not show whether a response arrived.
 pub(super) fn of_span_error(message: &str) -> Option<Outcome> {
     let reading = read_error(message);
     if reading.rule != Rule::OtherError {
@@ -80,15 +79,15 @@ pub(super) fn of_span_error(message: &str) -> Option<Outcome> {
     let message = message.to_lowercase();
     let has_several_words = message.contains([' ', '_']);
     let may_lack_response = message.contains("connect") || message.contains("error running tool");
-    if has_several_words && !may_lack_response { Some(to_outcome(reading)) } else { None }
+    if has_several_words && !may_lack_response { Some(Outcome::Failed) } else { None }
 }
 
-/// The outcome of a tool call, from its result and from whether the log flags that as an error.
-pub(super) fn of_tool_result(result: &str, is_flagged: bool) -> Outcome {
-    to_outcome(if is_flagged { read_error(result) } else { read_result(result) })
+/// The outcome of a tool call that the log flags as failed.
+pub(super) fn outcome_of_error(message: &str) -> Outcome {
+    to_outcome(read_error(message))
 }
 
-/// The outcome of a tool call, from the text of its result alone.
+/// The outcome of a tool call whose result may report a success or an error.
 pub(super) fn outcome_of_text(result: &str) -> Outcome {
     to_outcome(read_result(result))
 }

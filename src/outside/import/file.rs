@@ -115,9 +115,10 @@ struct FileSink<'a> {
 impl FileSink<'_> {
     /// Refuses a file that was read to its end, if too little of it was understood.
     fn require_understood(&self, problems: FormatProblems) -> Result<(), ImportError> {
-        // If all tool calls have an unknown shape, the import would pass without having checked any.
+        // A tool call is *unread* if no reader understands it. If all calls are unread, the import would pass without
+        // having checked any.
         let transcripts = &self.contents.transcripts;
-        let unread_calls = self.calls_not_understood();
+        let unread_calls = self.unread_call_count();
         if unread_calls > 0 && !transcripts.has_calls() {
             return Err(ImportError::UnreadToolCalls(unread_calls));
         }
@@ -158,7 +159,7 @@ impl FileSink<'_> {
             error.message = secrets::mask_text(&error.message);
         }
 
-        let mentions_calls = unsupported::mentions_calls(head) || self.calls_not_understood() > 0;
+        let mentions_calls = unsupported::mentions_calls(head) || self.unread_call_count() > 0;
         match error {
             // The file only seemed empty, because no reader understands its format.
             ImportError::Empty if mentions_calls => {
@@ -179,12 +180,14 @@ impl FileSink<'_> {
         *span_count > 0 || events.len() > 0 || transcripts.understood_any_record
     }
 
-    /// How many tool calls no reader understood.
-    fn calls_not_understood(&self) -> usize {
-        let transcripts = &self.contents.transcripts;
-        // An *orphan* is a result whose call was not found. The result of a call in an unknown shape is an orphan too,
-        // so a sum would count that call twice.
-        transcripts.unchecked_call_count().max(transcripts.standalone_orphan_count())
+    /// An unread call can be noticed in two ways. One call may be noticed in both, so this takes the larger count.
+    fn unread_call_count(&self) -> usize {
+        // An object looks like a call, as `{"tool": "pay", "args": {}}` does.
+        let noticed_directly = self.contents.transcripts.unread_call_count();
+        // A tool's result was read, but its call was not. Conversations with a session id are left out, because a
+        // session may have begun in another file.
+        let noticed_by_result = self.contents.transcripts.sessionless_results_without_call();
+        noticed_directly.max(noticed_by_result)
     }
 
     fn add_span(&mut self, mut record: SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
@@ -262,8 +265,8 @@ impl Sink for FileSink<'_> {
     }
 
     /// A JSON member that no reader takes may still hold tool calls. They are counted, so that the user is warned.
-    fn skipped_member(&mut self, member: &Value) {
-        self.contents.transcripts.add_non_record(member);
+    fn on_skipped_member(&mut self, member: &Value) {
+        self.contents.transcripts.count_unread_calls_in(member);
     }
 
     fn kept_span_count(&self) -> usize {
@@ -303,7 +306,7 @@ impl Sink for FileSink<'_> {
         Ok(())
     }
 
-    fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize) {
+    fn on_damaged_lines(&mut self, lines: Range<usize>, first_span: usize) {
         // The spans from index `first_span` on came from the damaged lines, and may lack their service names.
         self.contents.spans.truncate(first_span);
         match self.contents.damaged_lines.last_mut() {
@@ -324,6 +327,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::import::memory::RECORDS_MAX as WEIGHT_MAX;
 
     #[test]
     fn a_har_entry_and_a_tool_span_each_weigh_as_much_as_two_spans() {
@@ -378,15 +382,24 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_million_spans_fit_if_every_fourth_is_a_request_with_attributes() {
+    fn usage_of_requests_with_attributes(count: usize) -> MemoryUsage {
         let attributes = json!({"http.request.method": "POST", "url.full": "http://shop.test/", "app.region": "north"});
         let log = json!({"traceId": "1", "spanId": "2", "kind": 3, "startTimeUnixNano": "1", "attributes": attributes});
         let request = usage_of(&log);
-        let times = |count| MemoryUsage { weight: request.weight * count, text_bytes: request.text_bytes * count };
-        // 750,000 ordinary spans, and a little over 250,000 requests.
-        assert!(MemoryUsage { weight: 750_000, text_bytes: 0 }.add(times(255_000)).is_ok());
-        // Without their text, these requests weigh exactly the limit. The text of their attributes takes them over it.
-        assert!(MemoryUsage::default().add(times(1_200_000)).is_err());
+        MemoryUsage { weight: request.weight * count, text_bytes: request.text_bytes * count }
+    }
+
+    #[test]
+    fn a_million_spans_fit_if_every_fourth_is_a_request_with_attributes() {
+        let mut ordinary_spans = MemoryUsage { weight: 750_000, text_bytes: 0 };
+        let margin = 5_000;
+        assert!(ordinary_spans.add(usage_of_requests_with_attributes(250_000 + margin)).is_ok());
+    }
+
+    #[test]
+    fn the_text_of_attributes_counts_towards_the_limit() {
+        let requests = usage_of_requests_with_attributes(WEIGHT_MAX);
+        assert_eq!(requests.weight, WEIGHT_MAX, "without their text, the requests would just fit");
+        assert!(MemoryUsage::default().add(requests).is_err());
     }
 }

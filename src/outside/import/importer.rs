@@ -229,14 +229,14 @@ impl<'a> TaskSearch<'a> {
         // prevent that, skip one orphan for each such call. The log does not say which orphans to skip, so the count is
         // right, but the lines may be wrong.
         let in_transcripts = transcripts.orphan_result_lines(&self.calls, self.options);
-        lines.extend(in_transcripts.into_iter().skip(transcripts.unchecked_call_count()));
+        lines.extend(in_transcripts.into_iter().skip(transcripts.unread_call_count()));
         lines
     }
 
     /// Collects the tasks of a file's transcripts, and returns the warnings about them.
     fn add_transcripts(&mut self, index: usize, transcripts: Transcripts, warn_if_no_tool_calls: bool) -> Vec<String> {
         let is_transcript = transcripts.understood_any_record;
-        let unread_calls = transcripts.unchecked_call_count();
+        let unread_calls = transcripts.unread_call_count();
         let rerun_commands = transcripts.rerun_commands(self.options);
         let mut collect = |task| self.transcript_tasks.push(Task { file: index, ..task });
         let tool_calls = transcripts.analyze(index, &self.owners, self.options, &mut self.limits, &mut collect);

@@ -110,7 +110,7 @@ impl Transcripts {
 
     /// Takes a JSON field that is outside every record, such as `{"metadata": ...}` beside the list of messages. Any
     /// tool calls in that field are not imported. They are only counted, so that the import can warn about them.
-    pub(super) fn add_non_record(&mut self, member: &Value) {
+    pub(super) fn count_unread_calls_in(&mut self, member: &Value) {
         self.unread.add_non_record(member);
     }
 

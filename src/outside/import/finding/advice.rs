@@ -16,17 +16,26 @@ pub(super) fn how_to_settle(kind: FindingKind, task: &Task, weakest_link: Option
     }
     let place = if task.tool_kind == ToolKind::Sql { "database" } else { "service" };
     let check = format!("Check the {place} for a second effect");
-    Some(match weakest_link {
-        // The calls may be two tasks.
-        Some(Link::NewId) => format!("{check}, unless the two IDs name different tasks."),
-        Some(Link::Reworded) => format!("{check}, unless the changed arguments make these two tasks."),
-        // Nothing shows whether the later call is a retry.
-        Some(Link::Possible) => "Pass --task-field with an attribute or argument that identifies the task.".to_owned(),
-        // The calls are certainly one task, so only the number of effects is in doubt. With an `effect_source`, the log
-        // has evidence of effects, but too little for an exact count. `--effect` lets the user say which spans count.
-        _ if task.effect_source.is_some() => "Pass --effect to name the span that shows the write.".to_owned(),
-        _ if task.is_tool => format!("{check}. If the call is safe to repeat, pass --read-tool."),
-        _ => format!("{check}, or import its spans too."),
+
+    // The first doubt is whether the calls are one task.
+    match weakest_link {
+        Some(Link::NewId) => return Some(format!("{check}, unless the two IDs name different tasks.")),
+        Some(Link::Reworded) => return Some(format!("{check}, unless the changed arguments make these two tasks.")),
+        // The later call is possibly a retry, but nothing in the log shows that.
+        Some(Link::Possible) => {
+            return Some("Pass --task-field with an attribute or argument that identifies the task.".to_owned());
+        }
+        _ => {}
+    }
+
+    // The calls are one task, so only the number of effects is in doubt.
+    Some(if task.effect_source.is_some() {
+        // The log has signs of an effect, such as an `INSERT` or a 201 response, but too few for an exact count.
+        "Pass --effect to name the span that shows the write.".to_owned()
+    } else if task.is_tool {
+        format!("{check}. If the call is safe to repeat, pass --read-tool.")
+    } else {
+        format!("{check}, or import its spans too.")
     })
 }
 
@@ -59,10 +68,12 @@ fn advice_for_keyless_task(task: &Task) -> String {
             "If you cannot change the agent, put the MCP server behind retryscope guard, which holds back \
              such a repeat.",
         ),
+        // An agent called a tool, such as `pay`, but the log does not show how the tool reaches its service.
         ToolKind::Other if task.is_tool => recipe_followed_by(&format!(
             "{} If an MCP server has this tool, you can also use retryscope guard.",
             recipe::STARTER_HINT
         )),
+        // The calls did not come from an agent's tool.
         ToolKind::Other => recipe_followed_by(recipe::STARTER_HINT),
     }
 }

@@ -22,7 +22,7 @@
 //! A `Document` differs from `Anything` in three ways:
 //!
 //! - It must be an object or an array. Where `Anything` is expected, a string or a number is just skipped.
-//! - All its arrays are searched for records, even under an unknown key such as `my_chat`.
+//! - An array under an unknown key, such as `my_chat`, is searched for records too.
 //! - If it is in no known format, the walk notes an error for the user.
 //!
 //! The outer loop, `read_documents`, is in [`documents`]. It passes each document to `read_value`.
@@ -66,7 +66,7 @@ pub(in crate::import) trait Sink {
     fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError>;
 
     /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call.
-    fn skipped_member(&mut self, member: &Value);
+    fn on_skipped_member(&mut self, member: &Value);
 
     /// How many of the records so far are spans that the sink has kept.
     ///
@@ -79,7 +79,7 @@ pub(in crate::import) trait Sink {
 
     /// Takes the line numbers of text that is not JSON. The spans from index `first_span` on came from those lines. The
     /// sink must drop them, because their container may have broken off before it named their service.
-    fn skip_damaged(&mut self, lines: Range<usize>, first_span: usize);
+    fn on_damaged_lines(&mut self, lines: Range<usize>, first_span: usize);
 
     /// Notes that the file is meant to be a log, even if no record follows.
     fn mark_file_as_log(&mut self);
@@ -300,7 +300,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
     fn skip_member(&mut self, key: String) -> Result<(), StreamError> {
         if let Some(value) = self.stream.value_if(unread::may_have_call)? {
-            self.sink.skipped_member(&Value::Object(Map::from_iter([(key, value)])));
+            self.sink.on_skipped_member(&Value::Object(Map::from_iter([(key, value)])));
         }
         Ok(())
     }

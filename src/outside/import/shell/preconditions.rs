@@ -52,10 +52,10 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         }
         // An assignment is not a command, so in `A=1 && curl ...`, curl starts the chain.
         let starts_chain =
-            matches!(command.follows, Separator::Sequence | Separator::AndAfterAssignment | Separator::Or);
+            matches!(command.separator_before, Separator::Sequence | Separator::AndAfterAssignment | Separator::Or);
         if starts_chain {
             for_rest_of_chain = for_rest_of_line.clone();
-            chain_follows_or = command.follows == Separator::Or;
+            chain_follows_or = command.separator_before == Separator::Or;
         }
         by_command.push(for_rest_of_chain.clone());
 
@@ -65,8 +65,8 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         }
         // An `echo` or `cd` counts only if it runs in this shell, and its output is visible.
         let next = commands[index + 1..].iter().find(|next| !next.is_substituted);
-        let is_in_pipeline =
-            command.follows == Separator::Pipe || next.is_some_and(|next| next.follows == Separator::Pipe);
+        let is_in_pipeline = command.separator_before == Separator::Pipe
+            || next.is_some_and(|next| next.separator_before == Separator::Pipe);
         if is_in_pipeline || command.is_detached || command.is_redirected {
             continue;
         }
@@ -75,7 +75,7 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
             [program, text] if program == "echo" && is_constant(text) => {
                 for_rest_of_chain.marker = Some(text.trim().into());
                 // An `echo` at the start or after `;` always runs, so its marker holds for the rest of the line.
-                if command.follows == Separator::Sequence {
+                if command.separator_before == Separator::Sequence {
                     for_rest_of_line.marker.clone_from(&for_rest_of_chain.marker);
                 }
             }

@@ -7,6 +7,7 @@
 //! and separators instead, so that it cannot hide a write.
 
 use std::collections::{BTreeSet, HashMap};
+use std::mem;
 use std::rc::Rc;
 
 use super::budget::Budget;
@@ -63,7 +64,7 @@ impl Input {
 #[derive(Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct Command {
-    pub follows: Separator,
+    pub separator_before: Separator,
     /// Whether its line has a branch, a loop, a group or a subshell.
     pub line_has_nesting: bool,
     /// Whether it is inside `$(...)`, so that its output becomes part of another command.
@@ -81,8 +82,19 @@ pub(super) struct Command {
     pub is_detached: bool,
 }
 
-/// The most earlier commands that one redirection applies to. This keeps the time linear.
-const REDIRECTED_COMMANDS_MAX: usize = 64;
+/// A line that is partly parsed. A *group* is a subshell, a loop, a branch or `{ ... }`.
+#[derive(Default)]
+struct Line {
+    finished: Vec<Command>,
+    current: Command,
+    /// An operator such as `>`, which is waiting for its file name.
+    pending_redirection: Option<&'static str>,
+    /// The index in `finished` at which the current pipeline starts.
+    pipeline_start: usize,
+    /// The index in `finished` at which each open group starts. The innermost group comes last.
+    open_group_starts: Vec<usize>,
+    last_closed_group_start: usize,
+}
 
 /// Parses the lines of one tool call.
 #[derive(Debug)]
@@ -133,66 +145,55 @@ impl Parser {
     }
 
     fn group_into_commands(&mut self, tokens: &[Token<'_>]) -> Vec<Command> {
-        let mut commands = Vec::new();
-        let line_has_nesting = tokens.iter().any(starts_nesting);
-        let mut command = Command { follows: Separator::Sequence, line_has_nesting, ..Command::default() };
-        // An operator such as `>`, which takes the next word.
-        let mut pending_redirection = None;
-        // The index in `commands` at which the current pipeline starts.
-        let mut pipeline_start = 0;
-        let mut groups = Groups::default();
+        let mut line = Line::default();
+        line.current.separator_before = Separator::Sequence;
+        line.current.line_has_nesting = tokens.iter().any(starts_nesting);
 
         for token in tokens {
-            match *token {
-                Token::Redirection(operator) => {
-                    // In `mail < <(render)`, the first `<` is followed by another `<` instead of a file name. That is
-                    // process substitution: `mail` reads the output of `render`.
-                    if pending_redirection == Some("<") {
-                        // The parser does not track which command supplies this input. It uses a fixed placeholder,
-                        // so `< <(render)` and `< <(date)` count as the same input.
-                        let placeholder = Fingerprint::of(operator);
-                        command.input = Some(Input::Output(placeholder));
-                    }
-                    pending_redirection = Some(operator);
-                    command.is_redirected = true;
-                }
-                // A line break after `&&` or `|` continues the line.
-                Token::Control("\n") if command.words.is_empty() => pending_redirection = None,
-                Token::Control(operator) => {
-                    pending_redirection = None;
-                    let follows = command.separator_after(operator);
-                    let input = if follows == Separator::Pipe { command.piped_output() } else { None };
-                    self.finish_command(command, &mut commands);
-                    command = Command { follows, line_has_nesting, input, ..Command::default() };
-
-                    groups.track(operator, pipeline_start);
-                    if operator == "&" {
-                        for member in &mut commands[pipeline_start..] {
-                            member.is_detached = true;
-                        }
-                    }
-                    if follows != Separator::Pipe {
-                        pipeline_start = commands.len();
-                    }
-                }
-                Token::Word(ref word) => {
-                    let word = self.expand(word, &mut commands);
-                    if let Some(operator) = pending_redirection.take() {
-                        let start = if command.ends_group() { groups.last_closed_start } else { pipeline_start };
-                        set_final_output_file(&mut commands[start..], &mut command, operator, &word);
-                        command.redirect(operator, word);
-                    } else {
-                        // A word such as `done` is reserved only at the start of a command.
-                        if command.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
-                            groups.track(&word, pipeline_start);
-                        }
-                        command.words.push(word);
+            match token {
+                Token::Redirection(operator) => line.start_redirection(operator),
+                Token::Control(operator) => self.start_next_command(&mut line, operator),
+                Token::Word(word) => {
+                    let word = self.expand(word, &mut line.finished);
+                    match line.pending_redirection.take() {
+                        Some(operator) => line.finish_redirection(operator, word),
+                        None => line.add_word(word),
                     }
                 }
             }
         }
-        self.finish_command(command, &mut commands);
-        commands
+        self.finish_command(line.current, &mut line.finished);
+        line.finished
+    }
+
+    /// Handles an operator that ends the current command, such as `;`, `|` or `)`.
+    fn start_next_command(&mut self, line: &mut Line, operator: &str) {
+        line.pending_redirection = None;
+        // A line break after `&&` or `|` ends nothing, because the command is still to come.
+        if operator == "\n" && line.current.words.is_empty() {
+            return;
+        }
+
+        let separator = line.current.separator_after(operator);
+        let next = Command {
+            separator_before: separator,
+            line_has_nesting: line.current.line_has_nesting,
+            input: if separator == Separator::Pipe { line.current.piped_output() } else { None },
+            ..Command::default()
+        };
+        let ended = mem::replace(&mut line.current, next);
+        self.finish_command(ended, &mut line.finished);
+
+        line.open_or_close_group(operator);
+        // `a | b &` runs both commands in the background.
+        if operator == "&" {
+            for command in &mut line.finished[line.pipeline_start..] {
+                command.is_detached = true;
+            }
+        }
+        if separator != Separator::Pipe {
+            line.pipeline_start = line.finished.len();
+        }
     }
 
     /// Records the command's variables, and adds the rest of it to `commands`.
@@ -243,26 +244,74 @@ impl Parser {
     }
 }
 
-impl Command {
-    /// Whether this "command" only closes a group, loop or branch, as `done > out` does. A `)` is an operator and not a
-    /// word, so `(a; b) > out` ends with a command that has no words.
-    fn ends_group(&self) -> bool {
-        self.line_has_nesting
-            && self.words.first().is_none_or(|word| matches!(word.as_str(), "}" | "done" | "fi" | "esac"))
+impl Line {
+    fn add_word(&mut self, word: String) {
+        // `done` closes a loop only at the start of a command, and not in `echo done`.
+        if self.current.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
+            self.open_or_close_group(&word);
+        }
+        self.current.words.push(word);
     }
 
-    /// Applies a redirection such as `< note.txt`.
-    fn redirect(&mut self, operator: &str, word: String) {
-        match operator {
-            "<<<" => self.input = Some(Input::Text(word.into())),
-            "<" if word == "/dev/null" => self.input = None,
-            "<" => self.input = Some(Input::File(word.into())),
-            ">" => self.output_file = Some(word),
+    fn open_or_close_group(&mut self, token: &str) {
+        match token {
+            "(" | "{" | "if" | "for" | "while" | "until" | "case" => self.open_group_starts.push(self.pipeline_start),
+            ")" | "}" | "fi" | "done" | "esac" => {
+                // If no group is open, the whole line so far counts as the group.
+                self.last_closed_group_start = self.open_group_starts.pop().unwrap_or(0);
+            }
             _ => {}
         }
     }
 
-    /// The separator that the next command follows, if `operator` ends this command.
+    fn start_redirection(&mut self, operator: &'static str) {
+        // In `mail < <(render)`, a second operator takes the place of the file name. `mail` reads the output of
+        // `render`. Only the operator is hashed, so `< <(render)` and `< <(date)` count as the same input.
+        if self.pending_redirection == Some("<") {
+            self.current.input = Some(Input::Output(Fingerprint::of(operator)));
+        }
+        self.pending_redirection = Some(operator);
+        self.current.is_redirected = true;
+    }
+
+    /// Applies a redirection such as `< note.txt`.
+    fn finish_redirection(&mut self, operator: &str, word: String) {
+        let redirects_output = matches!(operator, ">" | ">>" | ">|" | "&>" | "&>>");
+        // Output that goes to `/dev/stdout` or `/dev/stderr` is still printed.
+        if redirects_output && !word.starts_with("/dev/std") {
+            self.set_final_output_file(&word);
+        }
+        match operator {
+            "<<<" => self.current.input = Some(Input::Text(word.into())),
+            "<" if word == "/dev/null" => self.current.input = None,
+            "<" => self.current.input = Some(Input::File(word.into())),
+            ">" => self.current.output_file = Some(word),
+            _ => {}
+        }
+    }
+
+    /// Notes `file` in the current command, and in the earlier commands whose output also ends up there.
+    fn set_final_output_file(&mut self, file: &str) {
+        /// Keeps the time linear in the length of the line.
+        const EARLIER_COMMANDS_MAX: usize = 64;
+
+        let earlier = match self.current.words.first().map(String::as_str) {
+            // `{ a; b; } > out` redirects the whole group. So does `(a; b) > out`, which has no word after its `)`.
+            Some("}" | "done" | "fi" | "esac") | None if self.current.line_has_nesting => {
+                &mut self.finished[self.last_closed_group_start..]
+            }
+            // `a | b > out` redirects the pipeline.
+            _ => &mut self.finished[self.pipeline_start..],
+        };
+        let file = Rc::from(file);
+        for command in earlier.iter_mut().rev().take(EARLIER_COMMANDS_MAX).chain([&mut self.current]) {
+            command.final_output_file.get_or_insert_with(|| Rc::clone(&file));
+        }
+    }
+}
+
+impl Command {
+    /// The separator between this command and the next, if `operator` ends this command.
     fn separator_after(&self, operator: &str) -> Separator {
         let separator = Separator::of(operator);
         let has_no_program = prefix_length(&self.words) == self.words.len();
@@ -272,7 +321,7 @@ impl Command {
 
         // This is an assignment followed by `&&`. Assignments are left out of the list of commands. So in the examples
         // below, the result must say how `curl` relates to `make`.
-        match self.follows {
+        match self.separator_before {
             // `make; A=$(cmd) && curl`. `And` would be wrong, because curl does not depend on make. `Sequence` would be
             // wrong too, because curl is skipped if the assignment fails.
             Separator::Sequence => Separator::AndAfterAssignment,
@@ -300,40 +349,6 @@ impl Command {
             }
             words => Some(Input::Output(Fingerprint::of((words, &self.input)))),
         }
-    }
-}
-
-/// Where the subshells, groups, loops and branches of a line start, as indices into its commands.
-#[derive(Default)]
-struct Groups {
-    /// The innermost comes last.
-    open_starts: Vec<usize>,
-    last_closed_start: usize,
-}
-
-impl Groups {
-    fn track(&mut self, token: &str, pipeline_start: usize) {
-        match token {
-            "(" | "{" | "if" | "for" | "while" | "until" | "case" => self.open_starts.push(pipeline_start),
-            // A `case` pattern has an unmatched `)`. A group then seems to start earlier than it really does.
-            ")" | "}" | "fi" | "done" | "esac" => self.last_closed_start = self.open_starts.pop().unwrap_or(0),
-            _ => {}
-        }
-    }
-}
-
-/// If `operator` sends standard output to a file, notes that file in `command` and in the `earlier` commands of its
-/// pipeline or group. In both `a | b > out` and `{ a; b; } > out`, the output of `a` ends up in `out`.
-fn set_final_output_file(earlier: &mut [Command], command: &mut Command, operator: &str, file: &str) {
-    let redirects_output = matches!(operator, ">" | ">>" | ">|" | "&>" | "&>>");
-    // Output that goes to `/dev/stdout` or `/dev/stderr` is still printed.
-    if !redirects_output || file.starts_with("/dev/std") {
-        return;
-    }
-
-    let file = Rc::from(file);
-    for member in earlier.iter_mut().rev().take(REDIRECTED_COMMANDS_MAX).chain([command]) {
-        member.final_output_file.get_or_insert_with(|| Rc::clone(&file));
     }
 }
 

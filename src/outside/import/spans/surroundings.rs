@@ -84,7 +84,7 @@ impl<'a> Surroundings<'a> {
     }
 
     /// Whether the span is in a run that retryscope exported with all its effects.
-    pub(super) fn has_complete_ledger(&self, span: SpanIndex) -> bool {
+    pub(super) fn is_in_export_with_all_effects(&self, span: SpanIndex) -> bool {
         self.complete_ledgers.at_or_above(span).is_some()
     }
 

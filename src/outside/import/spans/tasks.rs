@@ -86,7 +86,7 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
     let builder = Builder {
         tree,
         surroundings: Surroundings::new(tree),
-        handlers: tree.nearest_by_span(|index| tree.spans[index].kind.is_server_or_consumer()),
+        enclosing_handlers: tree.nearest_by_span(|index| tree.spans[index].kind.is_server_or_consumer()),
         options,
     };
 
@@ -151,11 +151,9 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
     let mut ancestors_first: Vec<NodeIndex> = (0..nodes.len()).collect();
     ancestors_first.sort_unstable_by_key(|node| top_down_rank[nodes[*node].outermost_span]);
 
-    // A call's depth is one more than the depth of its outer call, so the outer call must be visited first. Normally it
-    // is, because the span of `POST /orders` is an ancestor of the span of `POST /charges`.
-    //
-    // The exception is an outer call that passed on no trace context, which may be visited later. Such a call is always
-    // at depth 0, which is the value that `depths` starts with.
+    // The charge's depth is one more than the order's, so the order's depth must be known first. The calls at the top
+    // already have their depth, 0. Any deeper call is visited before the calls that are nested in it, because its span
+    // is their ancestor.
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
         depths[node] = nodes[node].outer_delivery.map_or(0, |outer| depths[outer.node] + 1);
@@ -167,8 +165,8 @@ struct Builder<'a> {
     tree: &'a SpanTree,
     /// What the other spans say about a task, such as the agent's lookups and the status that it reported.
     surroundings: Surroundings<'a>,
-    /// The nearest server or consumer span.
-    handlers: Nearest<'a>,
+    /// For each span, the nearest span around it in which a service handles a request or a message.
+    enclosing_handlers: Nearest<'a>,
     options: &'a TrackedOptions,
 }
 
@@ -194,8 +192,9 @@ impl Builder<'_> {
             notes: self.notes(&nodes),
             ..Task::new(span.format, request.operation.clone(), Vec::new())
         };
+        // Counting needs to know whether spans may be missing. Sampling keeps or drops each trace as a whole.
         let coverage = count::Coverage {
-            is_complete: self.surroundings.has_complete_ledger(first.span),
+            shows_every_effect: self.surroundings.is_in_export_with_all_effects(first.span),
             has_one_trace: nodes.iter().all(|node| self.tree.spans[node.span].trace == span.trace),
         };
 
@@ -205,10 +204,12 @@ impl Builder<'_> {
         if !may_write {
             return None;
         }
+
+        // Pass each call's result up: a charge that took effect counts as an effect of its order.
         if let Some(above) = above {
             for (outer, contribution) in outer_deliveries.into_iter().zip(downstream::contributions(&task)) {
                 if let Some(DeliveryRef { node, delivery }) = outer {
-                    contribution.credit(&mut above.nodes[node].call.deliveries[delivery]);
+                    contribution.add_to(&mut above.nodes[node].call.deliveries[delivery]);
                 }
             }
         }
@@ -234,6 +235,7 @@ impl Builder<'_> {
         let mut calls: Vec<Call> = nodes.into_iter().map(|node| node.call).collect();
         // A transport retry is an HTTP library's resend of the call before it. The first call has none before it.
         calls[0].is_transport_retry = false;
+        // If a call fails with "something went wrong" and is sent again unchanged, the error may hide an effect.
         count::mark_repeated_errors_ambiguous(&mut calls);
         calls
     }
@@ -256,23 +258,30 @@ impl Builder<'_> {
         remarks
     }
 
-    /// Marks the key of a call that got no response as unknown, if the task's other calls have a key.
+    /// Changes "no key" to "unknown key" for the calls that may have sent a key without logging it.
     ///
-    /// Some libraries record request headers only when a response arrives, so a timed-out call seems to have no key.
+    /// Some HTTP libraries log a request's headers only when its response arrives. An order that timed out then shows
+    /// no key, although its retry shows one.
     fn doubt_absent_keys(&self, nodes: &mut [CallNode]) {
-        let has_key = |node: &CallNode| node.call.key.text().is_some();
-        let client_uses_keys = nodes.iter().any(has_key);
-        let records_keys_without_response = nodes.iter().any(|node| has_key(node) && node.call.status().is_none());
-        if !client_uses_keys || records_keys_without_response {
+        let shows_key = |node: &CallNode| node.call.key.text().is_some();
+        // Nothing suggests that this client sends keys.
+        if !nodes.iter().any(shows_key) {
+            return;
+        }
+        // A call without a response shows its key, so this log does not have the problem.
+        if nodes.iter().any(|node| shows_key(node) && node.call.status().is_none()) {
             return;
         }
 
-        let mut servers = nodes.iter().filter_map(|node| self.tree.spans[node.server_span?].request());
-        let server_records_keys = servers.any(|request| request.key.text().is_some());
-        for call in nodes.iter_mut().map(|node| &mut node.call) {
+        let mut received = nodes.iter().filter_map(|node| self.tree.spans[node.server_span?].request());
+        let server_logs_keys = received.any(|request| request.key.text().is_some());
+        for CallNode { call, .. } in nodes {
+            // The call arrived, so the server would have logged its key.
+            if server_logs_keys && !call.deliveries.is_empty() {
+                continue;
+            }
             let got_no_response = call.is_logged_by_client && call.status().is_none();
-            let server_would_show_key = server_records_keys && !call.deliveries.is_empty();
-            if got_no_response && !server_would_show_key {
+            if got_no_response {
                 call.key.mark_unknown_if_absent();
             }
         }

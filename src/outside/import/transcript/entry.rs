@@ -80,7 +80,7 @@ impl ToolCall {
 impl ToolResult {
     /// How the call ended, judged by this result alone.
     pub(super) fn outcome(&self) -> Outcome {
-        failure::of_tool_result(&self.text, self.is_error)
+        if self.is_error { failure::outcome_of_error(&self.text) } else { failure::outcome_of_text(&self.text) }
     }
 
     /// Treats the result as everything that a command printed.

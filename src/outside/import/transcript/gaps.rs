@@ -9,7 +9,7 @@ use crate::import::options::TrackedOptions;
 
 impl Transcripts {
     /// How many calls the file mentions without the import being able to read them.
-    pub(in crate::import) fn unchecked_call_count(&self) -> usize {
+    pub(in crate::import) fn unread_call_count(&self) -> usize {
         // In a Langfuse export, the model asks for `pay`, but no traced step ran that tool.
         let untraced_calls = self.traced_steps.untraced_calls();
         let messages_are_copy_of_steps = self.traced_steps.has_tools();
@@ -40,11 +40,11 @@ impl Transcripts {
         lines
     }
 
-    /// How many orphans are in *standalone* conversations. A standalone conversation has no session id, so no other
-    /// file can continue it.
-    pub(in crate::import) fn standalone_orphan_count(&self) -> usize {
-        let standalone = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
-        standalone.map(|conversation| conversation.orphans_to_report().count()).sum()
+    /// How many results lack their call in the conversations that have no session id. No other file can continue such
+    /// a conversation, so the call cannot be elsewhere.
+    pub(in crate::import) fn sessionless_results_without_call(&self) -> usize {
+        let sessionless = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
+        sessionless.map(|conversation| conversation.orphans_to_report().count()).sum()
     }
 
     /// How many commands, such as `make`, timed out and ran again. The import sees no write in these commands, but

@@ -79,7 +79,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
             return Err(error.into());
         }
 
-        self.sink.skip_damaged(lines, start.spans_before);
+        self.sink.on_damaged_lines(lines, start.spans_before);
 
         // The error left the walker inside the damaged value.
         self.path.clear();

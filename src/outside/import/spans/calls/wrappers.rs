@@ -10,8 +10,6 @@
 //! └ pay                the same tool
 //!   └ POST /charges    the call
 //! ```
-//!
-//! If the log has no request inside `pay`, then `pay` itself is the call, and `shop_pay` is its only wrapper.
 
 mod ending;
 
@@ -25,6 +23,7 @@ use crate::import::spans::tree::{SpanIndex, SpanTree};
 use crate::import::task::{Call, Key};
 
 impl Builder<'_> {
+    /// Updates the calls that the builder has collected from the spans. Each call is stored in a `CallNode`.
     pub(super) fn inherit_from_wrappers(&mut self) {
         for node_index in 0..self.calls.nodes.len() {
             let wrappers: Vec<_> = self.wrappers(self.calls.nodes[node_index].span).take(SPAN_DEPTH_MAX).collect();
@@ -55,10 +54,9 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     inherit_arguments_and_key(&mut node.call, wrapper, enclosed_tool);
     node.task_name = node.task_name.or(wrapper.task_name);
 
-    // A tool's name helps to decide the call's `access`: whether it reads or writes. This rule has a known limit: it
-    // skips a tool that directly encloses an SDK's span, as in `pay` > `charges.create` > `POST /charges`.
-    let encloses_sdk = enclosed_span != node.span && enclosed_tool.is_none();
-    if wrapper.protocol == Protocol::Tool && !encloses_sdk {
+    // A tool's name helps to decide the call's `access`: whether it reads or writes. The name is used if the tool
+    // directly encloses the call, as `pay` does, or directly encloses a tool, as `shop_pay` does.
+    if wrapper.protocol == Protocol::Tool && (enclosed_span == node.span || enclosed_tool.is_some()) {
         node.access = access_inside_tool(node.access, wrapper.access);
     }
 
@@ -77,18 +75,17 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
         call.arguments.clone_from(&wrapper.arguments);
     }
 
-    // `Absent` means that a span shows no key. `Unknown` means that the key, if any, was redacted or not logged.
+    // In each example, the call is the POST.
     match (&call.key, &wrapper.key) {
+        // The wrapper `pay` logged a key, and the POST did not.
         (Key::Absent | Key::Unknown, Key::Known(_)) => call.key.clone_from(&wrapper.key),
-        // The POST shows no key, but `pay` may have sent one that the POST's span omits, such as a redacted argument.
-        (Key::Absent, Key::Unknown) => {
-            // If `pay` merely logged no arguments, the POST's payload is the better evidence.
-            let payload_rules_out_key = call_logged_payload && wrapper.arguments.is_none();
-            if !payload_rules_out_key {
-                call.key = Key::Unknown;
-            }
-        }
-        // The key is unknown because `pay` logged no arguments. `shop_pay` did log them, and they contain no key.
+        // The wrapper `pay` logged no arguments. The POST logged its payload, so trust that it had no key.
+        (Key::Absent, Key::Unknown) if call_logged_payload && wrapper.arguments.is_none() => call.key = Key::Absent,
+        // The wrapper `pay` has a redacted key, or neither span logged a payload. The POST may have sent a key in a
+        // header that was not logged.
+        (Key::Absent, Key::Unknown) => call.key = Key::Unknown,
+        // The wrapper is `shop_pay`. The POST's key became unknown earlier, because `pay` logged no arguments. Now
+        // `shop_pay` supplies the arguments, and they contain no key.
         (Key::Unknown, Key::Absent) if takes_arguments && enclosed_tool.is_some() => call.key = Key::Absent,
         _ => {}
     }

@@ -9,11 +9,15 @@
 //!
 //! Calls with the same key or task name are one task. An equal call can also join an earlier call in three ways:
 //!
-//! - A *retry* follows a failure, like the second order.
+//! - A *retry* follows a failure, like the second order. It is normally sought in the failed call's *scope*: the
+//!   agent's conversation, or else the trace.
 //! - A *rerun* comes from work that ran twice, like the second charge.
-//! - A *repeat* follows a success, as when an agent sends one e-mail twice.
+//! - A *repeat* follows a success, as when an agent sends one e-mail twice. It is sought in the same *turn*: the
+//!   stretch of a trace in which the client cancelled or deleted nothing. "Order, cancel, order" has two turns,
+//!   because its second order is intended.
 //!
 //! [`history::group`] applies those rules. This file collects the facts for it from the tree of OpenTelemetry spans.
+//! The [`Builder`] of tasks holds that `tree`, and an index of what the spans around a call say, its `surroundings`.
 
 use super::{Builder, Level};
 use crate::evidence::Fingerprint;
@@ -62,14 +66,14 @@ impl Builder<'_> {
 
         LoggedCall {
             route_without_ids: request.and_then(|request| request.route_without_ids),
+            // The host must come from the URL that the client called, so a server's span cannot supply it.
             host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
             client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service)),
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service)),
             name: node.task_name.or_else(|| self.task_name_from_attributes(node)),
-            rerun: None,
-            // The *scope* is the part of the log in which a retry is normally found.
+            rerun: None, // Set afterwards, by `group`.
             scope: conversation.unwrap_or(trace),
-            turn: self.turn(node, trace),
+            turn: may_count_as_repeat(node).then(|| Fingerprint::of((trace, self.surroundings.deletions_before(node)))),
             repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
             origin: self.origin(node, conversation),
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
@@ -79,27 +83,12 @@ impl Builder<'_> {
         }
     }
 
-    /// Identifies the call's *turn*: the part of its trace in which an equal call counts as a repeat. `None` if the
-    /// call must never count as a repeat.
-    fn turn(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
-        // Agents repeat harmless tools on purpose. So a tool call can be a repeat only if its name suggests harm, as
-        // `create_order` does, or if the server's span is there to show its effect.
-        let may_be_harmless_tool =
-            node.is_tool_or_inside_tool && node.access != Access::Create && node.server_span.is_none();
-        if may_be_harmless_tool {
-            return None;
-        }
-        // A request that deletes or cancels something starts a new turn. In "order, cancel, order", the second order is
-        // intended.
-        Some(Fingerprint::of((trace, self.surroundings.deletions_before(node))))
-    }
-
     fn task_name_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
         // The server's span may be the only one with the attribute.
         self.surroundings.task_name_hash(node.span).or_else(|| self.surroundings.task_name_hash(node.server_span?))
     }
 
-    /// Guesses what made the call. This tells the grouping whether to expect a retry outside the call's scope.
+    /// Says whether a retry of this call may appear outside the call's scope. That depends on what made the call.
     fn origin(&self, node: &CallNode, conversation: Option<Fingerprint>) -> Origin {
         let span = &self.tree.spans[node.outermost_span];
         // An agent retries within its conversation, and a browser within its HAR file.
@@ -110,6 +99,7 @@ impl Builder<'_> {
         if node.outer_delivery.is_some() {
             return Origin::RetriesInSameScope;
         }
+        // The log has only the server's span, which does not show what made the call.
         if !node.call.is_logged_by_client {
             return Origin::Unknown;
         }
@@ -126,4 +116,13 @@ impl Builder<'_> {
         let is_expected_to_run_again = job.failure.is_some() && !job.kind.is_server_or_consumer();
         Origin::Job { name: job.name, is_expected_to_run_again }
     }
+}
+
+fn may_count_as_repeat(node: &CallNode) -> bool {
+    if !node.is_tool_or_inside_tool {
+        return true;
+    }
+    // Agents repeat harmless tools on purpose. So a tool call counts only if its name suggests harm, as `create_order`
+    // does, or if the server's span is there to show its effect.
+    node.access == Access::Create || node.server_span.is_some()
 }

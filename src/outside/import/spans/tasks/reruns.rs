@@ -44,7 +44,7 @@ impl Builder<'_> {
         // Collect the equal calls below each server or consumer span (`handler`): [A, B] and [C, D].
         let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
         for (index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
-            let handler = self.handlers.above(node.outermost_span);
+            let handler = self.enclosing_handlers.above(node.outermost_span);
             // The `essential` hash ignores timestamps and free text.
             let payload = call.arguments.and_then(|arguments| arguments.fingerprints).map(|hashes| hashes.essential);
             let route_and_payload = Fingerprint::of((call.route, payload));
