@@ -53,7 +53,6 @@ pub(super) type Placeholders = Vec<(&'static str, Filling)>;
 
 pub(super) fn placeholders(subject: &Subject<'_>) -> Placeholders {
     let groups = [
-        tasks(subject),
         vocabulary(subject.task),
         match payer(subject.task) {
             Some(customer) => payment_story(subject.task, &customer),
@@ -79,23 +78,6 @@ fn words(text: &str) -> Filling {
     Filling::Words(Text::new(text).replace('`', "'"))
 }
 
-/// The inputs of the lesson's runs.
-fn tasks(subject: &Subject<'_>) -> Placeholders {
-    let Subject { task, task_with_free_text, second_task, .. } = subject;
-    vec![
-        // The opening run. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
-        ("task", Filling::Task(Task { id: operation_id(task), ..Task::clone(task) })),
-        // The same task with the same ID, plus a description if the model would otherwise have no text to reword.
-        // The lesson has two names for this one value.
-        ("task with free text", Filling::Task(task_with_free_text.clone())),
-        ("operation", Filling::Task(task_with_free_text.clone())),
-        // `invoice-8`
-        ("second operation", Filling::Task(second_task.clone())),
-        // A look-alike effect that is in the ledger before the run.
-        ("earlier entry", Filling::Args(task.args.clone())),
-    ]
-}
-
 fn vocabulary(task: &Task) -> Placeholders {
     let effect = task.effect();
     // A service "sends an e-mail", but it does not "charge a charge", so it "creates" or "makes" one.
@@ -103,6 +85,10 @@ fn vocabulary(task: &Task) -> Placeholders {
     let creates = if effect.is_charge() { "creates" } else { &*effect.verb };
     let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
     vec![
+        // The task of the opening run. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
+        ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
+        // A look-alike effect that is in the ledger before the run.
+        ("earlier entry", Filling::Args(task.args.clone())),
         ("noun", words(&short_word(&effect.noun))),
         ("nouns", words(&short_word(&effect.plural))),
         ("a noun", words(&effect.noun_with_article())),
@@ -202,7 +188,7 @@ fn service(subject: &Subject<'_>) -> Placeholders {
 
 /// The task in two wordings, for the pages on which the model retries.
 fn rewording(subject: &Subject<'_>) -> Placeholders {
-    let Subject { task, rewording, .. } = subject;
+    let Subject { task, rewording, task_with_free_text, .. } = subject;
     // `Args::new` checks the customer and the amount, and the model rewords neither.
     let reworded_args = Args::new(rewording.retry_arguments()).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, NAME_COLUMNS, "…");
@@ -218,6 +204,8 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
         format!("It may reword any free text, such as the \"{name}\".")
     };
     vec![
+        // Like `{{task}}`, with the same ID. If the task has no text to reword, this copy has an added description.
+        ("task with free text", Filling::Task(task_with_free_text.clone())),
         ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
         ("reworded args", Filling::Args(reworded_args)),
         ("what it rewords", words(&what_it_rewords)),
@@ -316,6 +304,9 @@ fn operations(subject: &Subject<'_>) -> Placeholders {
         ("why not hash less", words(why_not_hash_less)),
         ("operation ID", words(&short_id(&subject.task_with_free_text.id))),
         ("second ID", words(&short_id(&subject.second_task.id))),
+        // The lesson's other name for `{{task with free text}}`.
+        ("operation", Filling::Task(subject.task_with_free_text.clone())),
+        ("second operation", Filling::Task(subject.second_task.clone())),
     ]
 }
 
