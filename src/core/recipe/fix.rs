@@ -1,6 +1,6 @@
 //! Finds the fix for one run that went wrong.
 //!
-//! [`Changes`] is the full recommendation for the run's client and service, and a [`FixChange`] is one item of it. One
+//! [`Changes`] is the full recommendation for the run's client and service, and a `FixChange` is one item of it. One
 //! run seldom needs every item. This module simulates the run again to learn which items *correct* it, which means that
 //! the outcome becomes right, or an honest unknown.
 //!

@@ -33,11 +33,10 @@ fn invalid_value<E: serde::de::Error>(found: &Value, allowed: impl Display) -> E
     E::custom(Error::found(described(found), allowed).message)
 }
 
-/// Reads a `T` from a preset's name, such as `"naive-retry"`, or from a JSON object. The object is read as the type
-/// `Object`, and then converted.
+/// Reads a `T` from a preset's name, such as `"naive-retry"`, or from an object, which is read as an `F` first.
 ///
 /// `preset` looks up a name. An error lists `names`, followed by `otherwise`, such as "an object".
-pub fn preset_or<'de, D, T, Object>(
+pub fn preset_or<'de, D, T, F>(
     deserializer: D,
     names: &[&str],
     otherwise: &str,
@@ -45,40 +44,39 @@ pub fn preset_or<'de, D, T, Object>(
 ) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
-    Object: Deserialize<'de> + TryInto<T, Error: Display>,
+    F: Deserialize<'de> + TryInto<T, Error: Display>,
 {
     let allowed = one_of(&[names, &[otherwise]].concat());
-    text_or::<D, T, Object>(deserializer, &allowed, |name| {
+    text_or::<D, T, F>(deserializer, &allowed, |name| {
         preset(name).ok_or_else(|| Error::unknown_name(name, names, Some(otherwise)).message)
     })
 }
 
 /// Reads a `T` from a string or an object, as a delay is either `"90s"` or `{"from": "40s", "to": "2h"}`.
 ///
-/// `read` parses a string. An object is read as the type `Object`, and then converted. `allowed` describes both forms
-/// in errors.
-pub fn text_or<'de, D, T, Object>(
+/// `read` parses a string. An object is read as an `F`, and then converted. `allowed` describes both in errors.
+pub fn text_or<'de, D, T, F>(
     deserializer: D,
     allowed: &str,
     read: impl FnOnce(&str) -> Result<T, String>,
 ) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
-    Object: Deserialize<'de> + TryInto<T, Error: Display>,
+    F: Deserialize<'de> + TryInto<T, Error: Display>,
 {
-    deserializer.deserialize_any(TextOrObjectVisitor { allowed, read, types: PhantomData::<fn() -> (T, Object)> })
+    deserializer.deserialize_any(TextOrObjectVisitor { allowed, read, types: PhantomData::<fn() -> (T, F)> })
 }
 
-struct TextOrObjectVisitor<'a, Parse, T, Object> {
+struct TextOrObjectVisitor<'a, Parse, T, F> {
     allowed: &'a str,
     read: Parse,
-    types: PhantomData<fn() -> (T, Object)>,
+    types: PhantomData<fn() -> (T, F)>,
 }
 
-impl<'de, Parse, T, Object> Visitor<'de> for TextOrObjectVisitor<'_, Parse, T, Object>
+impl<'de, Parse, T, F> Visitor<'de> for TextOrObjectVisitor<'_, Parse, T, F>
 where
     Parse: FnOnce(&str) -> Result<T, String>,
-    Object: Deserialize<'de> + TryInto<T, Error: Display>,
+    F: Deserialize<'de> + TryInto<T, Error: Display>,
 {
     type Value = T;
 
@@ -91,6 +89,6 @@ where
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<T, A::Error> {
-        Object::deserialize(MapAccessDeserializer::new(map))?.try_into().map_err(A::Error::custom)
+        F::deserialize(MapAccessDeserializer::new(map))?.try_into().map_err(A::Error::custom)
     }
 }
