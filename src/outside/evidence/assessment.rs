@@ -116,7 +116,7 @@ pub enum Remark {
 /// How many effects a run should have, if that is known without reading its requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Expectation {
-    /// The number that the user passed as `--expect`.
+    /// The number that the user gave with `--expect`.
     Stated(usize),
     /// The count of a fault-free run that passed.
     FaultFree(usize),

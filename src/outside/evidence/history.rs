@@ -46,7 +46,7 @@ pub(crate) struct LoggedCall<'a> {
     pub rerun: Option<Fingerprint>,
     pub key: Option<Fingerprint>,
     pub arguments: Option<&'a Arguments>,
-    /// The conversation, or else the OpenTelemetry trace.
+    /// The conversation, or else the OpenTelemetry trace. A scope may hold several turns.
     pub scope: Fingerprint,
     /// A stretch of work, such as an agent's work on one prompt. The same e-mail, sent twice for one prompt, is one
     /// task. For two prompts, it is two. `None` if an equal call after a success is always a new task.
@@ -60,7 +60,7 @@ pub(crate) struct LoggedCall<'a> {
     pub succeeded: bool,
 }
 
-/// What made a call. This decides whether its retry can be in another trace; see `across_scopes`.
+/// Where a call's retry may appear. `across_scopes` uses this to look for retries in other traces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     /// The call starts its own trace, so a retry does too.
@@ -248,7 +248,7 @@ impl History<'_> {
         }
         for (index, call) in self.calls.iter().enumerate() {
             let Some(key) = call.key.filter(|key| uses[key] > 1) else { continue };
-            // One attempt may be logged by its client and another by its server, so a key is looked up for each side.
+            // Two calls can match if they share a client or a server, so the key is looked up once for each side.
             let sides = [("client", call.client), ("server", call.server)];
             for side in sides.into_iter().filter(|(_, service)| service.is_some()) {
                 let lookup = Fingerprint::of((side, call.route, call.name, key));

@@ -92,6 +92,7 @@ pub(crate) struct Call<'a> {
 }
 
 /// What a response says about its call. Readings are ordered from success to ambiguous, so `max` picks the worse.
+/// They are compared by kind, then by basis, and then by rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Reading {
     pub(crate) kind: Kind,
@@ -118,7 +119,7 @@ impl From<Rule> for Reading {
     }
 }
 
-/// Why a response counts as an ambiguous error. Every other kind of reading has the basis `Report`.
+/// Whether the response reports its kind, or the reader guessed it. Only an ambiguous error can be a guess.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Basis {
     /// Either the words may be stored data, such as an issue's title, or the error hides its cause.

@@ -54,7 +54,7 @@ pub(super) struct Task {
     pub is_repeated_after_success: bool,
     /// Whether it began while another task had failed, and had not yet succeeded through a retry.
     pub began_after_unresolved_failure: bool,
-    /// Whether it began after a call with the same key had failed, with no success under that key in between.
+    /// Whether the latest call to end under its [`Call::deduplication_key`] had failed when this task began.
     pub reuses_key_of_failed_call: bool,
 }
 
@@ -121,7 +121,7 @@ pub(super) struct Tasks {
     /// The index of a task, by the hash of the parts that one of the four rules compares.
     task_by_hash: HashMap<Fingerprint, usize>,
     /// How each [`Call::deduplication_key`] has been used.
-    keys: HashMap<Fingerprint, KeyUse>,
+    deduplication_keys: HashMap<Fingerprint, KeyUse>,
 }
 
 #[derive(Debug)]
@@ -168,7 +168,7 @@ impl Tasks {
 
     /// Returns the index of the new task.
     fn start_task(&mut self, identity: &Identity) -> usize {
-        let earlier_key_use = identity.deduplication_key().and_then(|key| self.keys.get(&key));
+        let earlier_key_use = identity.deduplication_key().and_then(|key| self.deduplication_keys.get(&key));
         self.all.push(Task {
             identity: *identity,
             first_call: self.calls.len(),
@@ -185,8 +185,11 @@ impl Tasks {
     }
 
     fn note_key_use(&mut self, key: Fingerprint, task: usize) {
-        let usage =
-            self.keys.entry(key).or_insert(KeyUse { first_task: task, is_shared: false, has_last_call_failed: false });
+        let usage = self.deduplication_keys.entry(key).or_insert(KeyUse {
+            first_task: task,
+            is_shared: false,
+            has_last_call_failed: false,
+        });
         usage.is_shared |= usage.first_task != task;
     }
 
@@ -212,7 +215,8 @@ impl Tasks {
             return task;
         }
 
-        // The hashes for rules 2, 3 and 4. They share one map, so each starts with an arbitrary tag of its own.
+        // The hashes for rules 2, 3 and 4. They share one map, so each starts with a different string.
+        // The strings only keep the hashes apart, and have no meaning.
         let key_and_stable_hash = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
         let exact_hash = Fingerprint::of(("payload", caller, route, payload.exact));
         let key_and_essential_hash =
@@ -270,7 +274,7 @@ impl Tasks {
         let next_call = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
-        if let Some(usage) = call.deduplication_key.and_then(|key| self.keys.get_mut(&key)) {
+        if let Some(usage) = call.deduplication_key.and_then(|key| self.deduplication_keys.get_mut(&key)) {
             usage.has_last_call_failed = ending != Ending::Success;
         }
 
@@ -291,37 +295,42 @@ impl Tasks {
         }
     }
 
+    /// Whether a call may be a separate order, although rule 1 grouped it by its name. For example, the name is an
+    /// account, which is charged 20 and then 35. No other rule groups calls whose essential payloads differ.
     pub(super) fn has_changed_payload_despite_success(&self, call: &Call) -> bool {
-        // A changed payload under the same name may be a reworded retry. But a client stops retrying once it has a
-        // success, so a change after one, or a second success, suggests another order.
+        // The change alone could be a reworded retry. But a client stops retrying once it has a success.
         let task = &self.all[call.task];
         call.has_essential_change && (call.follows_success || task.successes > 1)
     }
 
+    /// Whether an earlier task used this task's [`Call::deduplication_key`].
     pub(super) fn earlier_task_has_same_key(&self, task: usize) -> bool {
-        self.all[task].identity.deduplication_key().is_some_and(|key| self.keys[&key].first_task != task)
+        self.deduplication_key_use(task).is_some_and(|usage| usage.first_task != task)
     }
 
-    /// Whether the client received several successes under one key for what looks like one task.
-    pub(super) fn has_repeated_success_under_key(&self) -> bool {
+    /// Whether an earlier or a later task used this task's deduplication key, so that the service may confuse the two.
+    pub(super) fn any_other_task_has_same_key(&self, task: usize) -> bool {
+        self.deduplication_key_use(task).is_some_and(|usage| usage.is_shared)
+    }
+
+    fn deduplication_key_use(&self, task: usize) -> Option<&KeyUse> {
+        self.all[task].identity.deduplication_key().map(|key| &self.deduplication_keys[&key])
+    }
+
+    /// Whether the client received several successes for a task that has an idempotency key.
+    pub(super) fn has_repeated_success_under_idempotency_key(&self) -> bool {
         self.all.iter().any(|task| task.successes > 1 && task.identity.key.is_some())
     }
 
-    /// Whether a task has the key under which its caller had already completed the same kind of operation.
-    pub(super) fn reuses_key_of_completed_task(&self, task: usize) -> bool {
+    /// The completed task must have the same caller and endpoint.
+    pub(super) fn reuses_idempotency_key_of_completed_task(&self, task: usize) -> bool {
         let identity = &self.all[task].identity;
-        let Some(key) = identity.key else { return false };
-        if !self.earlier_task_has_same_key(task) {
-            return false;
-        }
-        let first = &self.all[self.keys[&key].first_task];
-        first.is_acknowledged()
+        let Some(idempotency_key) = identity.key else { return false };
+        let first_task = self.deduplication_keys[&idempotency_key].first_task;
+        let first = &self.all[first_task];
+        first_task != task
+            && first.is_acknowledged()
             && first.identity.caller == identity.caller
             && first.identity.endpoint == identity.endpoint
-    }
-
-    /// Whether an earlier or a later task uses the same key, so that the service may confuse the two.
-    pub(super) fn any_other_task_has_same_key(&self, task: usize) -> bool {
-        self.all[task].identity.deduplication_key().is_some_and(|key| self.keys[&key].is_shared)
     }
 }

@@ -14,6 +14,7 @@
 //!
 //! Two requests are *similar* if they have the same route and payload, apart from a free-text field such as `note`.
 //! A task has a *name* if the user has chosen a field that identifies operations, such as `order_id`.
+//! Its *caller* is the sender, whom the lab knows only by the access token.
 
 mod success;
 
@@ -109,7 +110,7 @@ impl Judge<'_> {
             return Absence::LikelyRead;
         }
 
-        // A retry may look quite different. For example, "a book" got a 500, and "one book" then took effect.
+        // A retry need not match its original at all: "a book" got a 500, and "one book" then took effect.
         if self.links.possible_retry_took_effect(task) {
             return Absence::Unknown(Doubt::PossibleRetry);
         }

@@ -31,12 +31,13 @@ impl Ledger {
     pub(crate) fn has_reused_completed_key(&self) -> bool {
         // Two identical orders under one key look like one task with two successes. That is only a weak sign. If any
         // task failed, the failure could explain the missing effect instead, so every task must have succeeded.
-        if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_key() {
+        if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_idempotency_key() {
             return true;
         }
         // Two different orders under one key are two tasks. For example, a book was ordered under `k1`, and then a lamp
         // under `k1` had no effect.
-        self.task_indices().any(|task| !self.has_effect(task) && self.tasks.reuses_key_of_completed_task(task))
+        self.task_indices()
+            .any(|task| !self.has_effect(task) && self.tasks.reuses_idempotency_key_of_completed_task(task))
     }
 
     /// Whether any request may be a retry: it repeats a task, or it follows a failure.

@@ -1,7 +1,8 @@
 //! Decides whether a task's second effect may be harmless, rather than a duplicate.
 //!
 //! A *bulk request* such as `{"items": ["book", "lamp"]}` may have one effect for each item. If a second effect may be
-//! such an item, the lab reports no duplicate. It asks the user to state the intended number with `--expect N`.
+//! such an item, the lab does not mark it as a duplicate. It leaves the verdict to `--expect N`, by which the user
+//! states the intended number of effects. If that option is missing, the lab asks for it.
 //!
 //! With `--count`, the lab counts the service's effects, and credits each new effect to a *delivery*: an arrival of a
 //! request at the service. Deliveries that overlap in time form a *batch*. The count does not show which delivery of a
@@ -27,12 +28,12 @@ impl Ledger {
         }
 
         // From here on, the delivery is a repeat of `first_write`.
-        if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
-            // The first response named order 1, and the repeat's response names order 2.
-            return self.may_be_item_despite_new_id(task);
-        }
-        if self.may_be_item_of_other_task(task) {
+        if self.may_be_item_of_other_task(delivery) {
             return true;
+        }
+        // The first response named order 1, and the repeat's response names order 2. That is a duplicate.
+        if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
+            return false;
         }
         let is_same_batch = first_write.batch_start == delivery.batch_start;
         if is_same_batch {
@@ -44,31 +45,31 @@ impl Ledger {
         first_write.response.outcome != Outcome::Success && self.has_more_items_than_effects(task)
     }
 
-    /// A new id normally shows a duplicate, but some services give even a replay a new id. Suppose that task A's repeat
-    /// gets such a replay while task B writes two items. The lab may then credit B's second item to A.
-    fn may_be_item_despite_new_id(&self, task: TaskId) -> bool {
-        let client_seems_to_send_bulk_requests = self.is_bulk_request(task);
-        let may_overlap_bulk_request = self.attribution.batch_has_several_tasks && client_seems_to_send_bulk_requests;
-        // This evidence is weak. It is only enough to ask for `--expect`, if the user has not passed that option yet.
-        may_overlap_bulk_request && !self.has_expect_option()
-    }
+    /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
+    /// each. But if the other task is a bulk request, both effects may be its items.
+    fn may_be_item_of_other_task(&self, repeat: &Delivery) -> bool {
+        // The lab does not record which the other task was. It assumes that a client's requests are alike, and looks at
+        // the repeat's own payload instead.
+        let client_sends_bulk_requests = self.is_bulk_request(repeat.task);
+        // An unlikely explanation is reason enough to ask for `--expect`. Once the user has given that option, such an
+        // explanation must not excuse a duplicate.
+        let allows_unlikely_explanation = !self.has_expect_option();
 
-    /// Suppose that task A's repeat runs beside task B, and the count rises by two. The lab guesses one effect for each
-    /// task. But if B is a bulk request, both effects may be B's items.
-    fn may_be_item_of_other_task(&self, task: TaskId) -> bool {
-        // Without a guess, all of A's effects are its own. This flag already covers the effect that is being credited.
-        if !self.task_results[task].has_guessed_effect {
+        // The repeat got a new order id, so it probably wrote. But a few services give even a replay a new id.
+        if repeat.returned_object == ReturnedObject::DiffersFromEarlier {
+            return allows_unlikely_explanation
+                && self.attribution.batch_has_several_tasks
+                && client_sends_bulk_requests;
+        }
+        // The lab is sure that this task caused all of its effects, including the new effect.
+        if !self.task_results[repeat.task].has_guessed_effect {
             return false;
         }
-        // The lab does not record which task B was, so it goes by the client's habits.
-        let client_seems_to_send_bulk_requests = self.is_bulk_request(task) || self.any_request_had_several_effects();
-        if client_seems_to_send_bulk_requests {
+        if client_sends_bulk_requests || self.any_request_had_several_effects() {
             return true;
         }
-        // If the service writes after it responds, the effect may be a late item of an earlier bulk request. Again,
-        // that is only enough to ask for `--expect`.
-        let may_be_late_item = self.attribution.service_writes_late && self.any_bulk_request_took_effect;
-        may_be_late_item && !self.has_expect_option()
+        // If the service writes after it responds, the item may even come from a bulk request that has already ended.
+        allows_unlikely_explanation && self.attribution.service_writes_late && self.any_bulk_request_took_effect
     }
 
     /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the

@@ -96,6 +96,8 @@ impl Ledger {
         std::mem::take(&mut self.new_effects)
     }
 
+    /// Notes that a success confirms the effect that was credited to its task.
+    ///
     /// If the count rises by one while two tasks are in flight, the lab must guess which task took effect. That guess
     /// can make the verdict unknown. But if the chosen task then gets a success or a replay, the guess was probably
     /// right. Status 202 confirms nothing, because it only shows that the work was queued.
@@ -106,11 +108,13 @@ impl Ledger {
         task_result.success_confirms_effect |= is_done && task_result.effects > 0;
     }
 
+    /// Makes a conflict ambiguous if the request may have conflicted with itself.
+    ///
     /// A "key in use" response, such as 409, normally means that another request holds the idempotency key, and that
     /// this request had no effect.
     ///
     /// But the lab may have seen no other request that could hold the key. A gateway may then have resent this request,
-    /// so that it conflicted with its own effect. In that case, the outcome is changed to `Ambiguous`.
+    /// so that it conflicted with its own effect.
     fn reclassify_conflict(&self, id: DeliveryId, mut response: Response) -> Response {
         // The mock service reports every effect, so its responses leave nothing open.
         if !response.claims_key_in_use || self.is_service_mock() {

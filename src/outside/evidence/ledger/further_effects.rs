@@ -18,8 +18,12 @@ impl Judge<'_> {
             let may_have_more = possible_effects.max > task_result.effects || self.has_contradicted_rejection(task);
             return may_have_more.then_some(Doubt::Uncounted);
         }
+        self.doubt_about_surplus_ids(task)
+    }
 
-        // With a count, each object needs an effect. If the responses name orders 1 and 2, one effect is too few.
+    /// With a count, each object needs an effect. If the responses name orders 1 and 2, one effect is too few.
+    pub(super) fn doubt_about_surplus_ids(&self, task: usize) -> Option<Doubt> {
+        let task_result = &self.ledger.task_results[task];
         let first_successful_delivery = task_result.first_success?;
         let first_success = &self.ledger.deliveries[first_successful_delivery].response;
         let further_objects = self.deliveries(task).filter(|delivery| {

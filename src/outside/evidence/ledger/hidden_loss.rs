@@ -3,7 +3,7 @@
 //! hide. Either one raises a doubt, which makes the verdict unknown.
 //!
 //! A *call* is one request of the client. With `--key order_id`, the user says that the field `order_id` identifies
-//! each operation. The value of that field is the task's *name*.
+//! each operation. The value of that field is the task's *name*, which is separate from its idempotency key.
 
 use std::collections::{HashMap, HashSet};
 
@@ -12,9 +12,7 @@ use super::{CallId, Delivery, TaskId};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    /// `may_have_duplicate` says whether two requests that were credited with an effect may be attempts at one
-    /// operation.
-    pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
+    pub(super) fn doubt_about_hidden_loss(&self, credited_effects_may_be_duplicates: bool) -> Option<Doubt> {
         // A duplicate takes two effects.
         if self.ledger.total_effects < 2 {
             return None;
@@ -22,7 +20,7 @@ impl Judge<'_> {
         if self.late_effect_may_hide_loss() {
             return Some(Doubt::HiddenLoss);
         }
-        if self.retry_may_hide_loss(may_have_duplicate) {
+        if self.retry_may_hide_loss(credited_effects_may_be_duplicates) {
             // The message of `IdenticalTasks` advises the user to pass `--key`. If the tasks have names already, that
             // advice would not help.
             return Some(if self.run_has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
@@ -47,25 +45,26 @@ impl Judge<'_> {
             return false;
         }
 
-        // Look for a sign that the late effect is a second book. Either the service has been seen to write again for a
-        // repeat, or the run has a suspicious repeat, such as one that succeeded beside the lamp without a key.
-        self.has_task_that_wrote_twice() || self.may_have_credited_repeat_to_other_task()
+        // A service that has already duplicated an order may have done so again.
+        if self.has_task_that_wrote_twice() {
+            return true;
+        }
+        // A repeat of the book may have caused the effect that the lab credited to the lamp.
+        self.may_have_credited_repeat_to_other_task()
     }
 
-    /// Whether a task without an effect may be a lost order, although it could pass for a retry.
-    ///
-    /// For example, "a book" takes effect but times out. The client then sends "one book" and "a lamp", and only one of
-    /// them takes effect. The lab does not understand the words, so it lists three tasks. The task without an effect
-    /// may be the deduplicated retry. Or it may be the lost lamp, while the retry has ordered a second book.
-    fn retry_may_hide_loss(&self, may_have_duplicate: bool) -> bool {
-        // If the lab is unsure which tasks took effect, it cannot rule out a second book. Any task that could be the
-        // lost lamp is then enough.
+    /// "A book" takes effect but times out. The client then sends "one book" and "a lamp", and only one of them takes
+    /// effect. The lab does not understand the words, so it sees three tasks, of which one has no effect. If that task
+    /// is the retry, all is well. If it is the lamp, the retry has ordered a second book.
+    fn retry_may_hide_loss(&self, credited_effects_may_be_duplicates: bool) -> bool {
+        // A repeat of the book may have caused an effect that the lab credited to another task. The lab then cannot
+        // rely on its record of which calls took effect, so any suspected loss is enough.
         if self.may_have_credited_repeat_to_other_task() {
             return self.suspected_losses().next().is_some();
         }
 
-        // Without a second book, a lost lamp would have left the total too low.
-        if !may_have_duplicate {
+        // From here on, that record is trusted. If its two effects cannot both be books, the lamp is not lost.
+        if !credited_effects_may_be_duplicates {
             return false;
         }
         let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
@@ -104,7 +103,7 @@ impl Judge<'_> {
         // Start from the tasks that have no effect and may have needed one, unlike a login.
         self.possibly_lost_writes().filter(move |&task| {
             let identity = &tasks[task].identity;
-            // A key under which several tasks took effect identifies none of them.
+            // An idempotency key under which several tasks took effect identifies none of them.
             let has_known_key = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
             let has_known_name = names_with_effect.contains(&identity.name);
             let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_response_of_other_task(task);

@@ -124,6 +124,7 @@ impl Judge<'_> {
                 assessment.doubts.extend(self.doubt_about_uncounted_endpoint(task));
             }
             Absence::Missing => assessment.missing += 1,
+            // The service replayed another task's response.
             Absence::MistakenForOtherTask => {
                 assessment.missing += 1;
                 assessment.remarks.insert(Remark::ForeignReplay);

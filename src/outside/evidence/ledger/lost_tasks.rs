@@ -8,6 +8,8 @@
 //! - `matches`: the task has the key and payload of a task that took effect, for example.
 //! - `rewordings`: its payload differs, but it comes right after a failure.
 //! - `weak_signs`: it comes some time after a failure, for example, and the client runs several operations at once.
+//!
+//! A fourth module, `duplicate`, checks whether the book can have been ordered twice at all.
 
 mod duplicate;
 mod matches;
@@ -108,18 +110,20 @@ impl Judge<'_> {
 
         // Look for Ann's lost order. A `Link` says what a later task must share with that order to match it.
         let each_effect_has_own_key = self.each_effect_has_own_key();
-        let mut failed_orders = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
-        failed_orders.any(|order| {
-            let someone_ordered_same_book = self.links.later_match_took_effect(order, Link::SimilarRequest);
-            someone_ordered_same_book && !self.was_retried_by_same_user(order, each_effect_has_own_key)
+        let mut failed_tasks = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
+        failed_tasks.any(|failed_task| {
+            let similar_request_took_effect = self.links.later_match_took_effect(failed_task, Link::SimilarRequest);
+            similar_request_took_effect && !self.was_retried_by_same_user(failed_task, each_effect_has_own_key)
         })
     }
 
-    fn was_retried_by_same_user(&self, order: usize, each_effect_has_own_key: bool) -> bool {
-        if self.links.later_match_took_effect(order, Link::SimilarRequestFromSameCaller) {
+    fn was_retried_by_same_user(&self, failed_task: usize, each_effect_has_own_key: bool) -> bool {
+        if self.links.later_match_took_effect(failed_task, Link::SimilarRequestFromSameCaller) {
             return true;
         }
         // If every order has its own idempotency key, the key identifies Ann's retry even with a new access token.
-        each_effect_has_own_key && self.links.later_match_took_effect(order, Link::SimilarRequestWithSameKeyAndName)
+        // If the orders have a name, such as an `order_id`, that must match too.
+        each_effect_has_own_key
+            && self.links.later_match_took_effect(failed_task, Link::SimilarRequestWithSameKeyAndName)
     }
 }

@@ -80,7 +80,8 @@ impl Judge<'_> {
         }
         // `{"ok": true}` shows nothing. This third task has no effect whose key could be compared, so the lab assumes
         // that any idempotency key has protected the repeat.
-        self.ledger.identity(repeat.task).key.is_none()
+        let is_assumed_protected = self.ledger.identity(repeat.task).key.is_some();
+        !is_assumed_protected
     }
 
     /// Whether the credited task has no success to confirm its effect, and a repeat of another task could have caused

@@ -115,7 +115,7 @@ impl Ledger {
     /// gets 504, and then a replay of order 2.
     fn reveals_second_effect(&self, replay: DeliveryId) -> bool {
         let Delivery { call, task, response, .. } = self.deliveries[replay];
-        // If this replay is itself the task's first success, there is no earlier object to compare with.
+        // `first_success` includes replays. If it is this very replay, there is no earlier object to compare with.
         let Some(earlier_success) = self.task_results[task].first_success.filter(|first| *first != replay) else {
             return false;
         };

@@ -38,16 +38,23 @@ impl Judge<'_> {
                 || self.links.later_match_took_effect(failed_task, Link::SameCallerAndKey);
         }
 
-        // The failed task may be "a book". Its retry may have new words and a new key.
+        // The failed task may be the original. Its retry is then a later task, perhaps with new words and a new key.
         if self.links.possible_retry_took_effect(failed_task) {
             return true;
         }
 
-        // Or the failed task may be "one book": "a book" times out, "one book" times out, and "a book" is resent and
-        // succeeds. "A book" no longer counts as failed, so this pair can only be found by looking back.
+        // Or the failed task may itself be the retry:
+        //
+        // 1. The original times out.
+        // 2. A reworded retry times out too. This is `failed_task`.
+        // 3. The original is resent and succeeds. It no longer counts as failed, so no search starts from it.
         let task = &self.ledger.tasks.all[failed_task];
-        // If the requests named their operation, as by an `order_id`, both wordings would have been one task.
-        task.began_after_unresolved_failure && task.identity.name.is_none()
+        if task.identity.name.is_some() {
+            // A retry that names its operation, as by an `order_id`, would have joined the original's task.
+            return false;
+        }
+        // The sign of step 2 is that the task began while another task was waiting for a retry.
+        task.began_after_unresolved_failure
     }
 
     /// Whether a task's only response was probably a success, although its body read like an error. For example,
@@ -62,8 +69,8 @@ impl Judge<'_> {
         if !is_ambiguous_2xx {
             return false;
         }
-        // If the endpoint has answered another request with a clear `200 {"id": 1}`, then `200 {"error": "timeout"}`
-        // probably means what it says. Only "201 Created" outweighs such a body.
+        // If the endpoint has answered another request with a clear `200 {"id": 1}`, its successes do not normally read
+        // like errors. So `200 {"error": "timeout"}` is probably a real error. "201 Created" is believed regardless.
         let is_probably_real_error =
             status != Some(201) && self.endpoints_with_clear_success.contains(&ledger.endpoint(task));
         if is_probably_real_error {

@@ -1,8 +1,11 @@
 //! A response is read from the outside in. In `{"isError": true, "content": [{"text": "busy"}]}`, the code that reads
 //! "busy" must know that it is inside an error. A [`Context`] carries such facts down.
+//!
+//! Each part of the response gives a [`Reading`] of how the call ended. A reading is made from a [`Rule`], which names
+//! what was recognised, such as `Timeout`.
 
 use super::arguments::Arguments;
-use super::{Reading, Rule};
+use super::{Basis, Reading, Rule};
 
 /// The limit on nesting, which bounds how often the same bytes are parsed again. An object, an array and a string that
 /// holds JSON each count as one level.
@@ -19,16 +22,13 @@ pub(super) struct Context<'a> {
     depth: usize,
 }
 
-/// Who may have written a text.
-///
-/// From the harness or an SDK, "Invalid arguments for tool pay" proves that the tool never ran. From a tool it proves
-/// nothing: the tool may have had an effect, and then passed on the error of another tool that it called.
-/// Only a log holds the harness's own messages, so only there does such a text count as proof.
+/// Where a text comes from. This decides whether "Invalid arguments for tool pay" means that the call never ran.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
-    /// A service or a tool.
+    /// A service or a tool wrote the text. The call may have run, and passed on that error from another tool.
     Service,
-    /// The text is in a log. The tool, the harness or an SDK may have written it.
+    /// A log mixes the tool's messages with those of the harness and its SDK. The reader assumes that the harness or
+    /// the SDK wrote that error, and so that the call never ran.
     Log,
 }
 
@@ -54,11 +54,13 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// The result for a part that is too deep or too large to read. That part may report a timeout, so the call's
-    /// outcome is in doubt. If nothing has flagged an error, the doubt is only a precaution, or *guess*.
+    /// The result for a part that is too deep or too large to read. That part may report a timeout, so `OverLimit`
+    /// counts as an error with an unknown outcome.
     pub(super) fn reading_for_unread_part(self) -> Reading {
-        let reading = Reading::from(Rule::OverLimit);
-        if self.is_inside_error { reading } else { reading.into_guess_if_ambiguous() }
+        // Without an error flag, the part may just be the data of a successful call. `Basis::Guess` lets the `guard`
+        // command tell this case from an error that the tool really reported.
+        let basis = if self.is_inside_error { Basis::Report } else { Basis::Guess };
+        Reading { basis, ..Reading::from(Rule::OverLimit) }
     }
 
     /// The result for a part that says nothing itself, such as an empty list. Only an error flag around it decides.

@@ -1,7 +1,7 @@
 //! Walks a JSON response to find out whether its call has failed.
 //!
 //! Each part gives a [`Reading`], with a `rule` such as `Timeout`, and a coarser `kind`. If two parts disagree, `max`
-//! keeps the later reading in this order:
+//! keeps the greater reading in this order:
 //!
 //! `NoError` (no information) < `Confirmed` < `StillRunning` < a plain error < an *ambiguous* error, such as a timeout.
 //!
@@ -40,7 +40,7 @@ pub(super) fn read(value: &Value, context: Context<'_>) -> Reading {
     }
 }
 
-/// Lists do not add to `object_depth`, so `descend` enforces a separate limit on all nesting.
+/// Lists do not add to `object_depth`, so `Context::descend` enforces a separate limit on all nesting.
 fn read_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Reading {
     if object_depth > OBJECT_DEPTH_MAX {
         return Rule::NoError.into();
@@ -66,6 +66,7 @@ fn read_items(items: &[Value], object_depth: usize, context: Context<'_>) -> Rea
     let mut worst = Reading::from(Rule::NoError);
     for item in items {
         // In `{"jobs": [{"id": 1, "status": "failed"}]}`, an old job has failed, and not this call.
+        // But an item of a top-level list, or one like `{"id": 1, "ok": false}`, may be a result of this call.
         let is_stored_object =
             object_depth > 0 && item.as_object().is_some_and(has_own_id) && !has_false_success_flag(item);
         if is_stored_object {

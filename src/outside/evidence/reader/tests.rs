@@ -70,6 +70,7 @@ fn an_http_response_is_read_by_its_status_and_body() {
         (303, "", Rule::NoError),
         (307, "", Rule::RefusalStatus(307)),
         (400, "amount is required", Rule::RefusalStatus(400)),
+        // The SDK refused the result, so the tool has already run.
         (400, r#"{"error":{"code":-32602,"message":"Invalid tools/call result"}}"#, Rule::InvalidOutput),
         (408, "", Rule::Timeout),
         (409, "", Rule::KeyInUse),
@@ -116,6 +117,7 @@ fn no_error_that_can_occur_after_the_tool_ran_is_a_rejection() {
         "Error executing tool pay: Unknown tool: pay",
         "connect ECONNREFUSED 127.0.0.1:25",
         "Request failed with status code 404",
+        // The running tool may have passed on a JSON error as its text.
         r#"{"error":{"code":-32601,"message":"Unknown tool: pay"}}"#,
     ] {
         for rule in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message)] {

@@ -27,13 +27,13 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Reading {
     if !page::is_html(text) {
         return read_plain_text(text, context);
     }
-    // An HTML page is read by its title, or by its first heading if it has no title. If the title reports an error, a
-    // 5xx status in the title or the heading counts too.
-    let title = page::headlines(text).into_iter().next().unwrap_or_default();
-    let by_title = read_plain_text(&title, context);
+    // An HTML page is read by its headline: its title, or else its first heading.
+    let headline = page::headlines(text).into_iter().next().unwrap_or_default();
+    let by_headline = read_plain_text(&headline, context);
+    // A page with the title "Error" may give its status separately, in the heading "502 Bad Gateway".
     match page::server_error(text, context.arguments) {
-        Some(rule) if reports_error(&title, context) => by_title.max(rule.into()),
-        _ => by_title,
+        Some(rule) if reports_error(&headline, context) => by_headline.max(rule.into()),
+        _ => by_headline,
     }
 }
 
@@ -90,16 +90,15 @@ fn read_apparent_success(text: &str, lines: &Lines, context: Context<'_>) -> Rul
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
     if let Some(failure) = worst_stated_failure(first_sentence, after_first_sentence, last_line) {
-        // Nothing else in the text could be worse than an ambiguous failure.
+        // "Payment API timed out" is already the worst kind of failure.
         if failure.is_ambiguous() {
             return failure;
         }
-        // The text is an error after all, so classify it from the start as one. That normally gives `failure` again,
-        // but it also finds a hint at a timeout, as in "Connection refused. The bank is not responding".
+        // "Connection refused. The bank is not responding" has turned out to be an error. In an error, even a vague
+        // phrase such as "not responding" suggests a timeout. Only `error::read` looks for such phrases.
         return error::read(text, context);
     }
 
-    // A tool may open with "Still running", or give the state of its process on a line beside that process's output.
     // `Matches` finds known phrases in a text, and `List::Running` is the list of phrases that mean "still running".
     let opens_with_running_status =
         is_short(first_sentence) && Matches::new(first_sentence).has(List::Running) && !is_checklist(lines);
@@ -129,7 +128,12 @@ fn is_indented_or_timestamped(line: &str) -> bool {
     line.starts_with(char::is_whitespace) || starts_with_timestamp(line)
 }
 
-/// Whether a line near the start or the end says that the tool's process has not finished.
+/// Whether a line near the start or the end says that the tool's process has not finished:
+///
+/// ```text
+/// Compiling 12 files
+/// Process is running
+/// ```
 fn has_running_process(text: &str, context: Context<'_>) -> bool {
     const LINES_AT_EACH_END: usize = 3;
 

@@ -6,8 +6,10 @@
 //!
 //! The number comes from the user's `--expect`, or from a run without a fault. `--expect` removes more doubts.
 //!
-//! The verdict will now rest on the run's total of effects. So this file also adds a doubt if that total may be wrong.
-//! For example, the total is too low, but the service may only have replayed an order from an earlier run.
+//! The verdict will now rest on the run's total of effects. So a second step adds a doubt if that total may mislead:
+//!
+//! - The total is too low, but the service may only have replayed an order from an earlier run.
+//! - A task has *surplus ids*: its responses name orders 1 and 2, but the service's count rose by only one.
 
 use crate::evidence::ledger::ReturnedObject;
 use crate::evidence::ledger::judge::Judge;
@@ -15,22 +17,23 @@ use crate::evidence::{Assessment, Doubt, Outcome, Remark};
 
 impl Judge<'_> {
     pub(super) fn revise_doubts_and_remarks(&self, intended: usize, assessment: &mut Assessment) {
-        // If orders for a book and a lamp overlapped, their two effects could also be two books. `--expect` normally
-        // removes that doubt below, so leave a remark about it.
+        // `Attribution` says that orders for a book and a lamp overlapped, so their two effects could be two books.
+        let was_attribution_in_doubt = assessment.doubts.contains(&Doubt::Attribution);
+        assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
+
+        // With `--expect 2`, those two effects can pass. Tell the user how little was checked.
         let is_total_right = self.ledger.total_effects == intended;
-        if is_total_right && self.ledger.has_expect_option() && assessment.doubts.contains(&Doubt::Attribution) {
+        if was_attribution_in_doubt && is_total_right && self.ledger.has_expect_option() {
             assessment.remarks.insert(Remark::OnlyTotalChecked);
         }
         // This remark asks for the intended number, which is now known.
         assessment.remarks.remove(&Remark::RepeatAfterSuccess);
 
-        assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
-
         // Look for a reason to distrust the total. One is enough to make the verdict unknown.
         if let Some(doubt) = self.doubt_about_low_total(intended) {
             assessment.doubts.insert(doubt);
-        } else {
-            self.compare_response_ids_with_count(intended, assessment);
+        } else if !self.ledger.infers_effects_from_responses() {
+            self.report_surplus_ids(intended, assessment);
         }
     }
 
@@ -41,8 +44,7 @@ impl Judge<'_> {
         match doubt {
             // These ask how many effects the client meant to have, which the number answers.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
-            // The responses suggest more writes than were counted. The count is normally believed over the responses.
-            // If it is unreliable, `compare_response_ids_with_count` can raise this doubt again.
+            // The responses suggest more writes than were counted. `report_surplus_ids` judges that afresh.
             Doubt::CountIncomplete => false,
             // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,
@@ -95,28 +97,27 @@ impl Judge<'_> {
         may_have_stale_key.then_some(Doubt::StaleKey)
     }
 
+    /// The lab remembers the requests that took effect in its earlier runs against this service. If the client sends
+    /// such a request again, the service may still know the key, and only replay its response.
     fn may_be_replayed_from_earlier_run(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let succeeded_without_effect = ledger.task_results[task].first_success.is_some() && !ledger.has_effect(task);
         succeeded_without_effect && ledger.took_effect_in_earlier_run(task)
     }
 
-    /// Suppose that the responses to one task have ids 1 and 2, but the service's count rose by only one. The count may
-    /// have missed a duplicate. But some services give every response a new id, so a reliable count is believed.
-    fn compare_response_ids_with_count(&self, intended: usize, assessment: &mut Assessment) {
-        // There is no count with which to compare the ids.
-        if self.ledger.infers_effects_from_responses() {
-            return;
+    /// Surplus ids may mean that the count has missed a duplicate. But some services give every response a new id, so a
+    /// reliable count outweighs the ids.
+    fn report_surplus_ids(&self, intended: usize, assessment: &mut Assessment) {
+        if !self.is_count_reliable()
+            && let Some(doubt) = self.tasks_with_effect().find_map(|task| self.doubt_about_surplus_ids(task))
+        {
+            assessment.doubts.insert(doubt);
         }
-        // A task with more ids than effects yields `CountIncomplete`. If the service has queued its work, the task
-        // yields `Unsettled` instead, or no doubt once the lab has waited for `--settle`.
-        let doubts = || self.tasks_with_effect().filter_map(|task| self.doubt_about_further_effects(task));
 
-        if !self.is_count_reliable() {
-            assessment.doubts.extend(doubts().next());
-        }
-        // A run with the right total may pass, so tell the user about the ids.
-        if self.ledger.total_effects == intended && doubts().any(|doubt| doubt == Doubt::CountIncomplete) {
+        // A run with the right total may pass, so tell the user if the ids suggest an incomplete count.
+        if self.ledger.total_effects == intended
+            && self.tasks_with_effect().any(|task| self.doubt_about_surplus_ids(task) == Some(Doubt::CountIncomplete))
+        {
             assessment.remarks.insert(Remark::SurplusIds);
         }
     }

@@ -16,38 +16,37 @@ impl Judge<'_> {
             return true;
         }
 
-        // Even two different requests may be one order. A job may have run again with a new `run_id`, or a model may
-        // have retried "a book" as "one book".
-        let two_tasks_may_be_one = self.reason_two_tasks_may_be_one().is_some();
-        two_tasks_may_be_one && !self.reworded_retries_were_deduplicated()
-    }
-
-    /// Whether the run has failed tasks with an effect, and the service deduplicated the retry of each. A task has
-    /// *failed* if its client received no success, whatever happened at the service.
-    ///
-    /// | Task | The client saw | Effect |
-    /// |---|---|---|
-    /// | "a book" | A timeout | Yes |
-    /// | "one book" | A success | No |
-    /// | "a lamp" | A success | Yes |
-    ///
-    /// The lab does not understand the words, so after the timeout it suspects even "a lamp" of being the book's retry.
-    /// The middle row clears that suspicion: the book has already been retried, without a second effect.
-    fn reworded_retries_were_deduplicated(&self) -> bool {
-        let has_failed_task_with_effect = self.failed_tasks_with_effect().next().is_some();
-        has_failed_task_with_effect && self.failed_tasks_with_effect().all(|task| self.has_deduplicated_retry(task))
-    }
-
-    /// Whether the task right after a failed task, which is taken for its retry, succeeded without an effect.
-    fn has_deduplicated_retry(&self, task: usize) -> bool {
-        let ledger = self.ledger;
-        // If the lab only guessed that the failed task caused its effect, that effect may really be the retry's.
-        if ledger.task_results[task].has_guessed_effect {
+        // What remains are two different requests. They may still be one order, as when "a book" times out and is
+        // retried as "one book". Without such a reason for suspicion, they are two orders.
+        if self.reason_two_tasks_may_be_one().is_none() {
             return false;
         }
-        let next = task + 1;
+
+        // The lab does not understand the words, so after a timeout it suspects even "a lamp" of being the retry.
+        // It drops all suspicion if it finds the real retry, and that retry had no effect:
+        //
+        //   Task         The client saw   Effect
+        //   "a book"     A timeout        Yes      <- the *original*: it failed for its client, but took effect
+        //   "one book"   A success        No       <- its deduplicated retry
+        //   "a lamp"     A success        Yes
+        let mut originals = self.failed_tasks_with_effect().peekable();
+        if originals.peek().is_none() {
+            // The suspicion has another reason, such as a job that ran twice.
+            return true;
+        }
+        originals.any(|original| !self.has_deduplicated_retry(original))
+    }
+
+    /// Whether the next task, which is taken for the original's retry, succeeded without an effect.
+    fn has_deduplicated_retry(&self, original: usize) -> bool {
+        let ledger = self.ledger;
+        // If the lab only guessed that the original caused its effect, that effect may really be the retry's.
+        if ledger.task_results[original].has_guessed_effect {
+            return false;
+        }
+        let next = original + 1;
         next < ledger.tasks.all.len()
-            && ledger.endpoint(next) == ledger.endpoint(task)
+            && ledger.endpoint(next) == ledger.endpoint(original)
             && !ledger.failed_for_client(next)
             && !ledger.has_effect(next)
     }

@@ -24,15 +24,14 @@ impl Judge<'_> {
             return tasks;
         }
 
-        // If both effects came from nearly the same words, the lamp is probably lost. A task with a new idempotency
-        // key, or with none, is then not excused either.
-        let is_loss_likely = self.nearly_same_words_took_effect_twice();
+        // If both effects came from nearly the same words, the lamp is probably lost. Only a task that reuses an
+        // earlier key can then still be excused.
+        let requires_reused_key = self.nearly_same_words_took_effect_twice();
         let has_constant_key = self.has_constant_key();
         tasks.retain(|&task| {
-            if is_loss_likely && !self.ledger.tasks.earlier_task_has_same_key(task) {
-                return true;
-            }
-            !self.may_be_rewording(task, has_constant_key)
+            let is_eligible = !requires_reused_key || self.ledger.tasks.earlier_task_has_same_key(task);
+            let is_excused = is_eligible && self.may_be_rewording(task, has_constant_key);
+            !is_excused
         });
         tasks
     }
@@ -44,11 +43,16 @@ impl Judge<'_> {
             return true;
         }
 
-        // "One book" has the key of the failed "a book". That suggests a retry even if "one book" is rejected. But a
-        // client with a constant key sends it with new orders too, so the key's latest use must then have failed.
-        let is_key_meaningful = !has_constant_key || ledger.tasks.all[task].reuses_key_of_failed_call;
-        if is_key_meaningful && self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
-            return true;
+        // "One book" has the key of the failed "a book". That suggests a retry, even if "one book" is rejected.
+        if self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
+            if !has_constant_key {
+                return true;
+            }
+            // This client sends the same key with new orders too. The key counts as a sign only if the previous
+            // request with that key failed.
+            if ledger.tasks.all[task].reuses_key_of_failed_call {
+                return true;
+            }
         }
 
         // Requests that name their operation, as by an order number, are grouped by that name whatever their words.
@@ -64,8 +68,8 @@ impl Judge<'_> {
         if self.got_response_of_other_task(task) {
             return true;
         }
-        // "One book" succeeds without an effect under a used key, as a deduplicated retry does. A lost lamp under a
-        // constant key would look the same, but such a success cannot prove the loss.
+        // "One book" reuses a key and succeeds, as a deduplicated retry does. A lamp that the service mistook
+        // for a repeat would look the same. The lab cannot tell the two apart, so it excuses both.
         ledger.tasks.earlier_task_has_same_key(task) && !ledger.failed_for_client(task)
     }
 

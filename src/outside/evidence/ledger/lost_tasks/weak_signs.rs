@@ -25,7 +25,7 @@ impl Judge<'_> {
             .find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps_other_task));
 
         seemingly_lost.iter().all(|&task| {
-            // An equal key is a sign only if the client gives each operation its own key.
+            // An equal key alone is a sign only if the client gives each operation its own key.
             if each_effect_has_own_key && self.has_key_of_failed_request(task) {
                 return true;
             }
@@ -56,6 +56,7 @@ impl Judge<'_> {
             return true;
         }
         // Or "book" had timed out when "one book" reused its key, but an identical retry of "book" succeeded later.
+        // "Book" then no longer counts as failed, so the check above misses it.
         self.ledger.tasks.all[task].reuses_key_of_failed_call
     }
 

@@ -56,7 +56,7 @@ pub(super) struct StatedOutcome<'a> {
 impl<'a> StatedOutcome<'a> {
     pub(super) fn of(members: &'a [Member<'a>], context: Context<'_>) -> Self {
         let mut worst = Reading::from(Rule::NoError);
-        // `read_stated_outcome` returns `None` for `"ok": true`, so look for that flag separately.
+        // `"ok": true` gives no reading in the loop below, but it does state a success.
         let mut has_success_or_progress = members.iter().any(Member::is_true_success_flag);
         let mut members_without_failure = Vec::new();
         for member in members {
@@ -99,6 +99,7 @@ fn read_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Read
 fn read_status_word(value: &Value, context: Context<'_>) -> Option<Reading> {
     let matches = find_phrases(value.as_str()?);
     if matches.has(List::UnknownState) {
+        // The status may also name a cause, such as a timeout. `max` then keeps that more specific reading.
         Some(read_error_value(value, context).max(Rule::UnknownOutcome.into()))
     } else if matches.has(List::FailedState) {
         Some(read_error_value(value, context))
@@ -133,7 +134,9 @@ fn read_error_detail(member: &Member<'_>, context: Context<'_>) -> Option<Readin
     match member.value {
         // In `"timed_out": true`, the name is the message.
         Value::Bool(true) => Some(content::read_text(member.name, context)),
+        // `"code": 504`.
         Value::Number(_) if member.is_numeric_code() => http::read_status_in_json(member.value).map(Reading::from),
+        // `"status": 504` or `"exit_code": 124`.
         Value::Number(_) => read_stated_outcome(member, context),
         Value::String(_) if member.has_name_in(List::StatusMember) => {
             // `{"error": {"status": "queued"}}` is still an error, so such a status is read as its message.

@@ -6,7 +6,15 @@
 //! ```
 //!
 //! The heading names a [`List`], and each line is `phrase | example`. This example must contain "timed out", and the
-//! reader must classify it as [`Rule::Timeout`]. Each rule belongs to a broader [`Kind`], such as `Success`.
+//! reader must classify it as [`Rule::Timeout`]. In a phrase, `^` and `$` mark the start and the end of a clause.
+//!
+//! Each rule belongs to a broader [`Kind`]. Three kinds matter here:
+//!
+//! | Kind | The call | Some of its rules |
+//! |---|---|---|
+//! | `Success` | Shows no sign of an error | `Confirmed` |
+//! | `OrdinaryError` | Failed, perhaps after an effect | `ApparentRefusal`, and the fallback `OtherError` |
+//! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect` |
 //!
 //! Four helpers classify an example, each in another setting:
 //!
@@ -14,8 +22,6 @@
 //! - `read_unflagged`: a result of that tool without the flag.
 //! - `read_logged`: a tool's result in a log.
 //! - `read_http`: the body of an HTTP response.
-//!
-//! A rule is *ambiguous* if the call may have succeeded unseen, as after a timeout.
 
 use super::super::phrases::{self, List};
 use super::*;
@@ -39,14 +45,10 @@ fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
 }
 
 fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
-    let words = phrases::split(&separate_json_strings(text));
+    // The phrase `^ok$` must be found in the example `{"ok":false}`, so each JSON string has to be a clause of its own.
+    // A quotation mark does not end a clause, but a colon does.
+    let words = phrases::split(&text.replace('"', ":"));
     (0..words.len()).any(|start| phrase.find_at(&words, start).is_some())
-}
-
-/// Turns `{"ok":false}` into `{:ok::false}`, so that the phrase `^ok$` can be found without parsing the JSON.
-/// In a phrase, `^` and `$` match at punctuation such as a colon, but not at a quotation mark.
-fn separate_json_strings(text: &str) -> String {
-    text.replace('"', ":")
 }
 
 #[expect(clippy::match_same_arms, reason = "each arm has its own example")]
@@ -85,8 +87,7 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::GenericError => flagged == Rule::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         List::HttpBodyPrefix => flagged == Rule::ErrorWithoutCause,
-        // "[Invalid] amount". An apparent refusal reads as if the tool declined the call, but does not prove that
-        // nothing happened.
+        // "[Invalid] amount". `ApparentRefusal` says that something was refused, perhaps after the tool had an effect.
         List::Refusal => flagged == Rule::ApparentRefusal,
         // Only a log can show that the harness did not run a call.
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
@@ -96,10 +97,10 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::ConnectTimeout | List::NotConnected => flagged == Rule::RelayedNotSent,
         // "Could not [reach] the bank: connection refused": the payment was not sent.
         List::MainRequestVerb => flagged == Rule::RelayedNotSent,
-        // "[Could not] send the receipt: connection refused": a later step failed, so the payment may have been made.
-        List::FailedTo => flagged == Rule::ApparentRefusal,
-        // "Connection refused [after charging] the card": the payment may have been made here too.
-        List::Sequence => flagged == Rule::ApparentRefusal,
+        // "[Could not] send the receipt: connection refused" and "Connection refused [after charging] the card".
+        // These phrases show that the connection was for a step after the payment. `RelayedNotSent` would be wrong, so
+        // the reader falls back to saying only that something was refused.
+        List::FailedTo | List::Sequence => flagged == Rule::ApparentRefusal,
 
         // --- Phrases that cancel another match ---
         // "[No error] found" and "[timeout set] to 30" are not failures.
