@@ -25,7 +25,7 @@ pub fn numbered(path: &Path, numbers: impl IntoIterator<Item = u32>, text: &str)
 
 /// Creates a file with this text, and removes it again if the write fails.
 pub fn new_file(path: &Path, text: &str) -> io::Result<File> {
-    // `-` means standard input elsewhere, so it is unlikely to be meant as a file name.
+    // `-` means standard input to many commands, so it is unlikely to be meant as a file name.
     if path.as_os_str() == "-" {
         return Err(io::ErrorKind::InvalidInput.into());
     }

@@ -15,7 +15,7 @@ const KEY_DOCUMENTATION: &str = "https://datatracker.ietf.org/doc/draft-ietf-htt
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ErrorFormat {
     /// Problem details (RFC 9457).
-    Problem,
+    ProblemJson,
     /// Stripe's error object.
     Stripe,
 }
@@ -23,12 +23,12 @@ pub(crate) enum ErrorFormat {
 impl ErrorFormat {
     /// The format for a request to this path. Stripe's API is under `/v1/`.
     pub(crate) fn for_path(path: &str) -> Self {
-        if path.starts_with("/v1/") { Self::Stripe } else { Self::Problem }
+        if path.starts_with("/v1/") { Self::Stripe } else { Self::ProblemJson }
     }
 
     pub(crate) fn response(self, error: &ApiError) -> BufferedResponse {
         let mut response = match self {
-            Self::Problem => problem(error),
+            Self::ProblemJson => problem(error),
             Self::Stripe => stripe::response(error, &serde_json::Map::new()),
         };
         add_error_headers(&mut response, error);

@@ -103,8 +103,8 @@ impl Session {
         if self.runs_client() {
             // The client may be a test suite. Forget the tests of its previous run.
             *self.engine.suite() = Suite::default();
-            // A client may remember its write from an earlier run, and skip it this time. Have the engine check for
-            // that.
+            // A client may remember its write from an earlier run, and skip it this time. Have the engine report
+            // such a skipped write.
             self.engine.expect_earlier_writes_again();
             self.child = Some(Child::start(&self.options.client, &self.url, self.output)?);
         }

@@ -126,8 +126,12 @@ impl KeyLocation {
         values
     }
 
+    pub(super) const fn is_in_json_body(&self) -> bool {
+        self.json.is_some()
+    }
+
     /// The JSON field that is to hold the key, if this body has no object to put it in.
-    pub(super) fn unreachable_field(&self, body: &str) -> Option<String> {
+    pub(super) fn field_that_cannot_be_set(&self, body: &str) -> Option<String> {
         let path = self.json.as_ref()?;
         let dummy_key = Some("0");
         let is_reachable = json_text::set(body, path, dummy_key).is_some();

@@ -136,7 +136,7 @@ fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource
         }
         return Ok(Some(CountSource::Tool(tool.parse().map_err(|expected| Error::invalid("--count-tool", expected))?)));
     }
-    // `--count` needs a URL, which an MCP server on standard input does not have.
+    // `--count` is an HTTP request to the service's URL. An MCP server on standard input has no URL to send it to.
     if let Some(request) = &options.count
         && let Some(url) = base.endpoint.url()
     {

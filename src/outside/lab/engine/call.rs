@@ -36,7 +36,7 @@ const SHOWN_BYTES_MAX: usize = 4 * 1024;
 pub(crate) struct Call {
     /// What the trace shows as the key: the idempotency key, or else the task name.
     /// A mock service also deduplicates by this value.
-    pub shown_key: Option<String>,
+    pub key_or_task_name: Option<String>,
     pub key_kind: KeyKind,
     /// The arguments, as the trace shows them.
     pub args: Args,
@@ -55,7 +55,7 @@ pub(crate) struct Call {
     pub url_write: Option<UrlWrite>,
 }
 
-/// What the value in [`Call::shown_key`] is.
+/// What the value in [`Call::key_or_task_name`] is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum KeyKind {
     /// An idempotency key in a place where the service reads it.
@@ -67,6 +67,20 @@ pub(crate) enum KeyKind {
 }
 
 impl Call {
+    /// A charge request to the mock payment API.
+    pub(crate) const fn mock_charge(idempotency_key: Option<String>, args: Args, identity: Identity) -> Self {
+        Self {
+            key_or_task_name: idempotency_key,
+            key_kind: KeyKind::Idempotency,
+            args,
+            identity,
+            found_key: None,
+            procedure: None,
+            credentials: Vec::new(),
+            url_write: None,
+        }
+    }
+
     /// A call to a tool of a real MCP server.
     pub(crate) fn mcp_tool(tool: &str, arguments: Value, headers: &HeaderMap, task_field: Option<&str>) -> Self {
         Self::new(tool, "arguments", arguments, headers, task_field, &KeyRule::for_service(task_field))
@@ -111,14 +125,14 @@ impl Call {
 
         // Choose what the trace shows as the key. A key is *misplaced* if it is somewhere that the service ignores.
         // Such a key prevents no duplicate, so the trace does not show it as one.
-        let (shown_key, key_kind) = match found_key.as_ref().and_then(FoundKey::value_unless_misplaced) {
+        let (key_or_task_name, key_kind) = match found_key.as_ref().and_then(FoundKey::value_unless_misplaced) {
             Some(key) => (Some(key), KeyKind::Idempotency),
             None if task_field.is_some_and(secrets::is_secret) => (task_name.as_deref(), KeyKind::SecretTaskName),
             None => (task_name.as_deref(), KeyKind::TaskName),
         };
 
         Self {
-            shown_key: shown_key.map(truncate_key),
+            key_or_task_name: key_or_task_name.map(truncate_key),
             key_kind,
             identity,
             procedure: procedure.map(Fingerprint::of),

@@ -39,12 +39,12 @@ impl Secrets {
         // Suppose that the client sends the note, then the password, and then retries the note. Masking only the retry
         // would make it look like a changed request. So the masker recognises a retry by its idempotency key, and
         // ignores the secrets that it has remembered since the first attempt.
-        let idempotency_key = call.shown_key.as_ref().map(Fingerprint::of);
+        let idempotency_key = call.key_or_task_name.as_ref().map(Fingerprint::of);
         let mut args = call.args.to_value();
 
         // The masker runs this closure once to collect the secrets, and again to replace them.
         let has_secret = self.masker.mask_and_remember(idempotency_key, |pass| {
-            match &mut call.shown_key {
+            match &mut call.key_or_task_name {
                 // `--key Authorization` tells tasks apart by that header. The trace then shows the header's value in
                 // place of a missing idempotency key, and that whole value is a credential.
                 Some(key) if call.key_kind == KeyKind::SecretTaskName => pass.mask_whole(key),
@@ -57,7 +57,7 @@ impl Secrets {
         });
         if has_secret {
             // A placeholder may be longer than the secret that it replaces, and keys have a length limit.
-            call.shown_key = call.shown_key.as_deref().map(truncate_key);
+            call.key_or_task_name = call.key_or_task_name.as_deref().map(truncate_key);
             call.args = masked_args(args, &call.args);
         }
     }

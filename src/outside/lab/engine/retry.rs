@@ -75,7 +75,7 @@ impl SentRequest {
                 query.has_changed_identifying_field || body.differences.has_changed_identifying_field;
             let has_lost_whole_body = later.has_blank_body() && !self.has_blank_body();
             let certainty =
-                Clues { pairing, defect: &defect, has_other_values, has_lost_whole_body }.certainty(hints.tasks);
+                Clues { pairing, defect: defect.kind(), has_other_values, has_lost_whole_body }.certainty(hints.tasks);
             return Some(Comparison::Incomplete(RetryDefect::new(&self.route(), defect), certainty));
         }
 

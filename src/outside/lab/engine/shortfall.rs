@@ -39,7 +39,7 @@ pub(crate) enum Shortfall {
 impl Shortfall {
     /// Whether the write may not have been tested at all, which always fails the run. An outlasted delay did reach the
     /// write, so it fails only under `--strict` or `--at-most-once`.
-    pub(crate) const fn may_have_missed_write(self) -> bool {
+    pub(crate) const fn may_leave_write_untested(self) -> bool {
         !matches!(self, Self::DelayOutlasted(_))
     }
 
@@ -144,7 +144,7 @@ impl State {
             if plan.is_empty() || has_hit_lookup {
                 return None;
             }
-            // A run without any call gets a more specific message elsewhere.
+            // If the client made no call, then that is the problem to report, and not the unused fault.
             return if live.calls() == 0 { None } else { Some(Shortfall::NotInjected) };
         };
 

@@ -20,9 +20,13 @@ use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Resp
 
 /// How long an HTTP upstream may take to respond once the run is ending.
 pub(crate) const IN_FLIGHT_TIMEOUT: Duration = Duration::from_secs(30);
-/// Without `--settle`, how long the count must stay unchanged if a request may still take effect.
+
+// An effect can appear late, so a count is final only after it has stayed unchanged for a *quiet period*. The user can
+// set that period with `--settle`. Otherwise these defaults apply.
+
+/// The quiet period after a response that an effect may still follow, such as "202 Accepted".
 const DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(2);
-/// The same if the service may still be working on a request that timed out or got no response.
+/// The quiet period after a delivery that timed out or got no response, and has had no effect yet.
 pub(super) const LONGEST_DEFAULT_QUIET_PERIOD: Duration = Duration::from_secs(10);
 
 /// The engine's instruction to deliver a call to the upstream once.
@@ -62,7 +66,8 @@ impl Engine {
         let mut state = self.lock();
         state.upstream = Some(UpstreamLink { count_request_sender, in_flight_timeout, counting, lag: Duration::ZERO });
         state.evidence = Some(Evidence::new(Ledger::new(counting)));
-        state.reset(None);
+        let new_setup = None;
+        state.reset(new_setup);
         receiver
     }
 
@@ -176,11 +181,16 @@ impl State {
             if effect.may_be_bulk_item {
                 self.live.commit_upstream_item(request, call);
             } else {
-                let was_revealed_by_replay = effect.is_earlier;
-                self.live.commit_upstream(request, call, was_revealed_by_replay);
+                self.live.commit_upstream(request, call, was_revealed_by_replay(effect));
             }
         }
     }
+}
+
+/// A replayed response proves that an earlier request took effect. If that effect is news to the ledger, it is listed
+/// under the delivery that got the replay, although that delivery did not cause it.
+const fn was_revealed_by_replay(effect: &Effect) -> bool {
+    effect.is_earlier
 }
 
 /// How the trace shows a response. `new_effects` are the effects that the ledger found when the response arrived.
@@ -195,7 +205,8 @@ fn outcome_in_trace(
         Outcome::Ambiguous if response.status == Some(503) => UpstreamOutcome::Refused(Refusal::Unavailable),
         Outcome::Ambiguous => UpstreamOutcome::Failed,
         Outcome::Success | Outcome::Replay | Outcome::Accepted | Outcome::Interim | Outcome::Unreadable => {
-            let has_caused_effect = new_effects.iter().any(|effect| effect.delivery == delivery && !effect.is_earlier);
+            let has_caused_effect =
+                new_effects.iter().any(|effect| effect.delivery == delivery && !was_revealed_by_replay(effect));
             if has_caused_effect {
                 UpstreamOutcome::Done
             } else if ledger.is_replay(delivery) {

@@ -46,10 +46,10 @@ impl AnyPath {
         let (body, buffer_space) = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok(read) => read,
             Err(error) => {
-                // The body was too large, too slow or cut short, or the lab's buffer is full. All count as over a
-                // limit.
+                // The body was too large, too slow or cut short, or the lab's buffer is full. The report treats all
+                // four cases alike.
                 self.engine.record_write_over_limit(&error.message);
-                return Ok(into_reply(closing(ErrorFormat::Problem.response(&error))));
+                return Ok(into_reply(closing(ErrorFormat::ProblemJson.response(&error))));
             }
         };
 
@@ -68,7 +68,7 @@ impl AnyPath {
             && let Err(error) = validate_key(head, &body, vendor)
         {
             self.engine.record_invalid_write(&error);
-            return Ok(into_reply(ErrorFormat::Problem.response(&error)));
+            return Ok(into_reply(ErrorFormat::ProblemJson.response(&error)));
         }
 
         // A fault may delay the call, so free its share of the buffer for other requests.
@@ -77,7 +77,7 @@ impl AnyPath {
     }
 
     async fn submit(&self, call: Call) -> io::Result<Reply> {
-        let injected = |error: ApiError| ErrorFormat::Problem.injected_error(&error, self.engine.options());
+        let injected = |error: ApiError| ErrorFormat::ProblemJson.injected_error(&error, self.engine.options());
         let response = match self.engine.submit(call, CallHooks::default()).await {
             Ok(CallEnd::Responded { response: trace::Response::Success { charge, replayed }, .. }) => {
                 let mut response = self.success(charge);
@@ -127,12 +127,14 @@ impl AnyPath {
         let mut call = Call::http(head, body, options.task_field(), &key_rule);
         // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.
         call.identity = call.identity.with_declared_write(has_match_option);
-        // Lets the engine recognise a repeated PUT that only overwrites, and so adds no effect.
+        // If `--match` selects a PUT, the engine must know that repeating the PUT only overwrites, and adds no effect.
         call.url_write = Some(UrlWrite::of(head, body));
-        // With `--key order_id`, `shown_key` may hold an order id instead of an idempotency key. The vendor does not
-        // deduplicate by order id, so the mock must not either.
+
+        // The mock deduplicates by `key_or_task_name`. In a request without an idempotency key, that field holds the
+        // *task name*: a value, such as an order's ID, that the user selects with `--key` to tell tasks apart. The
+        // vendor would not deduplicate by that value, so the mock must not see it.
         if call.key_kind != KeyKind::Idempotency {
-            call.shown_key = None;
+            call.key_or_task_name = None;
         }
         call
     }

@@ -13,11 +13,13 @@ use retryscope_core::trace::Response;
 use serde_json::Value;
 
 use crate::evidence::{Identity, fields, payload};
-use crate::lab::engine::call::{Call, KeyKind};
+use crate::lab::engine::call::Call;
 use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeResponse, Engine};
 
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
+/// [`Identity`] allows a retry to have a new value in a field of this name, because each attempt needs a fresh token.
+const FIELD_THAT_MAY_CHANGE: &str = "card_token";
 
 /// Who pays for a charge.
 ///
@@ -59,25 +61,13 @@ pub(super) fn charge_call(
         .with_key(idempotency_key.as_deref())
         .with_name(name.as_deref())
         .with_customer(customer);
-    Call {
-        shown_key: idempotency_key,
-        args,
-        identity,
-        key_kind: KeyKind::Idempotency,
-        found_key: None,
-        procedure: None,
-        credentials: Vec::new(),
-        url_write: None,
-    }
+    Call::mock_charge(idempotency_key, args, identity)
 }
 
 /// The arguments, in the form in which a retry is compared with its first attempt.
 ///
-/// Suppose that a charge to `cus_1` is followed by an equal charge to `cus_2`. That may be a second person, or a
-/// retried checkout, so the arguments alone must leave the question open.
-///
-/// [`Identity`] normally takes a changed argument for a new task. But it leaves the question open if only `card_token`
-/// has changed, because a card token can be used only once. So the payer's ID is moved into that field.
+/// A retried checkout may charge `cus_2` where its first attempt charged `cus_1`. A new ID for the payer must therefore
+/// not rule out a retry, so the ID moves into [`FIELD_THAT_MAY_CHANGE`].
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     // A retried checkout may have a new value in any of these arguments.
     let mut payload = args.map().clone();
@@ -86,12 +76,12 @@ fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     let card_values: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
 
     let payer_id = match payer {
-        // For example, `"cus_2"`. A `stable_name` is a separate clue, which `charge_call` adds.
+        // For example, `"cus_2"`.
         Payer::Customer { .. } | Payer::CustomerWithoutEmail => customer_id,
         // Without a customer, only the card says who pays. For example, `["tok_2"]`.
         Payer::NoCustomer => card_values,
     };
-    payload.insert("card_token".to_owned(), payer_id);
+    payload.insert(FIELD_THAT_MAY_CHANGE.to_owned(), payer_id);
     payload.into()
 }
 

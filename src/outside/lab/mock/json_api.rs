@@ -37,7 +37,7 @@ pub(super) async fn handle(engine: &Engine, request: &BufferedRequest) -> Option
             Err(error)
         }
     };
-    Some(result.map_or_else(|error| ErrorFormat::Problem.response(&error), |result| success(&result)))
+    Some(result.map_or_else(|error| ErrorFormat::ProblemJson.response(&error), |result| success(&result)))
 }
 
 fn parse(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest, ApiError> {

@@ -110,7 +110,7 @@ impl Stripe {
         // A platform can act for several merchants, by the header `Stripe-Account`. The same request for two merchants
         // is not a repeat, so the merchant becomes a part of both the key and the parameters.
         let key = key.map(|key| caller.scoped_key(key));
-        caller.add_merchant_to(&mut params);
+        caller.add_account_to(&mut params);
 
         let key_to_store = if contract.stores_keys() { key.as_deref() } else { None };
         match self.replay_or_apply_post(path, &params, key_to_store, &caller)? {

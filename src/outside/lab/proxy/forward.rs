@@ -107,9 +107,9 @@ impl Forwarder {
         B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     {
         let host = if self.engine.options().keep_host { Host::Kept } else { Host::Replaced };
-        let has_known_length = body.size_hint().exact().is_some();
+        let body_has_known_length = body.size_hint().exact().is_some();
         // This is `None` if the upstream's base path and the request's path form no valid URL. Nothing is sent then.
-        let outgoing = headers::for_upstream(&self.client, head, host, has_known_length);
+        let outgoing = headers::for_upstream(&self.client, head, host, body_has_known_length);
         let mut request = Request::from_parts(outgoing.ok_or(ClientError::Unreachable)?, body);
         // Relay 1xx responses, such as 103 Early Hints, to the client.
         if let Some(interim) = request.extensions_mut().remove::<Interim>() {

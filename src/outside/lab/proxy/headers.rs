@@ -43,7 +43,7 @@ pub(super) enum Host {
 }
 
 /// The head of a client's request as the upstream gets it. `None` if the joined path is invalid.
-pub(super) fn for_upstream(upstream: &Client, head: &Parts, host: Host, has_known_length: bool) -> Option<Parts> {
+pub(super) fn for_upstream(upstream: &Client, head: &Parts, host: Host, body_has_known_length: bool) -> Option<Parts> {
     let mut outgoing = head.clone();
     let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
     outgoing.uri = format!("{}{path}", base_path(upstream.url())).parse().ok()?;
@@ -51,7 +51,7 @@ pub(super) fn for_upstream(upstream: &Client, head: &Parts, host: Host, has_know
 
     let headers = &mut outgoing.headers;
     remove_hop_by_hop(headers, is_websocket(&head.headers));
-    if has_known_length {
+    if body_has_known_length {
         // Only a chunked body can have trailers.
         headers.remove(TRAILER);
     } else {
@@ -157,7 +157,8 @@ fn lab_location(upstream: &Uri, request: &Parts, target: &str) -> Option<String>
 
 /// Drops or adapts the attributes that would keep a client from returning a cookie to the lab's plain HTTP address.
 fn lab_cookie(cookie: &str, upstream: &Uri) -> String {
-    // Browsers require `Secure` on `__Host-` and `__Secure-` cookies, and accept it on loopback.
+    // The lab speaks plain HTTP, so drop `Secure`. The exceptions are `__Host-` and `__Secure-` cookies: browsers
+    // require the attribute on those, and accept it on loopback.
     let drops_secure = upstream.scheme_str() == Some("https") && !cookie.starts_with("__");
     let mut parts = cookie.split(';');
     let name_and_value = parts.next().map(str::to_owned);

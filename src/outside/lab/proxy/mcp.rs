@@ -218,13 +218,14 @@ fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str
     let meta_task_name = task_field.and_then(|field| payload::find_field(request.meta(), field));
     call.identity = call.identity.with_key(meta_idempotency_key.as_deref()).with_name(meta_task_name.as_deref());
 
-    // `call.shown_key` is the one value that the run's trace shows as the key. An idempotency key in `_meta` takes
+    // The run's trace shows only one value as the call's key. An idempotency key in `_meta` takes
     // precedence over any value from the arguments or headers. A task name in `_meta` is the last resort.
     if meta_idempotency_key.is_some() {
         call.key_kind = KeyKind::Idempotency;
     }
-    let from_arguments_or_headers = call.shown_key.take();
-    call.shown_key = meta_idempotency_key.or(from_arguments_or_headers).or(meta_task_name).as_deref().map(truncate_key);
+    let from_arguments_or_headers = call.key_or_task_name.take();
+    call.key_or_task_name =
+        meta_idempotency_key.or(from_arguments_or_headers).or(meta_task_name).as_deref().map(truncate_key);
     call
 }
 

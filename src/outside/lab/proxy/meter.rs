@@ -30,7 +30,7 @@ pub(crate) struct Meter {
     engine: Engine,
     /// Without a counter, effects are inferred from the responses.
     counter: Option<Counter>,
-    count_requests: Mutex<UnboundedReceiver<CountRequest>>,
+    final_count_receiver: Mutex<UnboundedReceiver<CountRequest>>,
     delivery_slots: Semaphore,
     /// The latest run with a delivery. Held while a delivery starts, so that none overtakes the baseline.
     started_run: Mutex<u32>,
@@ -43,7 +43,7 @@ impl Meter {
     pub(crate) fn new(engine: Engine, counter: Option<Counter>, shutdown_timeout: Duration) -> Arc<Self> {
         let counting = if counter.is_some() { Counting::Total } else { Counting::Responses };
         Arc::new(Self {
-            count_requests: Mutex::new(engine.attach_upstream(shutdown_timeout, counting)),
+            final_count_receiver: Mutex::new(engine.attach_upstream(shutdown_timeout, counting)),
             engine,
             counter,
             delivery_slots: Semaphore::new(CONCURRENCY_MAX as usize),
@@ -102,13 +102,12 @@ impl Meter {
 
     /// Waits until the engine asks for a final count, and takes it. Returns false if the engine can never ask again.
     pub(crate) async fn serve_next_count_request(&self) -> bool {
-        let Some(done) = self.count_requests.lock().await.recv().await else { return false };
+        let Some(done) = self.final_count_receiver.lock().await.recv().await else { return false };
         let run = self.engine.run_number();
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
             self.count_until_settled(run).await;
         } else if self.counter.as_ref().is_some_and(|counter| !counter.needs_client()) {
-            // Nothing was sent yet, so this only checks that counting works. A counter such as `--count-tool` may be
-            // unable to count before the client's first write, and is then skipped.
+            // The client has sent no write yet, but this counter can count without one. Check that counting works.
             self.count().await;
         }
         _ = done.send(());

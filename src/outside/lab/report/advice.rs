@@ -376,7 +376,7 @@ impl Problem {
                 "No request counted as a write. The client may have stopped early, because of the mock's response.",
                 Fix::other(&[context.no_write_matched_hint(), context.response_body_hint()]),
             ),
-            Self::UntestedTask if context.has_fault_schedule => {
+            Self::UntestedTask if context.has_every_or_probability => {
                 ("The fault's schedule did not reach every task.", Fix::other(&[context.reach_other_tasks_hint()]))
             }
             Self::UntestedTask => {

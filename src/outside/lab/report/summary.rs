@@ -1,11 +1,17 @@
 //! A run's result together with its evidence.
 //!
-//! This file has the data, whose fields are in the order of the JSON output. `build` fills it in from the engine,
+//! This file has the data, whose fields are in the order of the JSON output. `build` fills it in when a run ends,
 //! `failure` decides whether the run passes, and `text` puts it into words. `fault_free` compares it with a
 //! *fault-free run*: a run of the same client without a fault.
 //!
 //! A run can have the right verdict, and still prove little. A *shortfall* is a reason why the whole run tested too
-//! little. An *untested task* is narrower: one of the client's tasks that no fault touched.
+//! little. For example:
+//!
+//! | What happened | `shortfall` | In the JSON |
+//! |---|---|---|
+//! | The fault hit only a login, and not the write. | `MissedWrite` | `"untested": true` |
+//! | The client waited out a delay, and never retried. | `DelayOutlasted` | `"delayTooShort": true` |
+//! | The fault hit the first of two orders. | `None` | The second order is in `"untestedTasks"`. |
 
 mod build;
 mod failure;
@@ -32,7 +38,7 @@ const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it 
 pub struct RunSummary {
     #[serde(flatten)]
     pub result: LabResult,
-    /// `None` if the summary has only the result, without the engine's judgement.
+    /// `None` if no evidence is available, as in a summary that was converted from a bare [`LabResult`].
     pub evidence: Option<Sources>,
     /// The reasons why the evidence allows more than one verdict, for example that the effects were not counted.
     pub doubts: Vec<Doubt>,
@@ -40,11 +46,10 @@ pub struct RunSummary {
     pub untested_tasks: Vec<String>,
     /// A description of each task whose route, such as `POST /login`, never changed the number that `--count` reads.
     uncounted_tasks: Vec<String>,
-    /// Why the run as a whole tested less than its fault promises, for example because the fault only hit a login.
-    /// The JSON has only a Boolean, which is true if the fault may have missed the write.
-    #[serde(rename = "untested", serialize_with = "serialize_is_untested")]
+    /// The JSON has only a Boolean: whether this shortfall may have left the client's write untested.
+    #[serde(rename = "untested", serialize_with = "serialize_write_may_be_untested")]
     pub(super) shortfall: Option<Shortfall>,
-    /// One kind of shortfall, with a JSON field of its own: the client outwaited an injected delay, and did not retry.
+    /// Whether the shortfall is `DelayOutlasted`.
     delay_too_short: bool,
     #[serde(rename = "expected")]
     pub(super) expected_effects: Option<ExpectedEffects>,
@@ -116,9 +121,8 @@ impl RunSummary {
         self.failure(None)
     }
 
-    /// Whether the write may be untested, as when the fault only hit a login, or the client fails even without a fault.
-    fn fault_may_have_missed_write(&self) -> bool {
-        self.shortfall.is_some_and(Shortfall::may_have_missed_write)
+    fn write_may_be_untested(&self) -> bool {
+        self.shortfall.is_some_and(Shortfall::may_leave_write_untested)
     }
 
     /// One line of JSON: `{"result": ...}`.
@@ -128,6 +132,9 @@ impl RunSummary {
 }
 
 #[expect(clippy::ref_option, reason = "serde passes a reference to the field")]
-fn serialize_is_untested<S: Serializer>(shortfall: &Option<Shortfall>, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_bool(shortfall.is_some_and(Shortfall::may_have_missed_write))
+fn serialize_write_may_be_untested<S: Serializer>(
+    shortfall: &Option<Shortfall>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.serialize_bool(shortfall.is_some_and(Shortfall::may_leave_write_untested))
 }

@@ -94,6 +94,23 @@ impl Cause {
         }
     }
 
+    /// Whether this cause blames a race, a hang-up, an error, a restart or an incidental change to the request.
+    pub(super) const fn blames_special_event(self) -> bool {
+        matches!(
+            self,
+            Self::ClaimNotAtomic
+                | Self::ClaimOrRefusal
+                | Self::GapInLock
+                | Self::HangUpReleasesKey
+                | Self::IncompleteBody
+                | Self::ErrorReleasesKey
+                | Self::VolatileFingerprint
+                | Self::RawFingerprint
+                | Self::KeysHeldInMemory
+                | Self::RefusalFreesOrOverwritesKey
+        )
+    }
+
     pub(in crate::probe) const fn description(self) -> &'static str {
         match self {
             Self::KeyIgnored => {

@@ -11,9 +11,13 @@
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
 //! | No count | `{"id": 7}` | `{"id": 7}` | None |
 //!
-//! `self.comparison` says whether two results are the `Same`, `Different` or `Unclear`. It disregards the parts of a
-//! response that change on a retry, such as the name of the server. It has learned those parts from the probe's very
-//! first request and its retries. The answer is `Unclear` if the remaining parts do not identify an order.
+//! `self.comparison` says whether two results are the `Same`, `Different` or `Unclear`. It disregards whatever changed
+//! between the probe's very first request and its retries, such as the name of the server. So its answer for "Created
+//! order 7" and "Created order 8" depends on the service:
+//!
+//! - If those first retries kept their order number, the number is compared, and the answer is `Different`.
+//! - If they got new numbers, as from a service that ignores keys, the number is disregarded. Nothing else identifies
+//!   the order, so the answer is `Unclear`.
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
@@ -21,7 +25,7 @@ use crate::probe::comparison::Relation;
 use crate::probe::reply::Reply;
 
 impl Judge<'_> {
-    /// Returns a failure as `Err`, so that `?` skips the caller's later rules.
+    /// Returns a failure as `Err`, so that a check such as `replay` can stop at it with `?`.
     pub(super) fn ensure_no_duplicate(&self) -> RuleResult {
         let requests = self.trial.exchanges.len();
         let Some(effects) = self.counted_effects else {
@@ -45,14 +49,10 @@ impl Judge<'_> {
         self.any_two_results(|one, other| self.comparison.relation(one, other) == Relation::Different)
     }
 
-    /// Whether the results show a duplicate that the comparison is blind to.
-    ///
-    /// Suppose that the service ignores keys. The very first request got "Created order 1", and its retry got "Created
-    /// order 2". The comparison has thus learned to disregard the order number, and calls all such results `Unclear`.
-    /// So those results are compared again, by a fixed rule that has learned nothing.
+    /// Finds a duplicate even if the comparison disregards the order number, by comparing ids and numbers directly.
     fn unclear_results_show_two_effects(&self) -> bool {
-        // A response with `Idempotent-Replayed: true` is not a new effect, whatever it says. So first require two
-        // different successes without such a mark.
+        // A response with `Idempotent-Replayed: true` is not a new effect, whatever number it has. `estimate` leaves
+        // such replays out when it counts the distinct successes.
         let responses = self.observations.results(self.trial).map(|reply| &reply.evidence);
         let fewest_possible_effects = evidence::estimate(responses).min;
         if fewest_possible_effects < 2 {
@@ -66,12 +66,11 @@ impl Judge<'_> {
 
     /// Whether two results give different ids for the order.
     fn is_id_changed(&self, one: &Reply, other: &Reply) -> bool {
-        // The comparison reads text word by word. It can call "Created order 7" and "We already have order 7"
-        // `Different`, only because the 7 has moved from the third word to the fifth. So believe it only in two cases:
-        // an id field differs, or the texts line up, as "Created order 7" and "Created order 8" do.
+        // `Different` alone is not enough. The comparison may say that of "Created order 7" and "We already have order
+        // 7", only because the 7 has moved. So also require a changed id field, or the same words around the number.
         let id_field_differs = one.has_different_object_id(other);
-        let texts_line_up = one.evidence.same_wording(&other.evidence);
-        (id_field_differs || texts_line_up) && self.comparison.relation(one, other) == Relation::Different
+        let has_same_wording = one.evidence.same_wording(&other.evidence);
+        (id_field_differs || has_same_wording) && self.comparison.relation(one, other) == Relation::Different
     }
 
     fn any_two_results(&self, predicate: impl Fn(&Reply, &Reply) -> bool) -> bool {

@@ -9,9 +9,9 @@
 //! | "409, in progress" | Fail: the service locked the key for the first request, and never released it. |
 //! | A bare 409 | It could mean either of the last two. Unknown, unless another check settles that. |
 //!
-//! `self.trial` has these requests with their responses. `self.counted_effects` is their number of effects, or `None`
-//! without a reliable `--count`. A rule such as `ensure_no_duplicate` returns its finding as `Err`, so `?` skips the
-//! later rules.
+//! `self.trial` has these requests with their responses, and `self.observations` has the trials of all checks.
+//! `self.counted_effects` is this trial's number of effects, or `None` without a reliable `--count`. A rule such as
+//! `ensure_no_duplicate` returns its finding as `Err`, so `?` skips the later rules.
 
 use super::{Cause, Defect, Finding, Judge, RuleResult, pass, unknown, warn};
 use crate::probe::Check;
@@ -23,7 +23,8 @@ impl Judge<'_> {
         let original = self.ensure_first_succeeded()?;
         self.ensure_no_duplicate()?;
         // A refusal counts as final unless it tells the client to come back later. So "409, in progress" ends the check
-        // here, but a bare 409 goes on to `refused_retry`. The string is for the message.
+        // here, but a bare 409 goes on to `refused_retry`.
+        // The string completes a message such as "the retry of a completed request got 400".
         self.ensure_retry_got_final_answer("of a completed request")?;
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
             return Ok(self.refused_retry(refusal, original));
@@ -43,6 +44,7 @@ impl Judge<'_> {
         // refuse an identical retry in the same words.
         let looks_like_conflict = !refusal.has_same_content(original) && self.resembles_changed_body_refusal(refusal);
 
+        // The key may be locked for ever. `--retention` would show that, by adding a much later retry.
         if self.may_hide_stuck_lock(refusal, original) {
             let response =
                 if looks_like_conflict { format!("{status}, exactly as a changed payload does") } else { status };
@@ -58,10 +60,12 @@ impl Judge<'_> {
                 "{observed}, exactly as a changed payload does, so a client cannot tell an identical retry from a conflict"
             ));
         }
-        // Waiting longer is pointless if the refusal already has the whole original body, or is a 422 (Unprocessable).
+        // A refusal that has the whole original body, or is a 422 (Unprocessable), does not come from a lock.
         if refusal.has_same_content(original) || refusal.status == Some(422) {
             return warn(observed);
         }
+        // Any other refusal could still come from a temporary lock, which outlasted the probe's retries. `--lock-wait`
+        // sets how long the probe keeps retrying.
         warn(format!("{observed}; if that is a lock that expires, raise --lock-wait"))
     }
 
@@ -113,7 +117,8 @@ impl Judge<'_> {
             return Some(Cause::HandlerRunsOnRefusal);
         }
 
-        // An error suggests that the service knew the key, but had no response to replay.
+        // The retries got, say, a 409 and then order 8. The key was locked at first. When the lock expired, the service
+        // had no stored response to replay, and ran the handler again.
         let Some(reply) = first_retry.success() else { return Some(Cause::ResponseNeverStored) };
 
         if self.has_replay_mark_or_first_id(first_retry) {

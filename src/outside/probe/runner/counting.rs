@@ -47,7 +47,8 @@ const QUEUE_LAG: Duration = Duration::from_millis(50);
 pub(super) struct Meter {
     /// `None` after a failed count, so that its effects are not attributed to a later trial.
     last_count: Option<u64>,
-    /// The count as `--other-user` saw it, from which that user's next increase is measured. `None` if unavailable.
+    /// The count that a second account (`--other-user`) saw. That account's next increase is measured from here.
+    /// `None` if unavailable.
     other_users_baseline: Option<u64>,
     /// The lag of the very first effect.
     first_lag: Duration,
@@ -181,7 +182,8 @@ impl Runner<'_> {
 
     /// Tests the count itself: a new operation, sent once, must show as exactly one effect.
     pub(in crate::probe) async fn verify_count_rises(&mut self) {
-        // A service that refuses this payload under any new key cannot be asked for another effect.
+        // A service may refuse this payload under any new key, for example because an e-mail address must be unique.
+        // Such a service cannot be asked for another effect.
         if !self.is_counting() || !self.observations.accepts_new_operations() {
             return;
         }

@@ -19,8 +19,8 @@ enum Syntax {
     Any,
 }
 
-/// Checks every body against the request that is built from `--data`.
-pub(super) fn validate(base: &Template, options: &Options) -> Result<(), Error> {
+/// Checks every body against `main_request`, which is built from `--data`.
+pub(super) fn validate(main_request: &Template, options: &Options) -> Result<(), Error> {
     for (option, body, syntax) in [
         ("--data", &options.data, Syntax::WellFormed),
         ("--other-data", &options.other_data, Syntax::WellFormed),
@@ -28,7 +28,7 @@ pub(super) fn validate(base: &Template, options: &Options) -> Result<(), Error> 
     ] {
         // Replace the placeholders by values of the same length, so that an error has the right line and column.
         let Some(body) = body.as_deref().map(fill_keeping_positions) else { continue };
-        if let Some(problem) = problem(&body, syntax, base, options) {
+        if let Some(problem) = problem(&body, syntax, main_request, options) {
             return Err(Error::invalid(option, problem));
         }
     }
@@ -36,7 +36,7 @@ pub(super) fn validate(base: &Template, options: &Options) -> Result<(), Error> 
 }
 
 /// Why `body` cannot be sent. `None` if it can.
-fn problem(body: &str, syntax: Syntax, base: &Template, options: &Options) -> Option<String> {
+fn problem(body: &str, syntax: Syntax, main_request: &Template, options: &Options) -> Option<String> {
     let syntax_error = serde_json::from_str::<IgnoredAny>(body).err();
     let must_be_object = options.tool.is_some();
     if must_be_object && json_text::members(body).is_none() {
@@ -44,25 +44,25 @@ fn problem(body: &str, syntax: Syntax, base: &Template, options: &Options) -> Op
         return Some(format!("expected the tool's arguments as a JSON object (line {line}, column {column})"));
     }
 
-    // If `--data` has its key in a JSON field such as `meta.ref`, that field must be settable in every body.
-    let unreachable_key_field = base.key_location.unreachable_field(body);
     if let Some(error) = syntax_error
         && looks_like_json(body)
     {
-        // In invalid JSON, every field is unreachable. So the first test is true whenever `--data` has a key field. If
-        // `--data` is itself invalid, no key field was found in it, so also look for the key's name in the text.
-        let key_belongs_in_body = unreachable_key_field.is_some() || mentions_key(body, options);
+        // The probe has parsed `--data` to find the key's field. That finds nothing if `--data` is itself invalid, so
+        // also look for the key's name in the text.
+        let key_belongs_in_body = main_request.key_location.is_in_json_body() || mentions_key(body, options);
         if key_belongs_in_body {
             return Some(format!("invalid JSON: {error}. The probe must parse this body to put the key into it"));
         }
-        if syntax == Syntax::WellFormed && is_sent_as_json(base) && !is_json_lines(body) {
+        if syntax == Syntax::WellFormed && is_sent_as_json(main_request) && !is_json_lines(body) {
             return Some(format!(
                 "invalid JSON: {error}. If the body is not meant as JSON, pass its Content-Type with -H"
             ));
         }
     }
-    unreachable_key_field
-        .map(|field| format!("the key belongs in the JSON field {field}, but this body has no object to hold it"))
+
+    // If the key belongs in `meta.ref`, for example, then a body such as `[1, 2]` has no place for it.
+    let field = main_request.key_location.field_that_cannot_be_set(body)?;
+    Some(format!("the key belongs in the JSON field {field}, but this body has no object to hold it"))
 }
 
 /// Whether the text starts like JSON, or has an object after a comment or a Markdown fence.
@@ -81,8 +81,8 @@ fn mentions_key(body: &str, options: &Options) -> bool {
     words.any(|word| name.eq_ignore_ascii_case(word))
 }
 
-fn is_sent_as_json(base: &Template) -> bool {
-    let content_type = base.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+fn is_sent_as_json(main_request: &Template) -> bool {
+    let content_type = main_request.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let media_type = content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
     media_type.ends_with("/json") || media_type.ends_with("+json")
 }

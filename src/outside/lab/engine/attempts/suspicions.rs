@@ -54,7 +54,7 @@ impl Suspicion {
         match effects.verdict {
             // The count is right, but the wrong order may be stored. If `{item, address}` had no effect, then the
             // order that was counted has no address.
-            Some(Verdict::ExactlyOnce) => self.failed_request_probably_had_no_effect(effects),
+            Some(Verdict::ExactlyOnce) => self.run_suggests_lost_write(effects),
             // A lost idempotency key can cause a duplicate. A lost address cannot.
             Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::Key,
             // The report already has a problem to name: a missing effect, or an unknown verdict.
@@ -62,23 +62,23 @@ impl Suspicion {
         }
     }
 
-    /// A request is failed either by a fault that the lab injects, or by the service itself. A request that the
-    /// service failed is assumed to have no effect.
-    fn failed_request_probably_had_no_effect(&self, effects: RunEffects<'_>) -> bool {
-        // The lab injected no fault, so the service must have failed the request.
+    /// Guesses whether `{item, address}` was never stored. A suspicion does not record which call the failed request
+    /// was, so the guess rests on the run as a whole.
+    fn run_suggests_lost_write(&self, effects: RunEffects<'_>) -> bool {
+        // The lab injected no fault, so the 503 came from the service itself. Assume that the service stored nothing.
         if effects.live.faulted_calls().next().is_none() {
             return true;
         }
 
-        // An injected fault kept a call from taking effect. Assume that this call was the failed request.
+        // A call got an injected fault, and had no effect. Assume that this call was `{item, address}`.
         let calls_with_effect: HashSet<u32> = effects.live.charges().iter().map(|entry| entry.call).collect();
         if effects.live.faulted_calls().any(|call| !calls_with_effect.contains(&call)) {
             return true;
         }
 
-        // No injected fault prevented an effect, so the request lacks an effect only if the service failed it. An
-        // abandoned task is a sign of such a failure, but too faint a sign to blame a merely `Possible` retry.
-        effects.has_abandoned_task && self.certainty > Certainty::Possible
+        // Every call with a fault took effect. The service itself may still have rejected the order, and an abandoned
+        // task suggests that it did. This is weak evidence, so the retry must be at least `Likely`.
+        effects.has_abandoned_task && self.certainty >= Certainty::Likely
     }
 }
 
@@ -118,7 +118,7 @@ impl Suspicions {
             let failed_without_credentials = suspicion.lacks_credentials && ending != Ending::Succeeded;
             suspicion.certainty = match suspicion.certainty {
                 // The real retry may still follow, with its credentials. Lower the level, so that
-                // `clear_unless_certain` can then clear this suspicion.
+                // `clear_unless_certain` can then clear this suspicion. If no such retry follows, the run still fails.
                 Certainty::Certain if got_challenge || failed_without_credentials => Certainty::AlmostCertain,
                 // A correct request for another task would probably have been accepted, so raise the level.
                 Certainty::Likely if ending == Ending::Refused => Certainty::AlmostCertain,

@@ -104,7 +104,7 @@ impl State {
             return false;
         }
         // If the fault missed the write, the run does not show whether the client would retry that write.
-        if judgement.shortfall.is_some_and(Shortfall::may_have_missed_write) {
+        if judgement.shortfall.is_some_and(Shortfall::may_leave_write_untested) {
             return false;
         }
         judgement.protocol == Protocol::Http && self.gave_up_without_retry()

@@ -1,21 +1,11 @@
-//! Decides how sure it is that a request is a defective retry, and not a correct request for another task.
+//! A request has failed, and the next request has a *defect*: it lacks or garbles a part of the failed request. Is it a
+//! broken retry, or a correct request for another task? This file rates how certain it is to be a retry.
 //!
-//! Suppose that the order `{"item": "book", "note": "gift"}` has failed, and the next request lacks the note:
-//!
-//! | The next request | The client's number of tasks | Certainty |
-//! |---|---|---|
-//! | `{"item": "lamp"}` | Any | `Possible` |
-//! | `{"item": "book"}` | Several | `Likely` |
-//! | `{"item": "book"}` | Unknown | `AlmostCertain` |
-//! | `{"item": "book"}` | One | `Certain` |
-//! | `{"item": "book"}`, with a new key | Any | `Possible` |
-//! | An empty body | Any | `Certain` |
-//! | An empty body, with a new key | Several | `AlmostCertain` |
-//! | Anything, with the failed order's idempotency key | Any | `Certain` |
+//! In the examples, the failed request is the order `{"item": "book", "note": "gift"}`.
 //!
 //! These rules are heuristics. `attempts::suspicions` decides when each level fails the run.
 
-use super::defect::{DefectDetail, DefectKind};
+use super::defect::DefectKind;
 use super::request::{Pairing, TaskCount};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,39 +17,55 @@ pub(in crate::lab::engine) enum Certainty {
 }
 
 /// How a later request differs from the failed one.
-pub(super) struct Clues<'a> {
+pub(super) struct Clues {
     /// How their paths and idempotency keys compare.
     pub pairing: Pairing,
-    pub defect: &'a DefectDetail,
+    pub defect: DefectKind,
     /// Whether a value that can tell tasks apart has changed, such as the item.
     pub has_other_values: bool,
     pub has_lost_whole_body: bool,
 }
 
-impl Clues<'_> {
+impl Clues {
     pub(super) fn certainty(&self, tasks: TaskCount) -> Certainty {
+        // The request identifies itself as a retry, for example by repeating the failed order's idempotency key.
         if self.pairing.is_same_task() {
             return Certainty::Certain;
         }
+        // `{"item": "lamp"}` is probably another order.
         if self.has_other_values {
             return Certainty::Possible;
         }
 
-        // A new key suggests another task, which may need fewer fields or headers. It does not explain cut content.
-        let has_new_key = self.pairing == Pairing::NewKeyOnSamePath;
-        let is_empty_or_cut_short = self.defect.kind() == DefectKind::Content;
-        if has_new_key && !is_empty_or_cut_short {
-            return Certainty::Possible;
+        // A new idempotency key suggests another order too.
+        if self.pairing == Pairing::NewKeyOnSamePath {
+            return match self.defect {
+                // Content that is empty or cut short, such as half of a file, is suspicious even under a new key.
+                DefectKind::Content => self.certainty_by_task_count(tasks),
+                _ => Certainty::Possible,
+            };
         }
 
-        // Without a new key, nothing suggests another task. An empty or garbled body, or a dropped key or header, is
-        // then taken for a mistake in a retry.
-        let looks_accidental = self.has_lost_whole_body || !self.defect.may_be_intended();
-        if looks_accidental && !has_new_key {
+        // From here on, neither a value nor a key points to another order. An empty body is then a broken retry.
+        if self.has_lost_whole_body {
             return Certainty::Certain;
         }
+        match self.defect {
+            // A dropped key or header, or a garbled body or path, is hardly intended.
+            DefectKind::Key
+            | DefectKind::Header
+            | DefectKind::EncodedTwice
+            | DefectKind::Decoding
+            | DefectKind::Path => Certainty::Certain,
+            // A second order may have no note, a shorter note, fewer query parameters, or the same item twice.
+            DefectKind::Fields | DefectKind::Content | DefectKind::Query | DefectKind::Repetition => {
+                self.certainty_by_task_count(tasks)
+            }
+        }
+    }
 
-        // The request itself leaves the question open, so ask whether the client has another task that it could be.
+    /// Rates a request that could be either a retry or a second task, by whether the client has a second task at all.
+    const fn certainty_by_task_count(&self, tasks: TaskCount) -> Certainty {
         match tasks {
             TaskCount::One => Certainty::Certain,
             // Nothing shows that a second task exists.

@@ -86,11 +86,6 @@ impl DefectDetail {
         Self::LostContent { body_sizes: sizes, field: None }
     }
 
-    /// Whether two correct requests for different tasks can differ in this way.
-    pub(super) const fn may_be_intended(&self) -> bool {
-        matches!(self.kind(), DefectKind::Content | DefectKind::Fields | DefectKind::Query | DefectKind::Repetition)
-    }
-
     pub(super) const fn kind(&self) -> DefectKind {
         match self {
             Self::LostContent { .. } => DefectKind::Content,

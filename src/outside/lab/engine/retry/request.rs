@@ -10,7 +10,8 @@
 //! | `POST /orders` with `k2` | `NewKeyOnSamePath` |
 //! | `POST /orders` without a key | `NoKeyOnSamePath` |
 //!
-//! A *task name* is the value of the field that the user names with `--key`, such as an order's ID.
+//! A *task name* is the value of the field that the user names with `--key`, such as an order's ID. Despite the
+//! option's name, that value need not be an idempotency key.
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
@@ -178,7 +179,7 @@ impl SentRequest {
     /// Whether a request that differs from this one, and shares no key with it, is still its retry.
     pub(super) fn resembles(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
         let [first, retry] = [self, later].map(|request| request.features(hints).identity);
-        // Requests are of one kind if they have the same endpoint and field names.
+        // If the client has only one task, any request of the same *kind* (endpoint and field names) is its retry.
         let is_only_task = hints.tasks == TaskCount::One && first.kind() == retry.kind();
         // Similar payloads count only if a key is missing, because two different keys suggest two tasks.
         let is_key_missing = first.has_same_key(&retry).is_none();

@@ -60,7 +60,7 @@ impl State {
 
         // The server also needs a response to send. The simulator keeps the lost one as long as the client waits.
         if let Some(whole_response) = lost_response(&self.live, call) {
-            waiter.on_break = OnBreak::SendUntilBreakerCuts(whole_response);
+            waiter.on_break = OnBreak::SendTruncated(whole_response);
         }
     }
 

@@ -66,7 +66,7 @@ impl State {
         }
 
         // The simulator holds a limited number of calls and keys.
-        if !self.live.accepts(call.shown_key.as_deref()) {
+        if !self.live.accepts(call.key_or_task_name.as_deref()) {
             self.record_refused_write();
             return Err(Full);
         }
@@ -123,7 +123,8 @@ impl State {
 
         // This hook sends an MCP client a progress notification when its request reaches the service.
         let wants_progress = hooks.has_arrival_hook();
-        let number = self.live.request(AgentId::default(), call.shown_key.as_deref(), call.args, wants_progress)?;
+        let number =
+            self.live.request(AgentId::default(), call.key_or_task_name.as_deref(), call.args, wants_progress)?;
 
         // `PUT /files/a?append=1` may add to the file, so the mock counts the repeat of any PUT with a query as a
         // second effect. Remember the request, so that the report can explain such a duplicate.

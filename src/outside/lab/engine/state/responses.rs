@@ -3,9 +3,13 @@
 //! The lab injects faults by sending each write request, or *call*, through a simulated network. Meanwhile, the real
 //! client is stored as the call's *waiter*. For example, a client sends `POST /orders` through the lab's proxy:
 //!
-//! 1. The simulator decides when the request arrives. It then emits `Work`, and the proxy forwards the real request.
+//! 1. When the simulated request arrives, the simulator announces that with `InHand`. It then emits `Work`, which tells
+//!    the proxy to forward the real request.
 //! 2. The service's response goes into the simulator, which emits `Answer`, or `Lost` if a fault loses the response.
 //! 3. Once no further copy of the request can arrive, the simulator emits `Over`.
+//!
+//! Without a real service, the simulator itself plays a mock payment API, so there is no `Work`. A client can also send
+//! that mock a *lookup*, which searches its charges.
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::live::Outgoing;
@@ -25,14 +29,14 @@ impl State {
                 Outgoing::Answer { call, answer, .. } => self.respond(call, answer),
                 Outgoing::Found { lookup, found, .. } => {
                     let Some(client) = self.current.lookup_responders.remove(&lookup) else { continue };
-                    // A lookup searches the mock's charges. `found` is `None` if the mock answered with an error.
+                    // `found` is `None` if the mock answered with an error.
                     let response = found.map(|matches| {
                         let first_page = matches.first.into_iter().filter_map(|id| self.charge(id)).collect();
                         (matches.count, first_page)
                     });
                     _ = client.send(response);
                 }
-                // The request has reached the service.
+                // The arrival hook sends a progress notification to an MCP client that has asked for one.
                 Outgoing::InHand { call } => {
                     if let Some(on_arrival) = self.hooks(call).and_then(CallHooks::take_arrival_hook) {
                         on_arrival();
@@ -60,21 +64,21 @@ impl State {
         let Some(waiter) = self.current.waiters.remove(&call) else { return };
         self.record_seen_by_client(call, simulated, waiter.sent_at);
 
+        // `Broken` means that the simulated connection has failed. The real connection must now fail too.
         let response = match simulated {
             Response::Broken { .. } => match waiter.on_break {
                 // Dropping the waiter without a response resets the client's connection.
                 OnBreak::Reset => return,
-                // The HTTP layer has been told to cut this response short.
-                OnBreak::SendUntilBreakerCuts(whole_response) => whole_response,
-                // The real service broke off its response. This value only wakes the proxy, which then sends the
-                // client the bytes that it got from the service.
+                // Hand over the whole response. The HTTP layer will stop partway through its body.
+                OnBreak::SendTruncated(whole_response) => whole_response,
+                // The real service broke off its response. Wake the proxy, which sends the client the part that
+                // arrived. `refused` is false because the service did accept the connection.
                 OnBreak::RelayUpstreamBytes => Response::Broken { refused: false },
             },
             intact => intact,
         };
 
-        // If no call follows, the report says that the client stopped after an error response. `Broken` is a failed
-        // connection, and not a response.
+        // If no call follows, the report says that the client stopped after an error response.
         let is_error_response = !matches!(response, Response::Success { .. } | Response::Broken { .. });
         if is_error_response {
             self.current.last_error_call = Some(call);

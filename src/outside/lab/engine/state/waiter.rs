@@ -31,7 +31,7 @@ pub(super) enum OnBreak {
     /// A connection reset, without any response.
     Reset,
     /// The beginning of this response. The waiter's `breaker` cuts the body short while it is being sent.
-    SendUntilBreakerCuts(Response),
+    SendTruncated(Response),
     /// The bytes that a real service sent to the lab's proxy before it broke off its own response.
     RelayUpstreamBytes,
 }

@@ -62,7 +62,7 @@ pub(super) struct Session {
 /// A call is in flight until this is dropped.
 #[derive(Debug, Default)]
 pub(super) struct InFlightCall {
-    /// Set when the engine accepts the call.
+    /// The id by which to cancel or resume the call. The engine fills it in when it accepts the call.
     pub(super) engine_call_id: Arc<OnceLock<Ticket>>,
     pub(super) cancelled: Notify,
 }
@@ -132,8 +132,9 @@ impl Session {
         for event in state.history.iter().skip(last_index.saturating_add(1)) {
             _ = client.try_send(Ok(event.clone()));
         }
+        // Keep the client for further events only if the call is still in flight. Otherwise the client is dropped,
+        // which ends its stream.
         let call = stream.call.upgrade();
-        // If the call has finished, no event can follow, and dropping `client` ends its stream.
         state.client = call.is_some().then_some(client);
         drop(state);
 

@@ -38,7 +38,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Makes the account part of the request, so that payments for two accounts differ.
-    pub(super) fn add_merchant_to(&self, params: &mut Params) {
+    pub(super) fn add_account_to(&self, params: &mut Params) {
         if let Some(account) = self.account {
             params.fields.insert(ACCOUNT_FIELD.to_owned(), account.into());
         }

@@ -35,7 +35,7 @@ pub(in crate::lab::report) struct Context<'a> {
     /// Whether the effects were counted, and not inferred from responses.
     pub(super) is_counted: bool,
     /// Whether `--every` or `--probability` chooses the requests that get the fault.
-    pub(super) has_fault_schedule: bool,
+    pub(super) has_every_or_probability: bool,
     /// How the client experiences a lost message (`--lost`).
     pub(super) loss_mode: LossMode,
     /// Whether the contract is a vendor's, which says where the key belongs.
@@ -75,7 +75,7 @@ impl<'a> Context<'a> {
             options,
             service,
             is_counted: judgement.assessment.effects == Source::Observed,
-            has_fault_schedule: setup.when != FaultSchedule::AsPlanned,
+            has_every_or_probability: setup.when != FaultSchedule::AsPlanned,
             loss_mode: setup.lost,
             has_vendor_contract: VendorRule::of(&setup.scenario.contract).is_some(),
             has_fault_free_run: engine.has_baseline(),

@@ -126,7 +126,7 @@ impl Context<'_> {
 
     /// For a run in which no fault touched one of the tasks.
     pub(super) const fn reach_other_tasks_hint(&self) -> &'static str {
-        if self.has_fault_schedule {
+        if self.has_every_or_probability {
             "Inject the fault more often: lower --every, or raise --probability."
         } else if self.options.has_explicit_match {
             "Narrow --match to one task, or repeat the fault with --every."
@@ -153,8 +153,9 @@ impl Context<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // A scale below 1 shortens every fault in `--faults`: this delay, but also an outage. Most clients give up
-        // during an outage of full length. So suggest the full length only if the client is allowed to give up.
+        // A `--time-scale` below 1 shortens all faults, and `--time-scale 1` restores them all. If one of them takes
+        // the service down for a long time, most clients then give up. Only `--at-most-once` lets such a client pass.
+        // Without that option, suggest raising the scale only as far as needed.
         let are_faults_shortened = self.time_scale < 1.0;
         let may_client_give_up = self.options.at_most_once;
         if are_faults_shortened && may_client_give_up {
@@ -217,11 +218,10 @@ impl Context<'_> {
         self.misplaced_key_advice.as_deref().unwrap_or_default()
     }
 
-    /// For an idempotency key that the client sent in the wrong header or field. Follows "If an SDK puts it there,
-    /// check its version and how you pass the key."
+    /// For a client that may have put its idempotency key in the right place, while `--key` names the wrong place.
     ///
-    /// The client may be right, and `--key` wrong. But changing `--key` cannot help with the mock payment API or with a
-    /// vendor's contract, because each has its own rule for where the key belongs.
+    /// Changing `--key` cannot help with the mock payment API or with a vendor's contract, because each has its own
+    /// rule for where the key belongs.
     pub(super) const fn other_key_place_hint(&self) -> &'static str {
         if self.options.key.is_some() && !self.has_vendor_contract && !matches!(self.service, Service::PaymentMock) {
             "If the API does read it there, change --key to the name of that place."
@@ -235,9 +235,10 @@ impl Context<'_> {
     pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
         let place = self.repeated_ids.first()?;
         let could_id_be_key = match problem {
-            // The lab saw no idempotency key. At most it saw a task name, which the retry either kept or changed.
+            // The lab saw no idempotency key. At most it saw a task name such as `order_id`, which is not a key.
             Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName => true,
-            // The mock played an API without keys. If that was only the lab's default, the real API may have keys.
+            // The mock ignored keys. The real API may still have them, unless the user said otherwise with
+            // `--contract`.
             Problem::KeylessApi => self.options.has_default_contract,
             _ => false,
         };

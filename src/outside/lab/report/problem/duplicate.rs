@@ -44,10 +44,12 @@ impl Problem {
             Some(effects) => Self::of_known_request_pair(effects, judgement, live, options),
             None => Self::of_unknown_request_pair(judgement, live),
         };
-        let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::UnexplainedEffects);
-        // For example, the key is in the body, and the service reads only a header.
+
+        // A key is *misplaced* if the client sent it where the service does not look, such as in the body instead of a
+        // header. That is the better explanation, unless the API has no keys or there is no retry to blame.
         let is_key_misplaced = judgement.key_places.misplacement(judgement.protocol).is_some();
-        if could_key_help && is_key_misplaced { Self::MisplacedKey } else { problem }
+        let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::UnexplainedEffects);
+        if is_key_misplaced && could_key_help { Self::MisplacedKey } else { problem }
     }
 
     /// Explains a duplicate by the keys of the two requests that took effect.
@@ -77,10 +79,25 @@ impl Problem {
             };
         }
 
-        if !have_same_key {
-            if is_keyless_mock(live) && !are_copies {
+        // A mock can play an API that has no keys. The user can ask for that with `--contract`. If the user chose no
+        // contract, it is a side effect of `--at-most-once`, the option for testing clients of such APIs.
+        if is_keyless_mock(live) {
+            // The repeated key would have prevented the duplicate, but for that side effect.
+            if have_same_key && options.at_most_once && options.has_default_contract {
+                return Self::KeysTurnedOff;
+            }
+            // The client resent its request, which is never safe with such an API.
+            if !are_copies {
                 return Self::KeylessApi;
             }
+            // The client did all that it could: it sent one request, with a key.
+            if have_same_key {
+                return Self::CopiedToKeylessApi;
+            }
+        }
+
+        // Without a repeated key, no service could have recognised the second request.
+        if !have_same_key {
             return match (first.key, second.key) {
                 (None, None) if are_copies => Self::CopiedWithoutKey,
                 (None, _) | (_, None) => Self::NoKey,
@@ -89,13 +106,6 @@ impl Problem {
         }
 
         // Both requests had the same key, so the service is to blame.
-        if is_keyless_mock(live) {
-            // With the default contract, the mock ignores keys only because of `--at-most-once`.
-            if options.at_most_once && options.has_default_contract {
-                return Self::KeysTurnedOff;
-            }
-            return if are_copies { Self::CopiedToKeylessApi } else { Self::KeylessApi };
-        }
         let has_service_failed = fault_of(live, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
         if were_simultaneous {
             Self::KeyNotLocked

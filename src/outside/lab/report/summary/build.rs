@@ -2,19 +2,12 @@
 //!
 //! For example, the run's result says "2 charges", and the engine's [`Judgement`] has the evidence: the retry had a new
 //! key. This file combines the two in a [`RunSummary`], and adds the advice to pin the key.
-//!
-//! The summary does not know in advance how it will be judged:
-//!
-//! - As a *table row*: `--faults` makes one run per fault, and prints a table. There, a duplicate always fails.
-//! - As a *single run*: its scenario file may expect an outcome, even a duplicate. Only that outcome then passes.
-//!
-//! If the client is a *test suite*, neither applies. The result of the whole suite then replaces that of the run.
 
 use retryscope_core::model::Text;
 use retryscope_core::trace::Report;
 
 use super::{COMPLETION_UNCHECKED, ExpectationSource, ExpectedEffects, RunSummary, Sources, UncheckedCompletion};
-use crate::evidence::{Assessment, Expectation};
+use crate::evidence::Expectation;
 use crate::lab::engine::{Baseline, Engine, Judgement, Shortfall};
 use crate::lab::report::advice::Context;
 use crate::lab::report::problem::Problem;
@@ -73,9 +66,8 @@ impl RunSummary {
 
     fn copy_evidence(&mut self, judgement: &Judgement) {
         let Judgement { assessment, shortfall, .. } = judgement;
-        // A source says whether something was observed, or only inferred.
-        let Assessment { identity: tasks_source, effects: effects_source, .. } = *assessment;
-        self.evidence = Some(Sources { tasks: tasks_source, effects: effects_source });
+        // Say whether the identity of each task, and the number of effects, were observed or only inferred.
+        self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
         self.doubts = assessment.doubts.iter().copied().collect();
         self.untested_tasks.clone_from(&judgement.untested_tasks);
         self.uncounted_tasks.clone_from(&judgement.uncounted_tasks);
@@ -93,7 +85,8 @@ impl RunSummary {
         if self.result.trouble.is_some() {
             return;
         }
-        // The summary may end up in a table, so prepare advice whenever it would fail there.
+        // `--faults` prints a table with one run per fault. This run may become a row of that table, so prepare advice
+        // whenever it would fail there.
         if self.failure_as_table_row().is_some() {
             let problem = engine.inspect(|live, _| Problem::of(self, judgement, live, engine.options()));
             self.advice = problem.map(|problem| problem.advice(context));
@@ -106,12 +99,15 @@ impl RunSummary {
     /// this client can complete at all. So the run passes only for now, with a note. The `lab` command can then run the
     /// client again without a fault. If the client does not complete then either, this run fails after all.
     fn note_unchecked_completion(&mut self, engine: &Engine, context: &Context<'_>) {
+        // A run that fails anyway needs no second run. It may be judged as a table row, or as a single run against the
+        // outcome that its scenario file expects. Which applies is not known here, so it must fail both ways.
         let setup = engine.setup();
         let fails_as_table_row = self.failure_as_table_row().is_some();
         let fails_as_single_run = || self.failure(setup.scenario.expect.as_ref()).is_some();
         if fails_as_table_row && fails_as_single_run() {
             return;
         }
+        // If the client is a test suite, such as `pytest`, the result of the whole suite replaces that of this run.
         if engine.suite().is_active() {
             return;
         }

@@ -6,8 +6,8 @@
 //! | Setting | Change |
 //! |---|---|
 //! | A scenario's `expect` | The outcome must match, even if it is a duplicate. |
-//! | `--at-most-once` | A task may have no effect, but the client's report must be true, and a delay must be long enough to test the client. |
-//! | `--strict` | A task that no fault touched, a delay that provoked no retry, or a false report of failure also fails the run. |
+//! | `--at-most-once` | A task may have no effect. But a false report fails, and so does a delay that provoked no retry. |
+//! | `--strict` | A task that no fault touched fails. So do a false report of failure, and a delay that provoked no retry. |
 //!
 //! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
 //! passes with `--at-most-once`.
@@ -29,13 +29,12 @@ impl RunSummary {
     }
 
     pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        // Only one reason is returned. A duplicate is more serious than a defect, and `result_failure` reports it.
+        // Only one reason is returned. A duplicate is more serious than a defect, and is reported further down.
         let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
         if !is_unexpected_duplicate && let Some(defect) = self.request_facts.retry_defect() {
             return Some(defect.reason());
         }
-        // The engine has checked the rules of `--at-most-once`. A false report is a violation, and so is a delay that
-        // was too short.
+        // A *violation* is a failure that `--at-most-once` adds, such as a false report.
         if let Some(violation) = self.at_most_once_violation {
             return Some(format!("--at-most-once: {}", violation.reason()));
         }
@@ -43,9 +42,10 @@ impl RunSummary {
         let result_failure = match scenario_expect {
             // The outcome must match, even under `--at-most-once`.
             Some(expect) => self.result.failure(Some(expect)),
-            // `--at-most-once` has already accepted the number of effects, which may be zero.
+            // A run that passes `--at-most-once` is excused from having an effect.
             None if self.passes_at_most_once == Some(true) => None,
-            // Each task must have exactly one effect.
+            // Every other run is held to the default of one effect per task. That includes a run that has failed
+            // `--at-most-once`, for example with a duplicate, and so gets the usual message.
             None => self.result.failure(None),
         };
         if result_failure.is_some() {
@@ -54,15 +54,15 @@ impl RunSummary {
 
         // A *shortfall* is a reason why the run tested too little. For example, the fault may have hit only a login.
         if let Some(shortfall) = self.shortfall
-            && shortfall.may_have_missed_write()
+            && shortfall.may_leave_write_untested()
         {
             return Some(shortfall.reason());
         }
         self.strict_failure(scenario_expect)
     }
 
-    /// Records whether the run passes `--at-most-once`. If the user gave that option, this is called while the summary
-    /// is built.
+    /// Sets `passes_at_most_once`, while the summary is built. To pass, a run needs at most one effect per task, no
+    /// violation, and none of the ordinary problems, such as a defective retry.
     pub(super) fn judge_at_most_once(&mut self) {
         let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
         let has_allowed_verdict = match verdict {

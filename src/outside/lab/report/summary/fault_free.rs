@@ -7,8 +7,8 @@
 //! a lost request passes `--at-most-once`, but so would a client that always reports that. The steps are:
 //!
 //! 1. [`RunSummary::new`] lets the run pass for now, with a note, and `needs_fault_free_run` returns true.
-//! 2. The caller makes that run, and passes it to `apply_fault_free_run`.
-//! 3. The note is removed. If the client did not complete its task even then, the first run fails as untested.
+//! 2. The `lab` command makes that run, and passes it to `apply_fault_free_run`.
+//! 3. The note is removed. If the client did not complete its task even then, the run with the fault fails.
 
 use retryscope_core::model::Text;
 use retryscope_core::model::text::capital;
@@ -34,9 +34,11 @@ impl Engine {
         self.set_baseline(fault_free.baseline.clone());
 
         let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = fault_free.result;
+        // Even without a fault, a client may fail before it reaches its write.
         let has_passed =
-            verdict == Some(Verdict::ExactlyOnce) && !was_stopped_by_lab && !fault_free.fault_may_have_missed_write();
-        // Only the count of a run that passed shows how many effects the client intends.
+            verdict == Some(Verdict::ExactlyOnce) && !was_stopped_by_lab && !fault_free.write_may_be_untested();
+        // Only the count of a run that passed shows how many effects the client intends. The count of a failed run
+        // can only raise a doubt: if the current run has another count, its pass becomes "unknown".
         self.expect_unless_stated(if has_passed {
             Expectation::FaultFree(effects)
         } else {
@@ -60,7 +62,7 @@ impl RunSummary {
             return;
         }
 
-        // Record why the first run tested nothing.
+        // Record why the run with the fault tested nothing.
         let shortfall = Shortfall::FailsWithoutFault;
         self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
         self.shortfall = Some(shortfall);

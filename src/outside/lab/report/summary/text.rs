@@ -75,7 +75,7 @@ impl RunSummary {
             if let Some(defect) = self.request_facts.retry_defect() {
                 return defect.kind().label();
             }
-            if self.fault_may_have_missed_write() {
+            if self.write_may_be_untested() {
                 return "untested";
             }
         }

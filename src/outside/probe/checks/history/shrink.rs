@@ -3,6 +3,8 @@
 //! A *history* interleaves the requests of several operations, each under its own key. Its plan is a list of *steps*,
 //! and a *trial* holds the requests and responses of one run of it. For example, "send A, hang up on B, retry A, retry
 //! B" may shrink to "hang up on B, retry B", which shows that the hang-up causes the duplicate.
+//!
+//! Each `reproduce_*` method runs a new trial. If that trial shows the defect too, it replaces the stored trial.
 
 use std::time::{Duration, Instant};
 
@@ -28,7 +30,8 @@ impl Runner<'_> {
             return;
         }
 
-        // A defect that no other check has found may come from having several keys in use.
+        // A defect that no other check has found may come from having several keys in use. If one key overwrites
+        // another, a retry may run again, or get another operation's response.
         let is_only_in_history = !self.other_check_found(defect);
         let may_be_key_clash = matches!(defect, Defect::Duplicate | Defect::OtherResult | Defect::WrongReplay);
         if is_only_in_history && may_be_key_clash && self.reproduce_without_overlap(defect).await {
@@ -41,6 +44,7 @@ impl Runner<'_> {
         let failed_trial = &self.observations.trials_of(Check::History)[0];
         let trial_time = failed_trial.last().ended.saturating_sub(failed_trial.first().sent);
 
+        // For a duplicate that no other check has found, first try the steps of the suspect operation alone.
         let mut steps = self.planned_history();
         let suspect = self.suspect_operation(failed_trial, &steps);
         if is_only_in_history

@@ -23,27 +23,16 @@ impl Diagnosis<'_> {
         // An unknown pattern contradicts no cause.
         let Some(pattern) = self.repeats else { return true };
         match cause {
-            // If the service ignores the key, every repeat runs. The repeats get the orders 2, 3, 4, 5.
+            // If the service ignored the key, every repeat would run: after order 1, they would get 2, 3, 4, 5. The
+            // second pattern allows for repeats that were turned away while another was still running.
             Cause::KeyIgnored => matches!(pattern, RepeatPattern::AllRun | RepeatPattern::AllRunUnlessLocked),
-            // If each replay deletes the key, every second repeat runs. The repeats get the orders 1, 2, 2, 3, 3.
+            // If each replay deleted the key, every second repeat would run: after order 1, they would get 1, 2, 2, 3.
             Cause::ReplayDeletesKey => pattern == RepeatPattern::SomeKeepRunning,
-            // If the service makes an order even when it replays a response, at least one repeat runs.
+            // If the service made an order even when it replays a response, at least one repeat would run.
             Cause::HandlerRunsOnReplay => pattern != RepeatPattern::NoneRuns,
-            // These causes blame a special event, such as a race, a hang-up or a restart. The event explains a
-            // duplicate only if the service recognises plain repeats. Either no repeat runs, or each worker process of
-            // the service runs the order once and recognises it from then on.
-            Cause::ClaimNotAtomic
-            | Cause::ClaimOrRefusal
-            | Cause::GapInLock
-            | Cause::HangUpReleasesKey
-            | Cause::IncompleteBody
-            | Cause::ErrorReleasesKey
-            | Cause::VolatileFingerprint
-            | Cause::RawFingerprint
-            | Cause::KeysHeldInMemory
-            | Cause::RefusalFreesOrOverwritesKey
-                if defect == Defect::Duplicate =>
-            {
+            // If the duplicate needed a special event, such as a restart, the service would recognise plain repeats.
+            // At worst, each of its worker processes would run the order once, and recognise it from then on.
+            _ if defect == Defect::Duplicate && cause.blames_special_event() => {
                 matches!(pattern, RepeatPattern::NoneRuns | RepeatPattern::OncePerWorker)
             }
             _ => true,
@@ -54,25 +43,24 @@ impl Diagnosis<'_> {
         let Some(trial) = self.failed_trial(check) else { return false };
         let last_request = trial.last();
         match cause {
-            // The service refuses one request with "409, in progress", and frees the key by mistake. The damage shows
-            // in a later request, so the error response can be anywhere in the trial.
+            // If a refusal such as "409, in progress" had freed the key, the trial would contain an error response.
             Cause::RefusalFreesOrOverwritesKey => {
                 trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success())
             }
-            // The service refuses the trial's last request with "409, already done", but makes an order anyway.
+            // If the service made an order while refusing the last request, that request would have got a refusal.
             Cause::HandlerRunsOnRefusal => last_request.is_refused(),
-            // The service mistakes a retry for another request, because a header or the order of the JSON fields has
-            // changed. A retry that got no response is no evidence of that mistake.
+            // A *fingerprint* is the hash by which a service compares requests. If a changed header or reordered JSON
+            // had changed that hash, the retry would still have got some response.
             Cause::VolatileFingerprint | Cause::RawFingerprint => last_request.reply().is_some(),
-            // A second or restarted instance does not know the key, so it runs the retry. The probe then sees a second
-            // order, or a result that differs from the first.
+            // If a restart had erased the key, the retry would have made a second order, or got a different result.
             Cause::KeysHeldInMemory => matches!(defect, Defect::Duplicate | Defect::OtherResult),
-            // The service has stored only part of its response, so the retry gets a different result.
-            Cause::ResponseIncomplete if defect == Defect::OtherResult => true,
-            // The same mistake can give the retry an error response. The error is evidence only in the `replay` check,
-            // which retries at once. After a wait or a restart, an expired login could have caused the error.
-            Cause::ResponseIncomplete => check == Check::Replay && last_request.reply().is_some(),
-            // The service recognises repeats by their payload, so a different payload must get an order of its own.
+            // If the service had stored only part of its response, the retry would get a different result or an error.
+            // An error is evidence only in the `replay` check, which retries at once. After a wait or a restart, an
+            // expired login could have caused the error.
+            Cause::ResponseIncomplete => {
+                defect == Defect::OtherResult || (check == Check::Replay && last_request.reply().is_some())
+            }
+            // If the service recognised repeats by their payload, different payloads would get different orders.
             Cause::KeyedByPayload => !self.different_payloads_got_same_order(),
             _ => true,
         }
