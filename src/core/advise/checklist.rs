@@ -119,7 +119,7 @@ fn record_precautions(run: &RunSpec) -> Vec<String> {
 /// Whether the harness can send the operation again without making a new key for each attempt.
 fn harness_may_resend_key(run: &RunSpec) -> bool {
     let strategy = &run.settings().strategy;
-    // A pinned key with a lifetime of zero is sent once: its record blocks a resend after a timeout.
+    // If a pinned key is set to be sent only once, its record blocks a resend after a timeout.
     if strategy.key == KeyPolicy::PerAttempt || run.key().pin().is_some_and(Pin::sends_once) {
         return false;
     }

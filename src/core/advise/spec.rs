@@ -48,7 +48,7 @@ pub(super) fn ready_for_fault_injection(spec: &RunSpec) -> RunSpec {
 }
 
 /// The current policy under the fault that the user's scenario file states.
-pub(super) fn with_stated_fault(spec: &RunSpec) -> RunSpec {
+fn with_stated_fault(spec: &RunSpec) -> RunSpec {
     ready_for_fault_injection(spec).with_fault(spec.base_scenario().fault.clone())
 }
 
@@ -78,8 +78,7 @@ impl SpecAdvice {
         let mut outcomes = sweep::check(&input, &bounds(spec.settings()), stop, progress);
         add_failure_under_stated_fault(&mut outcomes, &with_stated_fault(spec));
 
-        let closest_scenario = spec.to_scenario();
-        let scenario = without_fault(&closest_scenario);
+        let scenario = without_fault(&spec.to_scenario());
         // `Remedy::Unneeded` is a placeholder here. If the policy is unsafe, `with_fix` replaces it.
         Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: Remedy::Unneeded, meanwhile: None })
     }
@@ -138,7 +137,7 @@ impl SpecAdvice {
     /// The smallest failing run, if the policy is not safe.
     /// Each call rebuilds that run from the results of the search.
     pub fn failure(&self) -> Option<Failure> {
-        sweep::rebuild_failure(&ready_for_fault_injection(&self.spec), &self.bounds(), &self.results.now)
+        sweep::rebuild_failure(&self.searched_spec(), &self.bounds(), &self.results.now)
     }
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
@@ -146,7 +145,8 @@ impl SpecAdvice {
         let check_criteria = &DUPLICATE_OR_FALSE_REPORT;
         let extra_runs = self.extra_runs();
 
-        // A policy can fail the check without doing harm, if the service rejects all its requests.
+        // A policy can fail the check without doing harm, if the service rejects all its requests. The search does
+        // not record that case as a failure.
         let shown_failure = self.failure().or_else(|| extra_runs.failure_if_always_rejected(check_criteria));
         extra_runs.judge_assumptions(&with_stated_fault(&self.spec), check_criteria, shown_failure.as_ref())
     }
@@ -160,14 +160,18 @@ impl SpecAdvice {
         self.counterexample().unwrap_or(faultless)
     }
 
+    /// The spec into which the safety check has injected its faults.
+    pub(super) fn searched_spec(&self) -> RunSpec {
+        ready_for_fault_injection(&self.spec)
+    }
+
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
-        self.extra_runs.get_or_init(|| ExtraRuns::of(&ready_for_fault_injection(&self.spec), &self.bounds()))
+        self.extra_runs.get_or_init(|| ExtraRuns::of(&self.searched_spec(), &self.bounds()))
     }
 
     /// The run to save and to check in CI: the fixed client, or else the current policy.
     pub fn recommended(&self) -> RunSpec {
-        let policy =
-            if self.has_tried_fix() { recipe::fixed_client(&self.spec) } else { ready_for_fault_injection(&self.spec) };
+        let policy = if self.has_tried_fix() { recipe::fixed_client(&self.spec) } else { self.searched_spec() };
         if self.results.is_recommendation_safe() {
             return policy;
         }
@@ -185,6 +189,8 @@ impl SpecAdvice {
     /// The `Scenario` that comes closest to [`Self::recommended`], without that run's fault.
     pub fn recommended_scenario(&self) -> Scenario {
         let recommended = faultless(&self.recommended());
+        // A fixed client relies on a record, which a `Scenario` lacks. `closest_scenario` imitates the record by giving
+        // every retry the first arguments.
         if self.has_tried_fix() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
     }
 }
@@ -234,7 +240,7 @@ fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec)
     // failures may have counted it already.
     if results.shown_failure().is_none() {
         results.plans += 1;
-        results.count_forbidden_plan();
+        results.count_failing_plan();
     }
     results.set_shown_failure(file_plan, outcome);
 }

@@ -1,8 +1,10 @@
 //! Finds the fix for one run that went wrong.
 //!
-//! [`Changes`] is the full recommendation for the run's client and service, and a `FixChange` is one item of it. One
-//! run seldom needs every item. This module simulates the run again to learn which items *correct* it, which means that
-//! the outcome becomes right, or an honest unknown.
+//! [`Changes::for_stated_fault`] takes the run with the fault that its scenario file states. It recommends every part
+//! of the recipe that the client lacks, and improvements to the service. Each item is a `FixChange`.
+//!
+//! One run seldom needs every item. This module simulates the run again to learn which items *correct* it, which means
+//! that the outcome becomes right, or an honest unknown.
 //!
 //! For example, a client retries after a lost response, and its service ignores keys. The client also has a cache that
 //! mistakes equal arguments for the same operation. The [`RunFix`] sorts the recommendation into three lists:
@@ -42,12 +44,12 @@ pub struct RunFix {
     /// The other changes in `spec`. This run does not need them, but other faults would.
     pub further: Vec<String>,
     /// A closing remark. For a fix of the client alone, it is about keys: "The service already honours keys." If the
-    /// service has to change, it is about the client's limits: "The client cannot fix this alone."
+    /// service has to change, it names a stopgap for the client, or says "The client cannot fix this alone."
     pub closing_remark: &'static str,
     /// The changes that `spec` leaves out, because the client corrects this run alone. For example, the client sends
     /// once for now. Later, the service can store keys, and then the client can resend.
     pub postponed: Vec<String>,
-    /// Whether the service has to change, because the client cannot correct this run alone.
+    /// Whether the service has to change, because the client's recommended changes do not correct this run.
     pub changes_service: bool,
 }
 
@@ -76,7 +78,7 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
         closing_remark: if client_is_enough {
             describe_key_support(&recommended)
         } else {
-            describe_client_limit(run, &recommended)
+            describe_stopgap(run, &recommended)
         },
         postponed: sentences(postponed),
         changes_service: !client_is_enough,
@@ -84,8 +86,8 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     })
 }
 
-/// The run with the client that [`Changes::to_pass_safety_check`] recommends. This function is cheaper, because it does
-/// not work out the service's changes.
+/// The run with its client changed to follow the recipe under every fault that `explore` tries. The service stays as
+/// it is.
 pub(crate) fn with_client_following_recipe(run: &RunSpec) -> RunSpec {
     with_fix(run, &client::recipe_for_all_faults(run).into_iter().map(FixChange::Client).collect::<Vec<_>>())
 }
@@ -125,7 +127,8 @@ fn split_by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<F
 /// The index of a change that corrects the run on its own.
 fn best_single_change(run: &RunSpec, changes: &[FixChange]) -> Option<usize> {
     let is_enough = |change: &FixChange| is_corrected_by(run, &[*change]);
-    // If the client already sends one key on every attempt, adding a record is the most work, so prefer another change.
+    // A client that sends one key on every attempt lacks only the record of a pinned key. Adding a record is more work
+    // than the other changes, so try the others first.
     if client::sends_stable_keys(run) {
         let add_record = FixChange::Client(ClientChange::PinKey);
         if let Some(index) = changes.iter().position(|change| *change != add_record && is_enough(change)) {
@@ -143,8 +146,9 @@ fn describe_key_support(recommended: &Changes) -> &'static str {
     }
 }
 
-/// What the client could do without the changes to the service.
-fn describe_client_limit(run: &RunSpec, recommended: &Changes) -> &'static str {
+/// The closing remark if the service has to change. The client may have a stopgap that is not among its recommended
+/// changes: waiting longer, or sending only once.
+fn describe_stopgap(run: &RunSpec, recommended: &Changes) -> &'static str {
     let sending_once: Vec<FixChange> =
         client::recipe_for_sending_once(run).into_iter().map(FixChange::Client).collect();
     if longer_timeout_is_enough(run, recommended) {

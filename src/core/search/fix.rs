@@ -106,7 +106,7 @@ impl SweepResult {
         self.too_long += 1;
     }
 
-    pub(crate) const fn count_forbidden_plan(&mut self) {
+    pub(crate) const fn count_failing_plan(&mut self) {
         self.wrongs += 1;
     }
 
@@ -221,7 +221,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
 
         let forbidden = agent_outcomes().filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));
         let Some(outcome) = forbidden else { return ControlFlow::Continue(()) };
-        swept.count_forbidden_plan();
+        swept.count_failing_plan();
 
         let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
         if swept.shown_failure().is_none_or(|(shown, kind)| sort_key(plan, outcome) < sort_key(shown, *kind)) {

@@ -13,6 +13,7 @@
 //! A late message or a *pause* (a backoff with jitter) has a *random delay*, with too many lengths to try each. But
 //! only the order of events matters. If a request takes 40 s to 2 h and the lookup comes at 60 s, all lengths below
 //! 60 s may share one branch. It is simulated once, at its mean length, and weighted by the probability of its range.
+//! A later fault adds events, such as a timeout at 50 s, so a range may be split again further down the tree.
 //!
 //! Three shortcuts keep the tree small. [`Odds::error`] is the total weight of the leaves that they affect.
 //!
@@ -123,7 +124,7 @@ pub(super) fn odds_within_work_limit(
     most_precise.map(Ok)
 }
 
-/// The pruning thresholds that are tried before the caller's own, so that an early end still has a result.
+/// The pruning thresholds that are tried before the requested `cut`, so that an early end still has a result.
 const ROUGH_CUTS: [f64; 4] = [1e-4, 1e-6, 1e-8, 1e-10];
 
 /// Refinement stops above this many events, since the next step costs about ten times more. A typical run has 20
@@ -172,8 +173,7 @@ struct Branch {
     /// How many calls, from the first, have been given a fault or no fault. Later calls run without one for now.
     decided_calls: u32,
     decided_lookups: u32,
-    /// The random delay whose range may still be split. Before each run, the mean of the range is written into the
-    /// plan. That adds the pause or the late message to the plan, or overwrites its length from an earlier run.
+    /// The latest random delay, whose range may still be split. `None` if the branch has had no random delay.
     delay: Option<RandomDelay>,
     /// The product of the probabilities of all choices so far, except the range of `delay`, which may still shrink.
     /// If 10 % of requests are late and the range covers half of those, this is 0.1, and [`Self::probability`] is 0.05.
@@ -192,12 +192,12 @@ impl Branch {
         self.probability_of_fixed_choices * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
     }
 
-    /// Shortcut 3: stops splitting the branch's random delay, if it has one. The delay's range becomes a fixed choice.
-    fn freeze_delay(self, plan: &mut FaultPlan, chances: &Chances) -> Self {
-        let Some(delay) = self.delay else { return self };
-        // The branch is about to forget this delay, so the plan must hold its final length.
-        delay.write_mean_into(plan);
-        Self { delay: None, probability_of_fixed_choices: self.probability(chances), is_exact: false, ..self }
+    /// This branch after a further random delay.
+    fn with_new_delay(self, new: RandomDelay, plan: &mut FaultPlan, chances: &Chances) -> Self {
+        let Some(earlier) = self.delay else { return Self { delay: Some(new), ..self } };
+        // Shortcut 3: freeze the earlier delay at its mean. Its range becomes a fixed choice.
+        earlier.write_mean_into(plan);
+        Self { delay: Some(new), probability_of_fixed_choices: self.probability(chances), is_exact: false, ..self }
     }
 
     const fn has_decided(self, target: Target) -> bool {
@@ -220,7 +220,7 @@ enum Choice {
 ///
 /// ```text
 /// visit                        splits the branch's random delay into ranges, and for each range calls:
-/// └─ simulate_and_descend      runs the plan, and finds the next random choice
+/// └─ simulate_and_descend      writes that delay into the plan, runs the plan, and finds the next random choice
 ///    ├─ visit_each_option      calls `visit` with a pause as the random delay, or with each fault of a message
 ///    └─ add_leaf               if the branch is pruned, or no choice is left
 /// ```
@@ -253,8 +253,6 @@ impl Tree<'_> {
             return self.simulate_and_descend(plan, Branch { is_exact: false, ..branch });
         }
 
-        // Every level splits the range again, because a new fault causes new events. For example, a lost retry adds a
-        // timeout, and the late request can arrive before or after that timeout.
         for range in self.split_by_event_order(plan, delay) {
             let narrowed = RandomDelay { range, ..delay };
             self.simulate_and_descend(plan, Branch { delay: Some(narrowed), ..branch });
@@ -263,6 +261,7 @@ impl Tree<'_> {
 
     fn simulate_and_descend(&mut self, plan: &mut FaultPlan, branch: Branch) {
         if let Some(delay) = branch.delay {
+            // This adds the pause or the late message to the plan, or updates its length if it is there already.
             delay.write_mean_into(plan);
         }
         self.events.clear();
@@ -291,7 +290,7 @@ impl Tree<'_> {
                 let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };
                 let delay = RandomDelay::new(source, pause.shortest, pause.longest);
                 self.visit(plan, Branch { delay: Some(delay), ..branch });
-                // Remove that pause again.
+                // In that visit, `simulate_and_descend` added the pause to the plan. Other branches must not see it.
                 plan.pauses.clear();
             }
             Choice::FaultOf(target) => self.visit_each_fault(plan, branch, target),
@@ -365,10 +364,10 @@ impl Tree<'_> {
             }
             // The delay can have any length between these limits, such as 40 s and 2 h.
             Lateness::Tail { from, to } => {
-                let branch = branch.freeze_delay(plan, chances);
                 let delay = RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to);
-                // As the branch's random delay, the fault is written into the plan before each run.
-                self.visit(plan, Branch { delay: Some(delay), ..branch });
+                let branch = branch.with_new_delay(delay, plan, chances);
+                // `simulate_and_descend` adds this fault to the plan, once a range is chosen.
+                self.visit(plan, branch);
             }
         }
     }

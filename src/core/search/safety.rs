@@ -8,10 +8,17 @@
 //! | `Crash` | The agent crashes after its charge, and restarts. | The key was not stored. |
 //! | `Exhaustion` | Every attempt fails. | The agent reports "completed" anyway. |
 //! | `OrdinaryEvent` | An everyday error from a fixed list, such as a 500 after the charge | The agent reports "failed". |
-//! | `Witness` | Something that the policy assumes is false. | Two overlapping requests both charge. |
 //!
-//! Some witnesses have a more specific trigger. For example, a hashed key assumes that every retry has the same
-//! arguments. The witness that rewords the retry has the trigger `Rewording`.
+//! The remaining extra runs are *witnesses*. A witness breaks one assumption of the policy, to show the harm:
+//!
+//! | [`Trigger`] | The assumption that the run breaks |
+//! |---|---|
+//! | `Rewording` | A hashed key stays the same, because the model never rewords its retry. |
+//! | `SecondOperation` | A hashed key is unique, because no other operation has the same arguments. |
+//! | `ServiceCrash` | The service never crashes between storing the key and the effect. |
+//! | `LateRestart` | The agent restarts before the service forgets its key. |
+//! | `LateRequests` | Every request arrives before a person looks in the ledger. |
+//! | `Witness` | Any other assumption, such as that two requests never overlap |
 //!
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
@@ -47,6 +54,7 @@ pub struct Failure {
     /// The same run as a `RunSpec`, which can also hold a pinned key. `scenario` remains because it is released.
     spec: RunSpec,
     /// Whether the agent reports "completed" after one effect with the wrong arguments, such as another amount.
+    /// [`assumed::harm_of`] has a separate wording for that harm.
     effect_has_wrong_arguments: bool,
 }
 
@@ -272,8 +280,8 @@ impl ExtraRuns {
         worst_of(self.runs.iter().filter(|extra| extra.trigger == Trigger::Exhaustion))
     }
 
-    /// Finds a run that ends in a duplicate or a false report that `forbid` lists. Prefers a failure that the client
-    /// can prevent to a failure that only the service can prevent.
+    /// Finds a run that ends in a duplicate or a false report, if `forbid` lists that outcome. Prefers a failure that
+    /// the client can prevent to a failure that only the service can prevent.
     ///
     /// `forbid` may also list an honest report, such as "unknown". Those entries are ignored here, because no policy
     /// can succeed in a run in which every attempt fails.

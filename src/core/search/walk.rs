@@ -59,7 +59,7 @@ pub(super) fn every_plan_while(
     while let Some((node, result)) = walk.visit_top_of(&mut stack) {
         match result {
             NodeResult::Distinct(tally) => {
-                let flow = visit(&node.plan, &tally, &walk.events);
+                let flow = visit(&node.plan, &tally, &walk.node_events);
                 if flow.is_break() {
                     break;
                 }
@@ -104,7 +104,7 @@ pub(super) struct Walk<'a> {
     /// Finds the delays at which the order of events changes.
     sweep: Sweep,
     /// The run of the node that was visited last.
-    pub(super) events: Vec<Event>,
+    pub(super) node_events: Vec<Event>,
     /// A buffer for the same run with one fault removed.
     events_without_fault: Vec<Event>,
     /// Polled for cancellation within a visit, which can take thousands of runs.
@@ -122,7 +122,7 @@ impl<'a> Walk<'a> {
             bounds,
             simulator: Simulator::default(),
             sweep: Sweep::default(),
-            events: Vec::new(),
+            node_events: Vec::new(),
             events_without_fault: Vec::new(),
             is_cancelled,
         }
@@ -139,16 +139,16 @@ impl<'a> Walk<'a> {
 
     /// Simulates a node, and appends a child for each decision that can come next.
     pub(super) fn visit(&mut self, node: &Node, children: &mut Vec<Node>) -> NodeResult {
-        self.events.clear();
+        self.node_events.clear();
         let seed = self.participants.scenario.seed;
-        if self.simulator.run_under(self.participants, &node.plan, seed, &mut self.events).is_err() {
+        if self.simulator.run_under(self.participants, &node.plan, seed, &mut self.node_events).is_err() {
             return NodeResult::TooLong;
         }
 
         // The length of a pause shifts every later event. While that length is undecided, faults and arrivals are
         // decided only up to the start of the pause.
         let pause = self.next_pause_to_decide(node);
-        let end_index = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
+        let end_index = pause.map_or(self.node_events.len(), |pause| pause.event_index as usize);
         let result = self.classify(node, pause);
 
         if node.plan.len() < self.bounds.faults as usize {
@@ -173,7 +173,7 @@ impl<'a> Walk<'a> {
         if undecided_pause.is_some() || node.has_unfinished_outage() || !node.undecided_delays.is_empty() {
             NodeResult::Undecided
         } else if self.every_fault_matters(&node.plan) {
-            NodeResult::Distinct(Tally::of(&self.events))
+            NodeResult::Distinct(Tally::of(&self.node_events))
         } else {
             NodeResult::Redundant
         }
@@ -208,13 +208,13 @@ impl<'a> Walk<'a> {
             self.events_without_fault.clear();
             let result = self.simulator.run_under(self.participants, &reduced, seed, &mut self.events_without_fault);
             // If the run has too many events without the fault, it differs too.
-            result.is_err() || self.events_without_fault != self.events
+            result.is_err() || self.events_without_fault != self.node_events
         })
     }
 
     /// Adds a child for each fault on each message that is sent after the last decision and before event `end_index`.
     fn branch_on_faults(&self, node: &Node, end_index: usize, children: &mut Vec<Node>) {
-        for target in node.frontier.later_targets(&self.events[..end_index]) {
+        for target in node.frontier.later_targets(&self.node_events[..end_index]) {
             if target.has_fault_in(&node.plan) || target.number() > self.bounds.calls {
                 continue;
             }

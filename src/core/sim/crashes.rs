@@ -15,7 +15,7 @@ use crate::trace::{EventKind, Recorder};
 
 impl<'a, R: Recorder> Run<'a, R> {
     /// The crash that `agent-restarts` adds to the one in the agent's strategy. Either can come first.
-    fn additional_restart(&self, agent: AgentId) -> Option<&'a Crash> {
+    fn additional_crash(&self, agent: AgentId) -> Option<&'a Crash> {
         // `rules` holds the run's circumstances, and its pinned or hashed keys. It is `None` if there are none.
         self.rules?.for_agent(agent).additional_restart
     }
@@ -25,18 +25,19 @@ impl<'a, R: Recorder> Run<'a, R> {
     pub(super) fn schedule_additional_restarts(&mut self) {
         let agent_count = 1 + self.participants.others().len();
         for id in (0..=u8::MAX).map(AgentId).take(agent_count) {
-            let Some(crash) = self.additional_restart(id) else { continue };
+            let Some(crash) = self.additional_crash(id) else { continue };
             // The simulator works on one *current* agent at a time, and *parks* the others in a list.
             let agent = if id == self.agent_id { &mut self.agent } else { &mut self.state.agents[id.index()] };
             agent.crashes_at = agent.crashes_at.min(Time::ZERO + crash.at);
             agent.wakes_at = agent.wakes_at.min(agent.crashes_at);
         }
+        // A parked agent may now wake earlier, so refresh the cached timer.
         self.parked_timer = self.earliest_parked_timer();
     }
 
     /// The crash that the current agent is having, or resuming from.
     fn current_crash(&self) -> Option<&'a Crash> {
-        if let Some(crash) = self.additional_restart(self.agent_id) {
+        if let Some(crash) = self.additional_crash(self.agent_id) {
             let downtime = Time::ZERO + crash.at..=Time::ZERO + crash.ends_at();
             if downtime.contains(&self.now) {
                 return Some(crash);
@@ -53,7 +54,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     #[cold]
     fn next_crash_that(&self, is_relevant: fn(&Crash) -> bool) -> Time {
-        let crashes = self.agent_spec.strategy.crash.iter().chain(self.additional_restart(self.agent_id));
+        let crashes = self.agent_spec.strategy.crash.iter().chain(self.additional_crash(self.agent_id));
         let times = crashes.filter(|crash| is_relevant(crash)).map(|crash| Time::ZERO + crash.at);
         times.filter(|at| *at > self.now).min().unwrap_or(Agent::NEVER)
     }
@@ -65,6 +66,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         // A response at 00:04 is handled before a crash at 00:04, so the agent can report while that crash is due.
         let is_due_now = self.agent.crashes_at <= self.now;
         if is_due_now && self.current_crash().is_some_and(loses_progress) {
+            // Leave that crash scheduled.
             return;
         }
         self.agent.crashes_at = self.next_crash_that(loses_progress);

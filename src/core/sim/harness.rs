@@ -87,7 +87,7 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     /// The key of the next attempt, as the strategy's `key` field describes it. That field cannot describe the keys
-    /// `pinned` and `hashed`, which are made elsewhere.
+    /// `pinned` and `hashed`, which `start_attempt_with_rules` handles.
     #[inline]
     pub(super) fn key_of_strategy(&self) -> Option<Key> {
         let AgentSpec { strategy, args, .. } = *self.agent_spec;
@@ -261,11 +261,12 @@ impl<R: Recorder> Run<'_, R> {
         let Agent { attempt, args, key, first_attempt_at, .. } = self.agent;
         // A look-alike is a charge with, for example, the same customer and amount. All arguments that look alike
         // share one number, their `class`.
-        let look_alike = |since| Some(LookupQuery::LookAlike { class: self.args_classes.of(args).look_alike, since });
+        let look_alike_query =
+            |since| Some(LookupQuery::LookAlike { class: self.args_classes.of(args).look_alike, since });
         let query = match self.agent_spec.strategy.verify {
             Verify::None => return self.retry_or_give_up(),
-            Verify::LookAlike => look_alike(None),
-            Verify::LookAlikeSince => look_alike(Some(first_attempt_at)),
+            Verify::LookAlike => look_alike_query(None),
+            Verify::LookAlikeSince => look_alike_query(Some(first_attempt_at)),
             // An attempt without a key leaves nothing to look up.
             Verify::ByKey => key.map(LookupQuery::Key),
         };

@@ -13,9 +13,6 @@
 //! A request first goes through `admit`, which may refuse it, replay a response, or make it wait. Otherwise it goes on
 //! to `commit`, `store_result` and `send_response`.
 //!
-//! `request` is one message. If the network copies it, the copies share a `call` number, and the key and arguments in
-//! `sent`. The run's `rules` hold its circumstances, if it has any.
-//!
 //! The lab also uses this service, as the mock that real clients talk to.
 
 use super::Run;
@@ -40,6 +37,8 @@ enum Admission {
 
 impl<R: Recorder> Run<'_, R> {
     /// Handles a request: checks its key, commits its charge, and responds.
+    ///
+    /// `request` is one message. If the network copies it, the copies share a `call` number, a key and arguments.
     ///
     /// A request can come here more than once. If it was *held* behind an earlier request with its key, it is checked
     /// again. If it has finished its processing time, it has passed the checks, and only the commit is left.
@@ -71,6 +70,7 @@ impl<R: Recorder> Run<'_, R> {
         if self.reject_if_unavailable(agent, request, sent, outcome) {
             return Admission::EndedWithoutCharge;
         }
+        // `rules` holds the run's circumstances, if it has any.
         if self.rules.is_some_and(|rules| rules.rejects_requests) {
             self.refuse(agent, request, call, PAYMENT_REQUIRED);
             return Admission::EndedWithoutCharge;

@@ -65,14 +65,14 @@ fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Optio
     None
 }
 
-/// The policy that fails under the fewest combinations of faults.
+/// The last resort if no policy is safe: the policy that fails under the fewest combinations of faults.
 pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fix> {
     let bounds = bounds(scenario);
     // Give the service's work a duration, so that the search can find a race between two requests with one key.
     let mut scenario = with_time_for_requests_to_overlap(scenario);
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
-    // The search injects two faults, so a policy with three attempts may never have run out of them. If it does run
-    // out, the only truthful report is "unknown".
+    // The search may not have tested what the policy reports after its last attempt fails, because two faults cannot
+    // use up three attempts. Choose the only truthful report, which is "unknown" (`Escalate`).
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
     let results = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
     Some(with_strategy_name(Fix { strategy: scenario.strategy, swept: results }))
@@ -139,10 +139,14 @@ fn is_acceptable(original: &Scenario, changed: &Scenario, wanted: Wanted) -> boo
         return false;
     }
 
-    // Changing how tasks are restarted is harder than adding a look-alike lookup. A restart shows in one of two
-    // fields: `crash` if the agent itself restarts, and `others` if a queue hands the task to an extra agent.
-    let changes_restarts = changed.others != original.others || changed.strategy.crash != original.strategy.crash;
-    wanted == Wanted::AnyFix || !changes_restarts
+    match wanted {
+        Wanted::AnyFix => true,
+        // An alternative has to be easy, and changing how tasks are restarted is harder than adding the lookup.
+        Wanted::EasyAlternativeToLookAlike => {
+            // Either a queue hands the task to another agent (`others`), or the agent itself restarts (`crash`).
+            changed.others == original.others && changed.strategy.crash == original.strategy.crash
+        }
+    }
 }
 
 /// If the service ignores keys, its other key settings mean nothing. Assume the defaults for when it adds support.
@@ -155,18 +159,20 @@ fn with_default_key_handling(scenario: &Scenario) -> Scenario {
     scenario
 }
 
-/// An answer that gives all agents the first agent's policy. `None` if they share it already, or if any of them
-/// crashes.
+/// An answer that gives all agents the first agent's policy, if they do not share it already.
 fn shared_policy_answer(scenario: &Scenario) -> Option<Answer> {
+    // A crash is a field of the strategy, so sharing one strategy could also change which agents crash.
+    if scenario.all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some()) {
+        return None;
+    }
+
     // An agent without a `strategy` field uses the first agent's.
     let mut others = scenario.to_expanded_json()["others"].take();
     let mut had_own_strategy = false;
     for agent in others.as_array_mut()?.iter_mut().filter_map(Value::as_object_mut) {
         had_own_strategy |= agent.remove("strategy").is_some();
     }
-
-    let has_crash = scenario.all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some());
-    if !had_own_strategy || has_crash {
+    if !had_own_strategy {
         return None;
     }
     Some(Answer {
@@ -177,6 +183,7 @@ fn shared_policy_answer(scenario: &Scenario) -> Option<Answer> {
     })
 }
 
+/// Names the fixed strategy after the preset that it equals, or else "mended".
 fn with_strategy_name(fix: Fix) -> Fix {
     let name = preset_name_or(&fix.strategy, "mended");
     Fix { strategy: Strategy { name, ..fix.strategy }, ..fix }

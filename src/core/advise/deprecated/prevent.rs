@@ -13,7 +13,7 @@ use std::sync::atomic::AtomicBool;
 
 use super::policy_search;
 use crate::advise::spec::with_time_for_requests_to_overlap;
-use crate::advise::text::fix::describe_remaining_harm;
+use crate::advise::text::fix::reproduce_and_describe_harm;
 use crate::advise::{Answer, Remedy, bounds, changes, is_affordable};
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
@@ -156,7 +156,7 @@ impl Prevention {
 
     fn describe_other_faults(&self, scenario: &Scenario) -> String {
         let searched = RunSpec::from_scenario(with_time_for_requests_to_overlap(scenario));
-        if let Some(harm) = describe_remaining_harm(&searched, &self.swept) {
+        if let Some(harm) = reproduce_and_describe_harm(&searched, &self.swept) {
             return harm;
         }
         if self.is_safe() {

@@ -66,10 +66,10 @@ impl SpecAdvice {
             return vec![describe_safe_fix(&fixed_client, outcomes), self.not_tested_after_fix(changes, &fixed_client)];
         }
 
-        // The check may have reworded the retries. Try the same faults without the rewording first, because that gives
-        // a simpler example.
-        let remaining_harm = describe_remaining_harm(&without_rewording(&fixed_client), outcomes)
-            .or_else(|| describe_remaining_harm(&fixed_client, outcomes));
+        // The check may have made the model reword its retries. If the harm also occurs without a rewording, show
+        // that simpler example.
+        let remaining_harm = reproduce_and_describe_harm(&without_rewording(&fixed_client), outcomes)
+            .or_else(|| reproduce_and_describe_harm(&fixed_client, outcomes));
         // For example, "It escalates to a person even without faults."
         let problem_without_faults = outcomes.baseline_problem().map(str::to_owned);
         remaining_harm.into_iter().chain(problem_without_faults).collect()
@@ -81,14 +81,18 @@ impl SpecAdvice {
         let bounds = bounds(fixed_client.settings());
         let extra_runs = ExtraRuns::of(fixed_client, &bounds);
 
-        // The user's file may state a fault that the check never tries, such as an outage. If the fixed client survives
-        // that outage, the list says "outages beyond the file's own".
-        let survives_file_fault = changes.fixed_client_survives(self.spec());
-        let file_fault = if survives_file_fault { FileFault::Tested } else { FileFault::Ignored };
+        // The user's scenario file can state a fault that the check skips, such as an outage. Simulate that fault now.
+        let file_fault = if changes.fixed_client_survives(self.spec()) {
+            // The fix works for this outage, so list only other outages as untested.
+            FileFault::Tested
+        } else {
+            // The list must not suggest that the fix covers this outage, so list all outages.
+            FileFault::Ignored
+        };
 
-        // `coverage` reads the file's fault from the spec, but `fixed_client` comes without it, so put it back.
-        let fixed_file = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
-        format!("Not tested: {}.", coverage::untested_given_file_fault(file_fault, &fixed_file, &bounds, &extra_runs))
+        let client_with_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
+        let untested = coverage::untested_given_file_fault(file_fault, &client_with_fault, &bounds, &extra_runs);
+        format!("Not tested: {untested}.")
     }
 
     /// A warning to print above the recipe's four steps, if the step "resend" is unsafe with today's service.
@@ -111,9 +115,9 @@ fn describe_safe_fix(fixed_client: &RunSpec, outcomes: &SweepResult) -> String {
     format!("With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{caveats}")
 }
 
-/// The harm that a policy can still do, with an example. It simulates the failure in `outcomes` again, on `run`. `None`
-/// if there is no failure, or if it does not recur.
-pub(in crate::advise) fn describe_remaining_harm(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
+/// Simulates the failure in `outcomes` again, on `run`, and says "It can still …". `None` if there is no failure, or if
+/// the failure does not recur.
+pub(in crate::advise) fn reproduce_and_describe_harm(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
     let failure = sweep::rebuild_failure(run, &bounds(run.settings()), outcomes)?;
 
     // The network can copy a client's only request. "It can still …" would then suggest that sending once does not

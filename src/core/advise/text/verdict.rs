@@ -2,7 +2,7 @@
 //!
 //! | Verdict | Its lines, in order |
 //! |---|---|
-//! | Safe | "Safe, if …", the meaning of "safe", perhaps a better strategy, "Not tested: …", "Searched …" |
+//! | Safe | "Safe, if …", the meaning of "safe", perhaps advice to pin the key, "Not tested: …", "Searched …" |
 //! | Not safe | "Not safe: it can …", "Example: …", the assumptions that failed, and a hint or "Searched …" |
 //! | Unknown | "Unknown: some runs have too many events to simulate." |
 //!
@@ -10,7 +10,7 @@
 //! *extra runs*, such as an agent crash.
 
 use super::general_caveats;
-use crate::advise::spec::{SpecAdvice, ready_for_fault_injection, with_stated_fault};
+use crate::advise::spec::SpecAdvice;
 use crate::model::kind::words;
 use crate::model::spec::HasSpec as _;
 use crate::search::assumption::proviso;
@@ -27,8 +27,8 @@ impl SpecAdvice {
         let assumptions = self.assumptions();
         let if_clauses = proviso(&assumptions.relied_on);
         let mut lines = vec![format!("Safe{if_clauses}."), self.meaning_of_safe()];
-        let better_strategy = assumptions.alternative();
-        lines.extend(better_strategy);
+        let advice_to_pin_key = assumptions.alternative();
+        lines.extend(advice_to_pin_key);
         lines.extend([self.not_tested(), self.describe_bounds_briefly()]);
         lines
     }
@@ -56,13 +56,14 @@ impl SpecAdvice {
         if let Some(problem_without_faults) = current_policy_results.baseline_problem() {
             return format!("Not safe. {problem_without_faults}");
         }
-        let Some((_plan, wrong_outcome)) = &current_policy_results.wrong else {
+        let Some((_plan, wrong_outcome)) = current_policy_results.shown_failure() else {
+            // No run went wrong, yet the policy did not pass. So the check must be incomplete.
             return "Unknown: some runs have too many events to simulate.".to_owned();
         };
-        // The results hold only a plan and its outcome. `failure()` rebuilds the whole run, from which the harm can be
-        // described more exactly. The stored outcome is the fallback.
+        // `failure()` simulates the failing run again, because a whole run shows the harm better than its outcome does.
         let harm = match self.failure() {
             Some(failure) => harm_of(&failure),
+            // The run could not be reproduced.
             None => words::of_outcome(*wrong_outcome).verb_phrase,
         };
         // `harm` speaks of a charge, but the task may have another effect, such as an email.
@@ -76,15 +77,18 @@ impl SpecAdvice {
         format!("It causes no duplicate and no false report.{caveats}")
     }
 
-    /// A sentence that names what the check has left out. The fault in the user's file counts as tested.
+    /// A sentence that names what the check has left out.
     pub fn not_tested(&self) -> String {
-        let run = with_stated_fault(self.spec());
+        // The user's scenario file can state a fault of its own, such as an outage. The search leaves that fault out,
+        // but `SpecAdvice::judge` simulates it separately, so it counts as tested.
+        let fault_in_file = self.spec().base_scenario().fault.clone();
+        let run = self.searched_spec().with_fault(fault_in_file);
         let untested = coverage::untested_given_file_fault(FileFault::Tested, &run, &self.bounds(), self.extra_runs());
         format!("Not tested: {untested}.")
     }
 
     /// The long form of the "Searched …" line, for a report's "Bounds:" line and its JSON.
     pub fn describe_bounds(&self) -> String {
-        coverage::describe_bounds(&ready_for_fault_injection(self.spec()), &self.bounds(), self.extra_runs())
+        coverage::describe_bounds(&self.searched_spec(), &self.bounds(), self.extra_runs())
     }
 }

@@ -2,15 +2,6 @@
 //!
 //! Several of them compute the *intent key*, which is made of the operation ID, the tool and a hash of the arguments:
 //! `task-42:create_charge:d92921d3b53e`.
-//!
-//! If a retry changes the arguments, a harness may keep its first intent key, or compute a new one. A strategy says
-//! which in its `drift`, a setting such as "from attempt 2 on, send another description". For `"key": "per-intent"`:
-//!
-//! | The strategy has | Variant | The key of a changed retry |
-//! |---|---|---|
-//! | No `drift` | `PerIntent` | Unspecified |
-//! | A `drift` | `PerIntent` | The first key |
-//! | A `drift` with `keyFollows` | `HashedWithId` | A new key |
 
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +26,10 @@ pub enum KeySource {
     Hashed,
     /// A key that is saved in a record with the first arguments. Every retry resends both.
     Pinned(#[serde(skip)] Pin),
-    /// The intent key, computed again from the arguments of each call. This variant has no name in a file.
+    /// The intent key, computed again from the arguments of each call.
+    ///
+    /// A file selects this variant with `"key": "per-intent"` and a `drift` that sets `keyFollows`. A strategy's
+    /// `drift` makes its retries change their arguments, and `keyFollows` makes the key change with the arguments.
     #[serde(skip)]
     HashedWithId,
 }
@@ -56,10 +50,12 @@ impl KeySource {
         matches!(self, Self::PerIntent | Self::HashedWithId | Self::AfterFirst)
     }
 
-    /// Whether it is known which key the harness sends after the model rewords its call.
+    /// Whether it is known which key the harness sends after the model rewords its call. If not, a rewording cannot be
+    /// simulated.
     pub fn defines_reworded_retry(&self, strategy: &Strategy) -> bool {
         match self {
-            // Only a `drift` says whether the harness keeps its first key.
+            // A harness can repeat its key by remembering it, or by hashing the same arguments again. `per-intent`
+            // alone does not say which. A `drift` without `keyFollows` says that the harness remembers the key.
             Self::PerIntent => strategy.drift.is_some(),
             _ => true,
         }

@@ -2,8 +2,8 @@
 //!
 //! The changes come in the order in which they can be made:
 //!
-//! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change could be
-//!    right only by luck: a retry without a key corrects a lost request, but duplicates after a lost response.
+//! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change might fix
+//!    only the file's own fault: a retry without a key corrects a lost request, but duplicates after a lost response.
 //! 2. The service fixes each weakness through which that client could still cause a duplicate or a false report.
 //! 3. If the client had to send once, it may then resend.
 //!

@@ -9,6 +9,8 @@
 //! |---|---|---|
 //! | for 5 min | 270 s | resends the key, and reports unknown after the lifetime |
 //! | for 20 s, or not at all | 0 s | sends once, because a resend could take effect again |
+//!
+//! To *escalate* is to report unknown and ask a person.
 
 mod apply;
 mod change;
@@ -39,8 +41,9 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
     changes.extend(timeout_change);
 
     // After an "unknown", a person may look in the ledger while a request is still in flight, find nothing, and have
-    // the operation run again. So they have to wait for the changed client's slowest request.
-    if spec.person_waits().is_some() {
+    // the operation run again. So the person has to wait for the changed client's slowest request.
+    let person_checks_ledger = spec.person_waits().is_some();
+    if person_checks_ledger {
         let changed_spec = with_changes(spec, &changes);
         changes.extend(person::wait_for_this_run(&changed_spec).map(ClientChange::LetPersonWait));
     }
@@ -50,9 +53,10 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
 /// The changes with which the client survives all the faults that `explore` tries, and not only this run's fault.
 pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe_for_this_run(spec);
-    // Suppose that the customer owes $49, but the client's retry says $99. Usually the pinned key's record stops that
-    // retry. But `explore` also tries a first call that cannot connect. The record then knows that nothing was charged,
-    // and accepts the retry, so the customer pays the wrong amount.
+
+    // A scenario can make the client's retry change the amount, say from $49 to $99. Tell that client to keep its
+    // arguments, because a pinned key is not enough. If the first call cannot connect, nothing was charged, so the
+    // record lets the operation start afresh with new arguments. The customer would then pay $99.
     changes.extend(without_no_ops(spec, vec![ClientChange::KeepArguments]));
 
     // So far, the person's wait covers the delays of this run. It has to cover the delays that `explore` tries.

@@ -123,7 +123,7 @@ pub(crate) struct GuessedReportFix {
 }
 
 impl GuessedReportFix {
-    /// One fix for each pair of a guess and a replacement. The caller drops the fixes that change nothing.
+    /// One fix for each pair of a guess and a replacement. `without_no_ops` later drops the fixes that change nothing.
     pub(super) fn all_for(pinned_run: &RunSpec) -> [Self; 4] {
         let honest_reactions = UnclearEvent::ALL.map(|event| event.honest_reaction(pinned_run));
         [

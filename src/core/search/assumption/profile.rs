@@ -59,7 +59,7 @@ pub(super) enum KeyScope {
     /// The requests of one attempt.
     Attempt,
     /// The requests of one run of one agent.
-    Run,
+    Worker,
     /// All requests of the operation.
     Operation,
 }
@@ -243,12 +243,12 @@ fn run_of_one_agent(spec: &RunSpec, agent: AgentId) -> RunSpec {
 impl KeyScope {
     /// Whether every attempt has a key, by which the service recognises a copy of its request.
     pub(super) const fn covers_copies(self) -> bool {
-        matches!(self, Self::Attempt | Self::Run | Self::Operation)
+        matches!(self, Self::Attempt | Self::Worker | Self::Operation)
     }
 
     /// Whether all attempts of one run have the same key.
     pub(super) const fn covers_all_attempts(self) -> bool {
-        matches!(self, Self::Run | Self::Operation)
+        matches!(self, Self::Worker | Self::Operation)
     }
 
     const fn of(source: &KeySource, keys: Keys) -> Self {
@@ -263,7 +263,7 @@ impl KeyScope {
             KeySource::AfterFirst if is_required => Self::Operation,
             KeySource::AfterFirst => Self::AfterFirstAttempt,
             KeySource::PerAttempt => Self::Attempt,
-            KeySource::PerRun => Self::Run,
+            KeySource::PerRun => Self::Worker,
             // `table.rs` reads both options of a pinned key.
             KeySource::Pinned(Pin { key_lifetime: _, material: _ })
             | KeySource::PerIntent

@@ -73,7 +73,8 @@ impl Risk {
             // A plan is distinct if each of its faults changes the run.
             if let NodeResult::Distinct(tally) = result
                 // No difference means the run itself, which is already counted.
-                && let Some(diverges_at) = first_difference(self.observable.iter().copied(), all_observable(&walk.events))
+                && let Some(diverges_at) =
+                    first_difference(self.observable.iter().copied(), all_observable(&walk.node_events))
             {
                 let kind = tally.worst(&participants);
                 for moment in self.moments.iter_mut().take_while(|moment| moment.at < diverges_at) {

@@ -1,5 +1,8 @@
 //! Estimates the size of a search before it runs, so that a very large search can be refused.
 //!
+//! [`Bounds`] limits the search. With `faults: 2, calls: 4, pauses: 3`, a plan has at most 2 faults, all within the
+//! first 4 calls. The first 3 *pauses* (backoffs with jitter) are tried at several lengths.
+//!
 //! The size is the number of *plans*, each of which says which calls get which faults. A late message adds a plan for
 //! each *critical delay*: one at which the order of events changes. For example, if one of 3 requests can be lost, or
 //! late by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault.
@@ -11,9 +14,6 @@
 //! 2. [`estimate_from_first_call`] makes the first call late, and really counts its critical delays.
 //! 3. [`estimate_after_one_fault`] allows for a fault that makes the run much longer. Long runs are slow to simulate,
 //!    so this estimate also weights the plans by the length of their run.
-//!
-//! [`Bounds`] limits the search. With `faults: 2, calls: 4, pauses: 3`, a plan has at most 2 faults, all within the
-//! first 4 calls. If jitter gives the backoffs a random length, the first 3 backoffs are tried at several lengths.
 
 use std::ops::ControlFlow;
 

@@ -36,8 +36,8 @@ enum CrashScope {
 
 /// One run for each of the [`crash_cases`]. An agent that causes no effect has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
-    // A circumstance such as `second-worker` may add an agent, which has to crash too. Flattening writes that agent
-    // into `base_scenario`, the part of a spec that can be edited.
+    // A circumstance such as `second-worker` may add an agent, which has to crash too. `flattened` writes that agent
+    // into the scenario, as if the file had listed it, so that its strategy can be edited.
     let spec = &spec.flattened();
     let scenario = spec.settings();
     let faultless = with_fault_plan(spec, FaultPlan::default());
@@ -57,7 +57,8 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, T
             crash.at = SimDuration::ms(crash.at.as_ms() + 1).min(SimDuration::MAX);
             plan.calls.push(CallFault { response: MessageDelivery::Lost, ..CallFault::none(call) });
         }
-        runs.push((agent, with_crash(&with_fault_plan(spec, plan), agent, scope, Some(crash)).simulate()?));
+        let crashing = with_crash(&with_fault_plan(spec, plan), agent, scope, Some(crash));
+        runs.push((agent, crashing.simulate()?));
     }
     Ok(runs)
 }
@@ -67,21 +68,25 @@ fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     // Each agent crashes alone.
     let mut cases: Vec<_> = spec.agents().map(|agent| (agent, CrashScope::OneAgent)).collect();
 
-    // The circumstance `agent-restarts` can cause an additional restart, say at 60 s. That restart hits the first
-    // agent, and can also hit the agents that inherit its strategy.
-    let has_additional_restart = |agent: &AgentId| {
-        let mut circumstances = spec.circumstances().iter();
-        circumstances.any(|circumstance| circumstance.additional_restart_of(agent.index(), spec.settings()).is_some())
-    };
-    let restarted_agents: Vec<AgentId> = spec.agents().filter(has_additional_restart).collect();
-
-    // `OneAgent` gives agent 2 a copy of the strategy. Agent 2 then no longer inherits, and so escapes the restart at
-    // 60 s. To test the crash together with that restart, the strategy must stay shared.
-    let restart_is_inherited = restarted_agents.len() > 1;
-    if restart_is_inherited {
+    // The circumstance `agent-restarts` can add a restart for all agents that share the first agent's strategy.
+    // Suppose that two workers share it, both restart at 60 s, and worker 2 charges at 1 s:
+    //
+    //   Scope            Worker 2 has          Worker 2 goes down at
+    //   OneAgent         its own copy          1 s
+    //   SharedStrategy   the shared strategy   1 s and 60 s
+    //
+    // Only the second row tests the crash together with the restart, so add that case.
+    let restarted_agents: Vec<AgentId> = spec.agents().filter(|agent| has_additional_restart(spec, *agent)).collect();
+    let restart_is_shared = restarted_agents.len() > 1;
+    if restart_is_shared {
         cases.extend(restarted_agents.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
     }
     cases
+}
+
+fn has_additional_restart(spec: &RunSpec, agent: AgentId) -> bool {
+    let mut circumstances = spec.circumstances().iter();
+    circumstances.any(|circumstance| circumstance.additional_restart_of(agent.index(), spec.settings()).is_some())
 }
 
 /// The time and the call of the agent's first effect.

@@ -43,14 +43,14 @@ pub(in crate::search) fn runs(spec: &RunSpec, allowed_delays: &Delays) -> Result
 }
 
 /// Whether [`describe_abridged`] shortens the plan.
-pub(in crate::search) fn is_abridged(plan: &FaultPlan) -> bool {
+pub(in crate::search) fn is_long_plan(plan: &FaultPlan) -> bool {
     plan.calls.len() > CALLS_DESCRIBED
 }
 
 /// Describes a plan in which all calls after the first have the same fault. A long list ends in "the same up to call
 /// 9".
 pub(in crate::search) fn describe_abridged(plan: &FaultPlan) -> String {
-    if !is_abridged(plan) {
+    if !is_long_plan(plan) {
         return plan.describe();
     }
     // Call 1 has its own fault, and call 2 shows the fault of all later calls.

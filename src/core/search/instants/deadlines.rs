@@ -15,7 +15,7 @@ use crate::trace::{Event, EventKind, Payload};
 /// That includes deadlines that never become events: a lookup sent at 2 s with a timeout of 5 s adds 2 s and 7 s, even
 /// if it is answered in time.
 ///
-/// The caller collects the times of two runs, in which one message arrives 1 ms apart. It compares the lists entry by
+/// `Sweep` collects the times of two runs, in which one message arrives 1 ms apart. It compares the lists entry by
 /// entry, to see which times move with that message. So the same events must always add their times in the same order.
 ///
 /// A needless time only costs a few more runs. A missing time can make the search skip an order of events.

@@ -56,16 +56,16 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
 /// alone does not give that outcome. The run is then looked for among the [`ExtraRuns`].
 pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepResult) -> Option<Failure> {
     let (plan, kind) = result.shown_failure()?;
-    let forbid = [Forbid::Kind(*kind)];
+    let sought_outcome = [Forbid::Kind(*kind)];
 
     // Judge the run as the search did: by the number of effects, whatever their arguments.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
-    // The result stores no trigger. A long plan is labelled `Exhaustion`, so that its
-    // description is abridged: "…; the same up to call 5".
-    let trigger = if exhaustion::is_abridged(plan) { Trigger::Exhaustion } else { Trigger::Faults };
+    // The result does not say which part of the check found the plan, so guess from its length. The search injects
+    // only a few faults (`Faults`), whereas an `Exhaustion` run has a fault on every attempt.
+    let trigger = if exhaustion::is_long_plan(plan) { Trigger::Exhaustion } else { Trigger::Faults };
 
-    let failure_from_plan_alone = failure_of(trigger, &run, &forbid);
-    failure_from_plan_alone.or_else(|| ExtraRuns::of(spec, bounds).failure(&forbid))
+    let failure_from_plan_alone = failure_of(trigger, &run, &sought_outcome);
+    failure_from_plan_alone.or_else(|| ExtraRuns::of(spec, bounds).failure(&sought_outcome))
 }
 
 impl ExtraRuns {
@@ -98,13 +98,15 @@ impl ExtraRuns {
                 result.set_shown_failure(plan, kind);
             }
 
-            // The totals count only plans. A crash is not a plan, but "lose every request" is.
+            // An `Exhaustion` run is a plan like those of the search, such as "lose every request". Add it to the
+            // totals, unless the search has already counted that plan.
             if *trigger == Trigger::Exhaustion && !is_counted_by_search(plan, bounds) {
+                // The totals include the most calls in any run, and how many runs end in outcomes such as "unknown".
                 let calls = exhaustion::MessageCount::of(&run.trace).calls;
                 let any_agent_has = |outcome| run.outcomes.contains(&outcome);
                 result.count_plan(calls, any_agent_has);
                 if run_failure.is_some() {
-                    result.count_forbidden_plan();
+                    result.count_failing_plan();
                 }
             }
         }

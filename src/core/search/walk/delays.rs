@@ -2,16 +2,14 @@
 //!
 //! Suppose that request 1 is late, and the client times out at 30 s. An arrival at 10 s gives the same order of events
 //! as one at 20 s, but an arrival at 40 s does not. So the possible times are split into *stretches* with one order of
-//! events each, and only the two ends of each stretch are tried. The helper `self.sweep` finds the stretches. It makes
-//! two trial runs 1 ms apart, sees which events move, and computes when a moving event would overtake another.
+//! events each, and only the two ends of each stretch are tried.
 //!
-//! The search is a tree. A [`Node`] is a partly decided plan, and each child adds one decision, such as "request 1
-//! arrives at 40 s". `self.events` is the node's own run, in which a message with an undecided delay never arrives.
-//! [`Walk`] holds the state of the search, including the scenario and its agents (`participants`).
+//! The search ([`Walk`]) visits a tree. A [`Node`] is a partly decided plan, and each child adds one decision, such as
+//! "request 1 arrives at 40 s". In the node's own run, a message with an undecided delay never arrives.
 
 use super::frontier::{Frontier, PauseStart};
 use super::{Node, Target, TooManyDelays, Walk};
-use crate::model::fault::{Call, FaultPlan, Pause};
+use crate::model::fault::{Call as PauseNumber, FaultPlan, Pause};
 use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
 use crate::search::instants::{TimeRange, add_end_of_pause};
@@ -30,7 +28,7 @@ impl Walk<'_> {
         children: &mut Vec<Node>,
     ) -> Result<(), TooManyDelays> {
         let Self { participants, is_cancelled, .. } = *self;
-        let events = &self.events;
+        let events = &self.node_events;
         let scenario = participants.scenario;
         let latency = scenario.network.latency;
 
@@ -38,15 +36,18 @@ impl Walk<'_> {
         for (index, &(target, kind)) in node.undecided_delays.iter().enumerate() {
             let Some(delay_start) = start_of_delay(events, target, kind, latency) else { continue };
             let Some(latest) = self.latest_arrival(delay_start, next_pause) else { continue };
-            // With a latency of 2 s, a message sent at 10 s is late from 12.001 s on. A copy of a request has no such
-            // minimum: it may arrive together with its original.
-            let late_from =
-                if kind == FaultKind::Copied { delay_start } else { delay_start + latency + SimDuration::ms(1) };
+            let late_from = if kind == FaultKind::Copied {
+                // A copy's delay starts when the original request arrives, and the two may arrive together.
+                delay_start
+            } else {
+                // With a latency of 2 s, a message sent at 10 s is late from 12.001 s on.
+                delay_start + latency + SimDuration::ms(1)
+            };
             // Decisions are made in the order of simulated time. The node's `frontier` marks its latest decision, and
             // the arrival must not come before that.
             let earliest = late_from.max(node.frontier.earliest_arrival(target, events));
 
-            // The sweep calls this for each time that it wants to try, and compares the resulting `trial_events`.
+            // `self.sweep` finds the stretches by simulating several arrival times, and comparing their `trial_events`.
             let mut trial_plan = node.plan.clone();
             let simulate_arrival = |at: Time, trial_events: &mut Vec<Event>| {
                 target.set_fault(&mut trial_plan, kind, at - delay_start);
@@ -70,24 +71,19 @@ impl Walk<'_> {
     }
 
     /// The last arrival time to try. `None` if no agent ever reports a status.
-    ///
-    /// The scenario's `horizon` says how long a run waits for late messages. With a horizon of 1 h, the limit is:
-    ///
-    /// - Normally, 1 h after the agent's last report.
-    /// - If the length of a pause is still undecided, the start of that pause instead.
-    /// - If a person can run the operation again, never more than 1 h after the start of the delay.
     fn latest_arrival(&self, start_of_delay: Time, next_pause: Option<JitteredPause>) -> Option<Time> {
+        // The horizon says how long a run waits for late messages after the last report, say 1 h.
         let horizon = self.participants.scenario.horizon;
-        let last_report = self.events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_)))?;
+        let last_report = self.node_events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_)))?;
         let latest = match next_pause {
             // The pause's length moves all later events, so later arrivals are tried once that length is decided.
-            Some(pause) => self.events[pause.event_index as usize].at,
+            Some(pause) => self.node_events[pause.event_index as usize].at,
             None => last_report.at + horizon,
         };
 
-        // After an "unknown", a person waits, reads the ledger, and has the operation run again if the effect is
-        // missing. That is safe only if the wait outlasts every request, so the delay needs a fixed limit. With a
-        // horizon of 1 h, no message is more than 1 h late, and a person who waits 2 h is safe.
+        // After an "unknown", a person may wait 2 h, find no charge, and have the operation run again. That rerun ends
+        // in a new last report. A limit that counts from the last report would thus outlast any wait, and no wait could
+        // pass the check. So with a person, no message is more than one horizon late.
         if self.participants.can_person_decide() {
             return Some(latest.min(start_of_delay + horizon));
         }
@@ -103,7 +99,7 @@ impl Walk<'_> {
     ) -> Result<(), TooManyDelays> {
         let Self { participants, is_cancelled, .. } = *self;
         let event_index = pause.event_index as usize;
-        let start = PauseStart { event_index, at: self.events[event_index].at };
+        let start = PauseStart { event_index, at: self.node_events[event_index].at };
 
         let possible_ends = (start.at + pause.shortest, start.at + pause.longest);
         let simulate_pause = |end: Time, trial_events: &mut Vec<Event>| {
@@ -131,8 +127,7 @@ impl Node {
     fn plan_with_pause(&self, length: SimDuration) -> FaultPlan {
         let mut plan = self.plan.clone();
         let number = u32::try_from(plan.pauses.len() + 1).unwrap_or(u32::MAX);
-        // Pauses are numbered from 1 like calls, and share their number type.
-        plan.pauses.push(Pause { pause: Call::new(number), lasts: length });
+        plan.pauses.push(Pause { pause: PauseNumber::new(number), lasts: length });
         plan
     }
 }

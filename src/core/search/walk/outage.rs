@@ -19,7 +19,7 @@
 //! whose length is undecided. The times of all arrivals after that pause are still unknown, so an outage is decided
 //! only up to that pause.
 //!
-//! The search simulates a node's plan before it calls these methods, and `self.events` holds that run.
+//! The search simulates a node's plan before it calls these methods, and `self.node_events` holds that run.
 
 use std::ops::RangeInclusive;
 
@@ -45,7 +45,7 @@ impl Walk<'_> {
         }
         for at in self.arrivals_at_service(&self.period_to_decide(node, next_pause)) {
             for &response in outage_responses {
-                let mut child = node.child(node.frontier.after_outage_change(at, &self.events));
+                let mut child = node.child(node.frontier.after_outage_change(at, &self.node_events));
                 child.plan.outages = vec![Outage { from: at.since(Time::ZERO), until: UNDECIDED, sees: response }];
                 children.push(child);
             }
@@ -63,7 +63,7 @@ impl Walk<'_> {
             return;
         }
         for at in self.arrivals_at_service(&self.period_to_decide(node, next_pause)) {
-            let mut child = node.child(node.frontier.after_outage_change(at, &self.events));
+            let mut child = node.child(node.frontier.after_outage_change(at, &self.node_events));
             child.plan.outages[0].until = at.since(Time::ZERO) + SimDuration::ms(1);
             children.push(child);
         }
@@ -71,11 +71,11 @@ impl Walk<'_> {
 
     /// The period in which a child of `node` may start or end the outage.
     fn period_to_decide(&self, node: &Node, next_pause: Option<JitteredPause>) -> RangeInclusive<Time> {
-        let start = node.frontier.earliest_outage_change(&self.events);
+        let start = node.frontier.earliest_outage_change(&self.node_events);
 
         // The period ends at the next undecided pause, or else with the run.
-        let start_of_pause = next_pause.and_then(|pause| self.events.get(pause.event_index as usize));
-        let end = start_of_pause.or(self.events.last()).map_or(Time::ZERO, |event| event.at);
+        let start_of_pause = next_pause.and_then(|pause| self.node_events.get(pause.event_index as usize));
+        let end = start_of_pause.or(self.node_events.last()).map_or(Time::ZERO, |event| event.at);
         start..=end
     }
 
@@ -85,7 +85,7 @@ impl Walk<'_> {
         // IDs count up in the order of sending, so `push` puts each message at the index of its ID.
         let mut targets: Vec<Option<Target>> = Vec::new();
         let mut arrivals = Vec::new();
-        for event in &self.events {
+        for event in &self.node_events {
             let (message, arrival) = match event.what {
                 EventKind::Sent(message) => {
                     targets.push(Target::of_message(&message));

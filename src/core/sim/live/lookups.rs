@@ -15,6 +15,7 @@ impl Live {
         if self.is_full() {
             return Err(Full);
         }
+        // The simulator knows keys and customers by number. The interner translates the client's names.
         let lookup_query = self.interner.lookup_for(query);
         let attempt = self.attempts[agent.index()];
         // `run_step` lends the simulator to the closure. Only writes have call numbers, hence `NO_CALL`.

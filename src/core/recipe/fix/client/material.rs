@@ -21,27 +21,30 @@ pub(super) fn treat_rewording_as_retry(parts: &mut Parts) {
     // These are the options that retryscope recommends. They treat the amount as material, but not the description.
     let recommended_pin = Pin::for_run(parts);
 
-    let mut names_to_exclude: Vec<String> = Vec::new();
+    let mut wording_arguments: Vec<String> = Vec::new();
     if let Some(rewording) = parts.rewording() {
-        names_to_exclude.extend(rewording.retry_arguments().keys().cloned());
+        wording_arguments.extend(rewording.retry_arguments().keys().cloned());
     }
-    // A client whose SDK resends on its own needs this fix even if the scenario states no rewording:
+    // A material change normally makes the harness ask a person. But after a failure that proves that nothing was
+    // charged, the harness sends the changed call under a new key. An SDK that resends can make that proof false:
     //
     // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
-    // 2. The harness sees only the last error. It concludes that nothing was charged, so a new call seems harmless.
-    // 3. The model rewords the description. If that is material, the call gets a new key, and charges again.
+    // 2. The harness sees only "cannot connect", and concludes that nothing was charged.
+    // 3. The model rewords a material description. The call gets a new key, and charges again.
+    //
+    // So a client with such an SDK needs this fix even if the scenario states no rewording.
     let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
     if has_sdk {
-        names_to_exclude.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
+        wording_arguments.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
     }
     // A scenario may "reword" even the amount, which has to stay material.
-    names_to_exclude.retain(|name| !recommended_pin.is_material(name));
+    wording_arguments.retain(|name| !recommended_pin.is_material(name));
 
     change_pins(parts, |current_pin| {
-        let treats_wording_as_material = names_to_exclude.iter().any(|name| current_pin.is_material(name));
+        let treats_wording_as_material = wording_arguments.iter().any(|name| current_pin.is_material(name));
         if treats_wording_as_material {
             match &mut current_pin.material {
-                Some(names) => names.retain(|name| !names_to_exclude.contains(name)),
+                Some(names) => names.retain(|name| !wording_arguments.contains(name)),
                 // A pin without a list treats every argument as material, so give it the recommended list.
                 None => current_pin.material.clone_from(&recommended_pin.material),
             }
@@ -56,11 +59,12 @@ pub(super) fn keep_arguments(parts: &mut Parts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
-        let had_changes = !drift.args.is_empty();
+        if drift.args.is_empty() {
+            // There is nothing to fix. Any edit to the spec, even removing this drift, would show the user this advice.
+            continue;
+        }
         drift.args.retain(|name, new_value| !tasks.iter().any(|task| changes_operation(task, name, new_value)));
-
-        // Remove only a drift that this fix has emptied. The user is advised of every fix that alters the spec.
-        if had_changes && drift.args.is_empty() {
+        if drift.args.is_empty() {
             strategy.drift = None;
         }
     }

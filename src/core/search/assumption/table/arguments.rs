@@ -51,13 +51,12 @@ pub(super) fn change_intended(profile: &Profile) -> Option<Row> {
     if changed.is_empty() {
         return None;
     }
-    // With a pinned key, the user declares which arguments are material. A change to any other argument is never sent,
-    // because the harness resends the saved value.
+    // A client with a pinned key can send a material change, if it knows that no earlier request had an effect. But it
+    // never sends a change to other arguments alone, because the harness resends the saved values.
     if profile.pin().is_some_and(|pin| !profile.changes_material_argument(pin)) {
         return None;
     }
 
-    // Even a client with a pinned key sends a material change, if it knows that no earlier request had an effect.
     let names: Vec<&str> = changed.into_iter().map(String::as_str).collect();
     let names = truncated_name(&Text::new(&names.join(", ")));
     Some(Row::new(AssumptionKind::ChangeIntended, format!("a retry that changes {names} is meant to do so")))

@@ -9,10 +9,8 @@
 //! | `Keyless` | nothing | no | no | no |
 //! | `AfterFirstAttempt` | all attempts but the first | except in the first attempt | no | no |
 //! | `Attempt` | one attempt | yes | no | no |
-//! | `Run` | one worker's attempts | yes | yes | no |
+//! | `Worker` | one worker's attempts | yes | yes | no |
 //! | `Operation` | all workers' attempts | yes | yes | yes |
-//!
-//! `Run` here means one worker's run, even if the simulation has several workers.
 //!
 //! A *retry* is a new attempt by the harness. An SDK below the harness may also *resend* a request within one attempt.
 //!
@@ -23,9 +21,10 @@ use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::{KeyScope, Profile};
 
 pub(super) fn no_hidden_effect(agent: &Profile) -> Option<Row> {
-    // A repeat that the service cannot recognise duplicates any effect that the agent has missed.
+    // Suppose that request 1 charges, and its response is lost. A repeat charges again unless it has the same key.
     let retries = agent.client.attempts > 1 && !agent.sends_once();
     let has_unrecognised_retry = retries && !agent.key_scope.covers_all_attempts();
+    // An SDK's resend is like a copy of the request, provided that the SDK repeats the key.
     let has_unrecognised_resend =
         agent.client.sdk.is_some_and(|sdk| !sdk.repeats_key || !agent.key_scope.covers_copies());
 

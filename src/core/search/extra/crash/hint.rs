@@ -29,8 +29,7 @@ pub(in crate::search) fn hint(crashed_run: &RunSpec, agent: AgentId) -> Option<S
     }
     let advised = if key_is_enough { saving_key } else { saving_both };
 
-    // A crash can lose only a `PerRun` key, which is random and held in memory. So the sentence before the JSON
-    // mentions the key only if it is of that kind.
+    // A `PerRun` key is random and held in memory, so it has to be saved. No other kind of key is lost in a crash.
     let saves = match strategy.key {
         KeyPolicy::PerRun if key_is_enough => "saves its key before the first request",
         KeyPolicy::PerRun => "saves its key and each attempt before sending",
@@ -47,8 +46,8 @@ pub(in crate::search) fn hint(crashed_run: &RunSpec, agent: AgentId) -> Option<S
 
 /// The value of `at` in the JSON that the user will paste.
 ///
-/// The JSON is only meant to declare what the agent saves. But it also makes the agent crash at this time whenever the
-/// user runs the scenario, and that crash should not keep the agent from completing its operation.
+/// A strategy can declare what the agent saves only as part of a crash. So the pasted JSON also makes the agent crash
+/// whenever the user runs the scenario. Choose a time at which the agent can still complete its operation.
 fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
     let preferred = match crash.progress {
         // An agent that saves its attempts could restart with none left, and give up. So put the crash an hour into the
@@ -64,7 +63,8 @@ fn suggested_crash_time(scenario: &Scenario, crash: &Crash) -> SimDuration {
 
 /// Whether the run ends without a duplicate or a false report if the agent crashes in this way.
 fn is_harmless(spec: &RunSpec, agent: AgentId, crash: &Crash) -> bool {
-    // In some scenarios, the safety check crashes all agents that share a strategy at once. Do the same here.
+    // `crash_cases` lists the crashes that the safety check tries. If the check crashes this agent together with all
+    // that share its strategy, test the hint in the same way.
     let scope = if crash_cases(spec).contains(&(agent, CrashScope::SharedStrategy)) {
         CrashScope::SharedStrategy
     } else {

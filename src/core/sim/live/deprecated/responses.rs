@@ -1,7 +1,7 @@
 //! Deprecated: records the response of a real service, the *upstream*, and guesses the request's effects.
 //!
-//! The caller may count the service's effects, for example by listing its orders after each response. If the caller
-//! does not count, the response is the only evidence.
+//! The caller of [`Live::served`] may count the service's effects, for example by listing its orders after each
+//! response. If the caller does not count, the response is the only evidence.
 //!
 //! For example, `POST /orders` succeeds, but the list of orders has not grown. No effect is recorded yet. The order may
 //! still appear, as a *late effect*, so the request is remembered as a *candidate* for the cause of such an effect.
@@ -24,6 +24,16 @@ const FAILURE_MAY_HAVE_EFFECT: &str = "A request failed or got no response, but 
 const KEY_REPEATED: &str = "A key succeeded twice without a replay marker, so it may have taken effect twice.";
 const UNCLEAR: &str = "A repeated response or a redirect does not show whether the request took effect.";
 
+/// How many new effects a request has had.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Effects {
+    Known(u32),
+    /// The caller counts effects, but could not this time. A later count can still show them.
+    CountFailed,
+    /// The caller never counts, and the response does not tell.
+    InDoubt,
+}
+
 impl Live {
     /// Records an upstream response. Returns whether it is sent on to the client. A simulated fault can replace it,
     /// for example with a 500.
@@ -36,16 +46,17 @@ impl Live {
         let Some(call) = self.end_forwarding(request) else { return false };
         let caller_counts_effects = self.heuristics.caller_counts_effects;
         let effects = match counted_effects {
-            Some(count) => Some(count),
-            // A later count can still show the effects, so do not guess.
-            None if caller_counts_effects => None,
+            Some(count) => Effects::Known(count),
+            None if caller_counts_effects => Effects::CountFailed,
             None => self.infer_effects(call, outcome),
         };
 
-        let has_new_effect = matches!(effects, Some(1..));
-        for _ in 0..effects.unwrap_or(0) {
-            self.commit_new_effect(request, call);
+        if let Effects::Known(count) = effects {
+            for _ in 0..count {
+                self.commit_new_effect(request, call);
+            }
         }
+        let has_new_effect = matches!(effects, Effects::Known(1..));
         // A replay shows that some earlier request had an effect. Add that effect if the ledger would miss it.
         if !has_new_effect && outcome == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
             let predates_run = true;
@@ -61,14 +72,15 @@ impl Live {
         self.heuristics.set_fallback(request, call);
 
         let charge = self.charge_for_response(call, effects, outcome);
-        let replayed = !has_new_effect && charge.is_some();
-        self.send_upstream_response(request, call, outcome.response(charge, replayed))
+        let names_earlier_charge = !has_new_effect && charge.is_some();
+        self.send_upstream_response(request, call, outcome.response(charge, names_earlier_charge))
     }
 
     /// The number of new effects, judged by the response alone. If that is in doubt, the verdict becomes unknown.
-    fn infer_effects(&mut self, call: u32, outcome: UpstreamOutcome) -> Option<u32> {
+    fn infer_effects(&mut self, call: u32, outcome: UpstreamOutcome) -> Effects {
         let doubt = if !outcome.is_success() {
-            // `Replayed` has no warning of its own, and gets this one too.
+            // A known limit: `Replayed` also ends up here, although that request has not failed. `served` still counts
+            // the earlier effect that the replay proves, but the verdict is unknown.
             FAILURE_MAY_HAVE_EFFECT
         } else if self.has_charged_key(call) {
             // A second success under one key may be a second effect, or a replay that the service has not marked.
@@ -76,26 +88,26 @@ impl Live {
         } else if outcome == UpstreamOutcome::Unclear {
             UNCLEAR
         } else {
-            return Some(1);
+            return Effects::Known(1);
         };
         self.mark_unknown_because(doubt);
-        None
+        Effects::InDoubt
     }
 
     /// Why a request may have an effect that is not counted yet. Its known `effects` are already in the ledger.
-    fn reason_for_late_effect(&self, call: u32, effects: Option<u32>, outcome: UpstreamOutcome) -> Option<Reason> {
+    fn reason_for_late_effect(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<Reason> {
         let claims_new_effect = outcome.is_success();
 
         if claims_new_effect && self.matching_charge(call, outcome).is_some() {
             return match effects {
                 // The request's own effect has already appeared.
-                Some(1..) => None,
+                Effects::Known(1..) => None,
                 // The effect is an earlier request's. The service may have replayed that request, or run it again.
-                None | Some(0) => Some(Reason::PossibleReplay),
+                _ => Some(Reason::PossibleReplay),
             };
         }
-        // The effects could not be counted, so any response may hide an effect.
-        if effects.is_none() {
+        // Without a count, any response may hide an effect.
+        if effects == Effects::CountFailed {
             return Some(Reason::CountUnavailable);
         }
         // The response claims an effect, but the ledger has no effect that matches.
@@ -106,13 +118,12 @@ impl Live {
     }
 
     /// The charge that the response names in the trace.
-    fn charge_for_response(&self, call: u32, effects: Option<u32>, outcome: UpstreamOutcome) -> Option<ChargeId> {
+    fn charge_for_response(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<ChargeId> {
         match effects {
-            // Neither a count nor the response shows what happened.
-            None if !self.heuristics.caller_counts_effects => None,
+            Effects::InDoubt => None,
             // `New` is a success that is certainly not a replay, so it cannot name an earlier charge. The request's own
             // charge has not appeared yet.
-            None | Some(0) if outcome == UpstreamOutcome::New => None,
+            Effects::CountFailed | Effects::Known(0) if outcome == UpstreamOutcome::New => None,
             _ => self.matching_charge(call, outcome),
         }
     }
