@@ -337,8 +337,8 @@ impl LabOptions {
         if self.is_proxy() {
             scenario.contract = Contract { name: Text::new("upstream"), ..Contract::default() };
         }
-        // The lab does not know what another API's requests do. So reports use a fixed noun for their effects, and
-        // describe each effect by the request's body or arguments.
+        // Reports need a noun for the effects, but the lab cannot tell whether another API creates orders or e-mails.
+        // It says "execution" for an MCP server on stdio, and otherwise "charge", its general word for any effect.
         if self.is_proxy() || self.any_path.is_some() {
             let effect_noun = if self.mcp_stdio { "execution" } else { "charge" };
             scenario.task.effect = Some(upstream::effect(effect_noun));
@@ -389,12 +389,11 @@ impl LabOptions {
         Ok(options)
     }
 
-    /// Records whether the user typed `--contract keyed`, or left the contract to the lab. The mock of `--any-path`
-    /// needs this to decide whether the `--key` field is also an idempotency key:
+    /// Tells the lab whether the user typed `--contract keyed`, although that is also the default.
     ///
-    /// - `--key request_id`: yes, as the help of `--key` says.
-    /// - `--key order_id`: no. Every retry repeats the order's ID, so even a client that sends no key would pass.
-    /// - `--key order_id --contract keyed`: yes, because the user has asked the mock to deduplicate.
+    /// The mock of `--any-path` normally accepts the `--key` field as an idempotency key. It makes an exception if the
+    /// field is named like a business ID, such as `order_id`. Every retry repeats its order's ID, so even a client that
+    /// sends no key would pass. Typing `--contract keyed` makes the mock accept such a field too.
     fn contract_choice(&self) -> ContractChoice {
         match &self.contract {
             None if self.scenario.is_none() => ContractChoice::Omitted,

@@ -91,7 +91,7 @@ impl Contribution {
 /// Records that the order may have taken effect, unless there is better evidence.
 fn credit_uncertain_effect(outer_delivery: &mut Delivery) {
     let is_proven_by_other_call = !outer_delivery.effect_times.is_empty();
-    // If the shop reported a success, a later pass judges the order by that status.
+    // If the shop reported a success, `count_from_service` will judge the order by that status.
     let has_succeeded = matches!(outer_delivery.status, Some(..400));
     let has_better_evidence = is_proven_by_other_call || has_succeeded;
     outer_delivery.uncertain_effects = usize::from(!has_better_evidence);

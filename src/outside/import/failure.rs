@@ -5,6 +5,18 @@
 //! the rule `Timeout`, and becomes `Outcome::TimedOut`.
 //!
 //! `Outcome::SUCCESS` and `Outcome::REJECTED` stand for the statuses 200 and 400, even if the log has no status.
+//!
+//! Three outcomes describe an error response that is assumed to have had no effect. They differ in what overturns that
+//! assumption:
+//!
+//! | Outcome | Example | Becomes `AmbiguousError`, which may have had an effect |
+//! |---|---|---|
+//! | `REJECTED` | "Rate limit exceeded" | Never |
+//! | `Declined` | "Template not found" | If the same call later succeeds, so the template was not at fault |
+//! | `Failed` | "Something went wrong" | If the agent repeats the call instead of correcting it |
+//!
+//! This module sees one call at a time. The last column is applied by `repeats::revise_outcomes` for an agent's
+//! transcript, and by `count::mark_repeated_errors_ambiguous` for spans.
 
 pub(super) mod command;
 mod error_lines;
@@ -22,11 +34,9 @@ pub(super) const fn to_outcome(reading: Reading) -> Outcome {
         // A tool may relay the error of a request that it sent to another service. That counts as the call's own error.
         Rule::NotSent | Rule::RelayedNotSent => Outcome::NotSent,
         Rule::ServerError(status) | Rule::RelayedRefusalStatus(status) => Outcome::Status(status),
-        // "Template not found", or a program that the tool could not start. This counts as no effect for now. But if
-        // the agent sends the same call again and succeeds, the template was not at fault. A later pass then changes
-        // the first call's `Declined` to `AmbiguousError`.
+        // "Template not found", or a program that the tool could not start.
         Rule::ApparentRefusal | Rule::NotStarted => Outcome::Declined,
-        // "Rate limit exceeded" had no effect, and that is final. Limits expire, so a later success is no surprise.
+        // Rate limits expire, so a later success casts no doubt on this refusal.
         Rule::RateLimit => Outcome::REJECTED,
         // Some of the work was done.
         Rule::PartialFailure => Outcome::AmbiguousError,
@@ -36,8 +46,7 @@ pub(super) const fn to_outcome(reading: Reading) -> Outcome {
             Kind::Pending => Outcome::TimedOut,
             // The call was never run, for example because the request was invalid.
             Kind::Rejection => Outcome::REJECTED,
-            // "Something went wrong". Agents meet such errors all the time, and correct their calls. So this counts as
-            // no effect, unless a later pass finds that the agent repeated the call unchanged.
+            // Agents meet such errors all the time, and usually correct their calls.
             Kind::OrdinaryError => Outcome::Failed,
             // The call may have had an effect, for example because it was killed while it ran.
             Kind::AmbiguousError => Outcome::AmbiguousError,
@@ -52,12 +61,11 @@ pub(super) fn is_rejection(status: u16) -> bool {
     reading.kind == Kind::Rejection || reading.rule == Rule::KeyInUse
 }
 
-/// The outcome of a request that has an error instead of a status.
+/// The outcome of an HTTP request, from the error that its HTTP library reported.
 ///
-/// The message must name a status, such as 503, or show that no response arrived, as "timed out" does. Other messages,
-/// such as "something went wrong" or "template not found", yield `None`, because they do not show whether the server
-/// responded.
-pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
+/// The message must name a status, such as 503, or show that no response arrived, as "timed out" does. Any other
+/// message yields `None`.
+pub(super) fn outcome_of_transport_error(message: &str) -> Option<Outcome> {
     let reading = reader::read(Input::ClientError(message), Call::default());
     let outcome = to_outcome(reading);
     let names_status = matches!(reading.rule, Rule::ServerError(_) | Rule::RelayedRefusalStatus(_));
@@ -66,8 +74,8 @@ pub(super) fn of_transport_error(message: &str) -> Option<Outcome> {
 }
 
 /// The outcome of a failed OpenTelemetry span that is not an HTTP request, such as a tool call. `None` if the message
-/// does not show whether a response arrived.
-pub(super) fn of_span_error(message: &str) -> Option<Outcome> {
+/// is too vague even for a guess.
+pub(super) fn outcome_of_span_error(message: &str) -> Option<Outcome> {
     let reading = read_error(message);
     if reading.rule != Rule::OtherError {
         return Some(to_outcome(reading));
@@ -103,7 +111,7 @@ fn read_result(text: &str) -> Reading {
 }
 
 /// The outcome for a gRPC status code, after <https://cloud.google.com/apis/design/errors>.
-pub(super) fn of_grpc_status(code: &str) -> Outcome {
+pub(super) fn outcome_of_grpc_status(code: &str) -> Outcome {
     match code {
         "0" | "OK" => Outcome::SUCCESS,
         "1" | "CANCELLED" | "4" | "DEADLINE_EXCEEDED" => Outcome::TimedOut,

@@ -327,7 +327,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::import::memory::RECORDS_MAX as WEIGHT_MAX;
+    use crate::import::memory::WEIGHT_MAX;
 
     #[test]
     fn a_har_entry_and_a_tool_span_each_weigh_as_much_as_two_spans() {

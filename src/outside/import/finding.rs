@@ -69,6 +69,7 @@ pub struct Finding {
     pub format: String,
     /// The tool, or the method and route.
     pub tool: Text,
+    /// The number of calls, without the transport retries that an HTTP library or a proxy made.
     pub attempts: usize,
     pub key: KeyBehavior,
     /// Bounds on the number of effects. The lower bound counts only effects that the log shows.
@@ -143,7 +144,7 @@ impl FindingKind {
 /// Whether a call gives a reason to report its task. Clients repeat successful requests on purpose, for example to
 /// poll, so two equal successes in a client's log are not enough.
 fn suggests_unintended_repeat(call: &Call) -> bool {
-    // A delivery is evidence of what the call did at the service, which says more than a success at the client.
+    // The log shows what the call did at the service, so the finding does not rest on the client's successes alone.
     if !call.deliveries.is_empty() {
         return true;
     }

@@ -226,8 +226,8 @@ impl<'a> TaskSearch<'a> {
     fn orphan_result_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
         let mut lines = events.orphan_result_lines(self.options);
         // The result of a call in an unknown shape looks like an orphan, so that call would be reported twice. To
-        // prevent that, skip one orphan for each such call. The log does not say which orphans to skip, so the count is
-        // right, but the lines may be wrong.
+        // prevent that, skip one orphan for each such call. With 3 orphans and 2 unread calls, 1 orphan is reported.
+        // The log does not say which orphans to skip, so the count is right, but the lines may be wrong.
         let in_transcripts = transcripts.orphan_result_lines(&self.calls, self.options);
         lines.extend(in_transcripts.into_iter().skip(transcripts.unread_call_count()));
         lines
@@ -237,7 +237,7 @@ impl<'a> TaskSearch<'a> {
     fn add_transcripts(&mut self, index: usize, transcripts: Transcripts, warn_if_no_tool_calls: bool) -> Vec<String> {
         let is_transcript = transcripts.understood_any_record;
         let unread_calls = transcripts.unread_call_count();
-        let rerun_commands = transcripts.rerun_commands(self.options);
+        let rerun_commands = transcripts.rerun_command_count(self.options);
         let mut collect = |task| self.transcript_tasks.push(Task { file: index, ..task });
         let tool_calls = transcripts.analyze(index, &self.owners, self.options, &mut self.limits, &mut collect);
 

@@ -10,8 +10,9 @@ use super::finding::ITEMS_PER_FINDING_MAX;
 use super::task::{Call, Task};
 use super::tool::ToolUse;
 
-/// The greatest total weight that one import keeps. An ordinary span or event weighs 1, and a tool call weighs more.
-pub const RECORDS_MAX: usize = 1_200_000;
+/// The most ordinary spans or events that one import keeps. A tool call takes more memory, so fewer of those fit.
+pub const RECORDS_MAX: usize = WEIGHT_MAX;
+pub(super) const WEIGHT_MAX: usize = 1_200_000;
 /// The most bytes of arguments and other text that one import keeps.
 pub(super) const TEXT_BYTES_MAX: usize = 512 << 20;
 const TEXT_BYTES_PER_WEIGHT: usize = 512;
@@ -61,7 +62,7 @@ impl MemoryUsage {
         self.weight += more.weight;
         self.text_bytes += more.text_bytes;
         let total_weight = self.weight + self.text_bytes / TEXT_BYTES_PER_WEIGHT;
-        if total_weight > RECORDS_MAX || self.text_bytes > TEXT_BYTES_MAX {
+        if total_weight > WEIGHT_MAX || self.text_bytes > TEXT_BYTES_MAX {
             Err(ImportError::TooManyRecords)
         } else {
             Ok(())

@@ -16,7 +16,7 @@ use crate::import::access::Access;
 use crate::import::task::{Delivery, Task};
 use crate::import::write_kind::WriteKind;
 
-/// Revises the effects of each delivery. The task's total of uncertain effects is summed in a later step.
+/// Revises the effects of each delivery. `count_from_service` then sums the task's uncertain effects.
 pub(super) fn discount_writes_of_replays(task: &mut Task) {
     // Writes are ordered by how strongly they suggest an effect: `None` < overwrite < increment < insert.
     let strongest_write = task.deliveries().filter_map(|delivery| delivery.write_kind).max();

@@ -2,7 +2,7 @@
 //!
 //! OTLP wraps each attribute in two objects, and building those takes most of the time of an import. This module parses
 //! `[{"key": "n", "value": {"intValue": "3"}}]` straight into `{"n": 3}`. It fails on a rarer spelling, such as
-//! `int_value`, and the caller then parses the span as an ordinary [`Value`].
+//! `int_value`, and `stream.rs` then parses the span as an ordinary [`Value`].
 
 use std::fmt;
 

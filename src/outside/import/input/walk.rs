@@ -17,7 +17,7 @@
 //! | Under `spans` | `Records` | A record |
 //! | Under OTLP's `resourceSpans` | `SpanGroups` | A container |
 //! | Under `data` | `Anything` | A record if it has a record's keys, and otherwise a container |
-//! | At the top level, or in an array there | `Document` | The same as for `Anything` |
+//! | At the top level, or in an array there | `Document` | A record or a container, again by its keys |
 //!
 //! A `Document` differs from `Anything` in three ways:
 //!
@@ -65,7 +65,8 @@ pub(in crate::import) trait Sink {
     /// Takes a record. The path of an error is relative to the record.
     fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError>;
 
-    /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call.
+    /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call. The
+    /// sink can then warn of calls that were not read.
     fn on_skipped_member(&mut self, member: &Value);
 
     /// How many of the records so far are spans that the sink has kept.
@@ -200,7 +201,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
 
     fn read_record_or_container(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
         // Peek at the object's keys to see whether it is a record. A member that holds records, such as `spans`, may
-        // fill most of the file. `peek_keys` does not look past such a long member, so the object is then judged by
+        // fill most of the file. If that member is too long for the stream's buffer, the object is judged by
         // the keys up to that point.
         let holds_records = |key: &str| Expected::under(key).is_some();
         let keys = self.stream.peek_keys(holds_records)?;

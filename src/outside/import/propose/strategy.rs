@@ -1,4 +1,4 @@
-//! Infers the client's retry policy.
+//! Infers the client's retry policy for a `Proposal`, which is the scenario that is being built from a log.
 //!
 //! An *attempt* is a call together with any resends by its HTTP library, so it is a slice of calls. Each method sets
 //! one field of the strategy, and explains how certain that value is. For example, two attempts that each timed out
@@ -176,8 +176,9 @@ impl Proposal {
             self.explain(path, "retry", Certainty::Observed, "a call followed a refusal");
         } else if let Some(status) = refusal_status(last) {
             let reaction = match task.reported() {
-                // The client got a 409, say, looked the order up, and reported success. `Reaction::Retry` models that,
-                // because it verifies before it resends. `Reaction::Completed` would take the 409 itself for a success.
+                // The client got a 409, say, looked the order up, and reported success. In the simulator, `Retry`
+                // does that: it looks the order up first, and resends only if it finds none. `Completed` would take
+                // the 409 itself for a success.
                 Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
                 Some(Report::Completed) => Reaction::Completed,
                 Some(Report::UnknownEscalate) => Reaction::Escalate,

@@ -162,7 +162,7 @@ impl EventLog {
         self.events.len()
     }
 
-    /// Adds an event, and returns how many bytes of text it keeps beyond the fixed allowance for one event.
+    /// Adds an event, and returns the bytes of text to count against the import's memory limit.
     pub(in crate::import) fn add(
         &mut self,
         members: Map<String, Value>,
@@ -278,7 +278,7 @@ fn task_names(events: &[Event]) -> Vec<Option<TaskName<'_>>> {
 
 /// The calls that the events describe, in sending order.
 fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
-    // The client's response comes last, so that it can take its status from the service's event.
+    // Move `answered` events to the end, so that the client's response can take its status from the service's event.
     events.sort_by_key(|event| event.kind == EventKind::Answered);
 
     let mut positions = HashMap::new();

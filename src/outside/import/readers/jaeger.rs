@@ -16,7 +16,7 @@ pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord,
     let start =
         micros_as_nanos(&mut span, "startTime")?.ok_or_else(|| missing("startTime", "microseconds since 1970"))?;
     let duration = micros_as_nanos(&mut span, "duration")?.ok_or_else(|| missing("duration", "microseconds"))?;
-    // A span names its service, or has a process id such as `p1`, which the caller later replaces with the name.
+    // A span names its service, or has a process id such as `p1`, which `name_services` replaces with the name.
     let inline_service = span.object("process")?.text("serviceName")?;
     let mut record = SpanRecord {
         parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentSpanID")?) },

@@ -1,5 +1,7 @@
-//! Keeps the work for a command line in proportion to its length. Expanding a variable copies text, and a nested `bash
-//! -c` reads text again, so a short line could otherwise take very long.
+//! Limits how much text the importer processes while it parses one shell command line.
+//!
+//! Even a short line could take very long to parse: each use of a variable copies its value, and each nested `bash -c`
+//! parses its text again. So a line gets a budget of bytes, which grows with its length.
 
 use crate::import::limit::GROWTH_MAX;
 

@@ -72,7 +72,7 @@ impl Scope {
 
 struct Finder {
     parser: Parser,
-    /// Limits the bytes of lines and code that are read, because a line may run the same text many times.
+    /// Limits the bytes that are read or copied, because a line may run the same text many times.
     budget: Budget,
     list: WriteList,
     /// The files that the line has written, by name.
@@ -98,7 +98,8 @@ impl Finder {
 
         for (mut command, own_preconditions) in commands.into_iter().zip(preconditions) {
             // Only the line's output can show that a precondition failed, and a wrapper may redirect the output of the
-            // commands inside it. So a command inside a wrapper gets the wrapper's preconditions instead of its own.
+            // commands inside it: `sh -c 'cd app && curl ...' 2>/dev/null` hides a failure of `cd`. So a command inside
+            // a wrapper gets the wrapper's preconditions instead of its own.
             let preconditions = if scope.depth == 0 { own_preconditions } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);

@@ -171,10 +171,13 @@ impl Request {
         if self.url_candidates.is_empty() {
             self.set(if words::list_contains(METHODS, &word.to_uppercase()) { Part::Method } else { Part::Url }, word);
         } else if separator_and_value.starts_with(":=") {
+            // `amount:=5`
             self.set(Part::Field, &word.replacen(":=", "=", 1));
         } else if separator_and_value.starts_with(':') {
+            // `Idempotency-Key:k1`
             self.set(Part::Header, word);
         } else if !separator_and_value.starts_with("==") {
+            // `to=ann`
             self.set(Part::Field, word);
         }
     }
@@ -227,6 +230,7 @@ impl Request {
         for (name, value) in self.headers.iter().filter_map(|header| header.split_once(':')) {
             let name = name.to_lowercase();
             if fields::is_credential(&name) {
+                // Credentials are not compared between attempts. They are kept because one may hold the key.
                 identity.credential_headers.insert(name, value.trim().to_owned());
             } else if !words::list_contains("content-type accept user-agent", &name) {
                 identity.add(&name, value.trim().into());

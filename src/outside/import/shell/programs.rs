@@ -168,8 +168,11 @@ fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramW
     }
 
     let subcommand_length = match arguments {
+        // `acme send hello`
         [verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) => 1,
+        // `acme message send hello`
         [noun, verb, _, ..] if words::list_contains(OUTWARD_VERBS, verb) && !noun.starts_with('-') => 2,
+        // `acme ticket create --title Bug`
         [_, verb, option, ..] if verb == "create" && option.starts_with("--") => 2,
         _ => return None,
     };

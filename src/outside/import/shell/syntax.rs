@@ -93,6 +93,7 @@ struct Line {
     pipeline_start: usize,
     /// The index in `finished` at which each open group starts. The innermost group comes last.
     open_group_starts: Vec<usize>,
+    /// Needed for a redirection after a group, as in `(a; b) > file`.
     last_closed_group_start: usize,
 }
 
@@ -258,6 +259,9 @@ impl Line {
             "(" | "{" | "if" | "for" | "while" | "until" | "case" => self.open_group_starts.push(self.pipeline_start),
             ")" | "}" | "fi" | "done" | "esac" => {
                 // If no group is open, the whole line so far counts as the group.
+                //
+                // Known limit: the `)` of a `case` pattern closes a group too. In `curl A; case x in a) b;; esac > f`,
+                // `esac` then finds no open group, so curl's output also seems to go to `f`.
                 self.last_closed_group_start = self.open_group_starts.pop().unwrap_or(0);
             }
             _ => {}
@@ -265,8 +269,8 @@ impl Line {
     }
 
     fn start_redirection(&mut self, operator: &'static str) {
-        // In `mail < <(render)`, a second operator takes the place of the file name. `mail` reads the output of
-        // `render`. Only the operator is hashed, so `< <(render)` and `< <(date)` count as the same input.
+        // In `mail < <(render)`, `mail` reads the output of `render`, and a second operator replaces the file name.
+        // Known limit: only the operator is hashed, so `< <(render)` and `< <(date)` count as the same input.
         if self.pending_redirection == Some("<") {
             self.current.input = Some(Input::Output(Fingerprint::of(operator)));
         }
@@ -319,8 +323,8 @@ impl Command {
             return separator;
         }
 
-        // This is an assignment followed by `&&`. Assignments are left out of the list of commands. So in the examples
-        // below, the result must say how `curl` relates to `make`.
+        // This is an assignment followed by `&&`. Assignments are left out of the list of commands. So for
+        // `make; A=1 && curl`, the result must say how `curl` relates to `make`.
         match self.separator_before {
             // `make; A=$(cmd) && curl`. `And` would be wrong, because curl does not depend on make. `Sequence` would be
             // wrong too, because curl is skipped if the assignment fails.

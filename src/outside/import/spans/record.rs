@@ -51,7 +51,7 @@ pub(in crate::import) struct SpanId {
     pub span: String,
 }
 
-/// A span or HAR entry. Times are nanoseconds since 1970.
+/// A span, or an entry of a browser's network log (HAR). Times are nanoseconds since 1970.
 #[derive(Debug, Default)]
 pub(in crate::import) struct SpanRecord {
     pub id: SpanId,
@@ -174,7 +174,7 @@ impl SpanRecord {
 
     fn grpc_outcome(&self) -> Option<Outcome> {
         let code = self.attribute_as_text(&["rpc.grpc.status_code", "rpc.response.status_code", "grpc.status_code"])?;
-        Some(failure::of_grpc_status(&code))
+        Some(failure::outcome_of_grpc_status(&code))
     }
 
     /// Everything that the span says about its error. A bare number, which some libraries log as the type, is
@@ -195,8 +195,8 @@ impl SpanRecord {
     pub(super) fn outcome_for_caller(&self) -> Option<Outcome> {
         let duration = self.end?.saturating_sub(self.start);
         // Some libraries only say that no response came. After a long wait, that is taken for a timeout.
-        let without_response = if duration > SECOND_NS { Outcome::TimedOut } else { Outcome::Reset };
-        Some(self.stated_outcome().unwrap_or(without_response))
+        let guessed_outcome = if duration > SECOND_NS { Outcome::TimedOut } else { Outcome::Reset };
+        Some(self.stated_outcome().unwrap_or(guessed_outcome))
     }
 
     /// `None` if the span shows neither a response nor the reason why none came.
@@ -207,10 +207,10 @@ impl SpanRecord {
         match self.http_status() {
             // A failed span with a successful status got the headers of the response, but not its whole body.
             Some(status) if is_success(status) && self.has_failed => {
-                Some(failure::of_transport_error(&self.error_message()).unwrap_or(Outcome::Status(status)))
+                Some(failure::outcome_of_transport_error(&self.error_message()).unwrap_or(Outcome::Status(status)))
             }
             Some(status) => Some(Outcome::Status(status)),
-            None if self.method().is_some() => failure::of_transport_error(&self.error_message()),
+            None if self.method().is_some() => failure::outcome_of_transport_error(&self.error_message()),
             None => self.outcome_from_texts(),
         }
     }
@@ -224,12 +224,11 @@ impl SpanRecord {
             return Some(failure_in_result.unwrap_or(Outcome::SUCCESS));
         }
 
-        match failure::of_span_error(&message) {
-            // A message of several words, such as "something went wrong", probably comes from the tool's own code. So
-            // the tool responded, and its result may name the cause.
+        match failure::outcome_of_span_error(&message) {
+            // The tool responded with an unexplained error. Its result may name the cause.
             Some(Outcome::Failed) => Some(failure_in_result.unwrap_or(Outcome::Failed)),
             Some(outcome) => Some(outcome),
-            // A single word such as "Error" does not even show that a response arrived.
+            // A vague message such as "Error" does not even show that a response arrived.
             None => failure_in_result,
         }
     }

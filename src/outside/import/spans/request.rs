@@ -15,7 +15,6 @@ pub(in crate::import) use self::form::{payload_from_form, payload_from_pairs};
 use super::record::{SpanKind, SpanRecord};
 use super::span::Interner;
 use crate::evidence::arguments::{Arguments, is_retry_setting};
-use crate::evidence::payload::Fingerprints;
 use crate::evidence::{self, Fingerprint, fields, spelling};
 use crate::import::access::Access;
 use crate::import::limit::Limit;
@@ -61,7 +60,7 @@ pub(super) struct Request {
     pub target: Arc<str>,
     /// A hash of the target and the query. A retry has the route of its first attempt.
     pub route: Fingerprint,
-    /// The route without the IDs that the caller made up, such as `client_order_id`. `None` if the query has none.
+    /// The route without the IDs that the client made up, such as `client_order_id`. `None` if the query has none.
     pub route_without_ids: Option<Fingerprint>,
     pub host: Option<Fingerprint>,
     /// Whether it reads or writes.
@@ -84,7 +83,7 @@ pub(super) struct Request {
     pub is_transport_retry: bool,
     /// Whether it is a tool that runs a command or code.
     pub is_command: bool,
-    /// The limits that were reached in reading it.
+    /// The importer's size limits that left a part of the span unread.
     pub limits: Box<[Limit]>,
 }
 
@@ -114,13 +113,10 @@ impl Request {
             (Some(method), Some(path)) => strings.intern(&format!("{} {path}", method.to_uppercase())),
             _ => strings.intern(operation.trim_start_matches('/')),
         };
-        // `POST /pay?to=ann` and `POST /pay?to=bob` are different routes. But a retry may make up a new ID, as in
-        // `?client_order_id=8`, so a second route leaves such IDs out.
-        let parameters = query.arguments.as_deref();
-        let query_fingerprints = parameters.and_then(|parameters| parameters.fingerprints);
-        let query_fingerprints_without_ids = parameters.and_then(Arguments::payload_without_ids);
 
         let ending = Ending::of(record);
+        // An unread result matters only if the call could cause a duplicate. Known limit: this is judged by the guess,
+        // even if `--match` overrules that guess below.
         if guessed_access.may_duplicate() && ending.is_too_deep {
             limits.push(Limit::ResultDepth);
         }
@@ -136,8 +132,8 @@ impl Request {
             protocol,
             tool_kind,
             operation: strings.intern(&operation),
-            route: route(&target, query_fingerprints),
-            route_without_ids: query_fingerprints_without_ids.map(|query| route(&target, Some(query))),
+            route: route(&target, &query),
+            route_without_ids: route_without_ids(&target, &query),
             target,
             host: record.host().map(Fingerprint::of),
             access,
@@ -254,8 +250,9 @@ impl Ending {
         let result = record.tool_result();
 
         let response = match &result {
-            // A result is kept only if it names an object, as `{"id": "ch_1"}` does.
+            // A tool's result is kept only if it names an object, as `{"id": "ch_1"}` does.
             Some(result) if has_succeeded => response_with_object_id(&result.text),
+            // Otherwise use the HTTP response, if the log recorded one.
             _ => record.response.map(Box::new),
         };
         let error = if has_succeeded { None } else { excerpt(&record.error_message()) };
@@ -268,13 +265,23 @@ impl Ending {
     }
 }
 
-/// Identifies a target and its query. It ignores percent-encoding, the Unicode form, and parameters that a retry may
-/// change, such as a timestamp or free text.
-fn route(target: &str, query: Option<Fingerprints>) -> Fingerprint {
+/// Hashes a target with its query, so that `POST /pay?to=ann` and `POST /pay?to=bob` are different routes.
+fn route(target: &str, query: &Payload) -> Fingerprint {
+    let query_hashes = query.arguments.as_ref().and_then(|arguments| arguments.fingerprints);
+    // The `essential` hash ignores parameters that a retry may change, such as a timestamp or free text.
+    hash_route(target, query_hashes.map(|hashes| hashes.essential))
+}
+
+/// Like [`route`], but equal for `?client_order_id=7` and `?client_order_id=8`, because a retry may make up a new ID.
+fn route_without_ids(target: &str, query: &Payload) -> Option<Fingerprint> {
+    let query_hashes = query.arguments.as_ref()?.payload_without_ids()?;
+    Some(hash_route(target, Some(query_hashes.essential)))
+}
+
+/// Ignores the target's percent-encoding and Unicode form.
+fn hash_route(target: &str, query_hash: Option<Fingerprint>) -> Fingerprint {
     let decoded = percent_decode_str(target).decode_utf8().unwrap_or_else(|_| target.into());
-    // `Fingerprints` has hashes of several strictnesses, and `essential` ignores the most.
-    let parameters = query.map(|query| query.essential);
-    Fingerprint::of((spelling::normalized_text(&decoded), parameters))
+    Fingerprint::of((spelling::normalized_text(&decoded), query_hash))
 }
 
 /// The access of a span that `--match` names. Users name writes with that option, so a matched `POST /search` may

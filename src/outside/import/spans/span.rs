@@ -262,7 +262,7 @@ fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement>
         // A write that timed out or lost its connection may have been applied. After any other error, it wrote nothing,
         // and so counts as a read.
         write @ Statement::Write(_) if record.has_failed => {
-            let outcome = failure::of_span_error(&record.error_message());
+            let outcome = failure::outcome_of_span_error(&record.error_message());
             Some(if matches!(outcome, Some(Outcome::TimedOut | Outcome::Reset)) { write } else { Statement::Read })
         }
         statement => Some(statement),

@@ -144,6 +144,7 @@ fn into_levels(tree: &SpanTree, nodes: Vec<CallNode>) -> Vec<Level> {
 
 /// For each call, the number of calls that it is nested in.
 fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
+    // The charge's depth is one more than the order's, so the order's depth must be known first.
     let mut top_down_rank = vec![0; tree.spans.len()];
     for (rank, span) in tree.top_down.iter().enumerate() {
         top_down_rank[*span] = rank;
@@ -151,9 +152,6 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
     let mut ancestors_first: Vec<NodeIndex> = (0..nodes.len()).collect();
     ancestors_first.sort_unstable_by_key(|node| top_down_rank[nodes[*node].outermost_span]);
 
-    // The charge's depth is one more than the order's, so the order's depth must be known first. The calls at the top
-    // already have their depth, 0. Any deeper call is visited before the calls that are nested in it, because its span
-    // is their ancestor.
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
         depths[node] = nodes[node].outer_delivery.map_or(0, |outer| depths[outer.node] + 1);

@@ -186,7 +186,7 @@ pub(in crate::import) struct Delivery {
     pub is_inferred_from_response: bool,
     /// Whether its response is known to have been lost.
     pub is_response_lost: bool,
-    /// Whether it is an HTTP request with nothing in between that could have copied it.
+    /// Whether it is an HTTP request with nothing in between that could have copied it, such as a proxy.
     pub is_direct: bool,
 }
 

@@ -49,7 +49,7 @@ impl Transcripts {
 
     /// How many commands, such as `make`, timed out and ran again. The import sees no write in these commands, but
     /// there may be one.
-    pub(in crate::import) fn rerun_commands(&self, options: &TrackedOptions) -> usize {
+    pub(in crate::import) fn rerun_command_count(&self, options: &TrackedOptions) -> usize {
         // Traced steps have no count of reruns. So every conversation is used here, even a copy of the steps.
         let selected =
             self.conversations.iter().filter(|conversation| options.selects_trace(&conversation.session_name));

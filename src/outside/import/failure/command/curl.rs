@@ -13,25 +13,23 @@ const CURL_COULD_NOT_CONNECT: i64 = 7;
 const CURL_HTTP_ERROR: i64 = 22;
 const CURL_TIMED_OUT: i64 = 28;
 
-/// `None` if curl reports no failure of a known kind. `prints_status` says whether it ran with `-w '%{http_code}'`.
+/// How one curl command failed. `None` if it reports no failure of a known kind.
+///
+/// `place` is this curl's position in its command line, and `output` comes from the whole line. `prints_status` says
+/// whether it ran with `-w '%{http_code}'`, which prints the HTTP status after the response.
 pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status: bool) -> Option<Outcome> {
     let printed = output.printed();
-    // If this status went to a file, a final number can only be the status of a later curl.
-    let ends_with_status = prints_status && (!place.is_output_hidden || place.is_followed_by_curl);
     let failure = match curl_exit_code(place, output) {
         // The text may be more specific, for example if curl timed out before it had a connection.
         Some(CURL_TIMED_OUT) => request_failure_in(printed).unwrap_or(Outcome::TimedOut),
         // A bad option (2) or URL (3), no address (5, 6), no connection (7), an unreadable file (26), or a failed TLS
         // handshake (35, 60). That request was not sent, but the text may show that another request timed out.
         Some(2 | 3 | 5..=7 | 26 | 35 | 60) => ambiguous_request_failure_in(printed).unwrap_or(Outcome::NotSent),
-        // This code covers both 404 and 503. If the text names no status, return `None`, so that the caller applies its
-        // rules for other programs.
+        // This code covers both 404 and 503, so the failure is known only if the text names it.
         Some(CURL_HTTP_ERROR) => request_failure_in(printed)?,
         // A partial (18) or empty (52) response, or a failure in sending (55), receiving (56) or HTTP/2 (92).
         Some(18 | 52 | 55 | 56 | 92) => Outcome::Reset,
-        // Without `-w`, a final number might be something other than a status, as in "Timed out on order 404". The
-        // number can then raise a doubt, but cannot rule out an effect.
-        _ => failure_in_trailing_status(printed).filter(|failure| ends_with_status || failure.is_ambiguous())?,
+        _ => failure_in_final_number(printed, place, prints_status)?,
     };
     if failure.is_ambiguous() {
         return Some(failure);
@@ -59,8 +57,28 @@ fn curl_exit_code(place: &PlaceInCommand, output: Output<'_>) -> Option<i64> {
     if place.is_last_fallible_step { output.exit_code } else { None }
 }
 
-/// Reads the status that `curl -w '%{http_code}'` prints last, as in `503`, `status=503` or `{"error":1}503`.
-fn failure_in_trailing_status(printed: &str) -> Option<Outcome> {
+/// Decides whether a number at the end of the output is the status of a failed request.
+fn failure_in_final_number(printed: &str, place: &PlaceInCommand, prints_status: bool) -> Option<Outcome> {
+    let failure = parse_final_error_status(printed)?;
+    // A number such as 500 only leaves the effect open, so it is always accepted.
+    if failure.is_ambiguous() {
+        return Some(failure);
+    }
+
+    // A number such as 404 can rule out an effect, so it must really be a status. Without `-w`, it could be anything,
+    // as in "Timed out on order 404".
+    if !prints_status {
+        return None;
+    }
+    // `curl -w ... URL > file; ls | wc -l`: the status went to a file, and no later curl can have printed another.
+    if place.is_output_hidden && !place.is_followed_by_curl {
+        return None;
+    }
+    Some(failure)
+}
+
+/// Parses the end of an output such as `503`, `status=503` or `{"error":1}503`.
+fn parse_final_error_status(printed: &str) -> Option<Outcome> {
     let last_word = printed.split_whitespace().next_back()?;
     match last_word.rsplit([':', '=', '}']).next()? {
         // No response arrived.

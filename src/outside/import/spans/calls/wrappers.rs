@@ -54,9 +54,10 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     inherit_arguments_and_key(&mut node.call, wrapper, enclosed_tool);
     node.task_name = node.task_name.or(wrapper.task_name);
 
-    // A tool's name helps to decide the call's `access`: whether it reads or writes. The name is used if the tool
-    // directly encloses the call, as `pay` does, or directly encloses a tool, as `shop_pay` does.
-    if wrapper.protocol == Protocol::Tool && (enclosed_span == node.span || enclosed_tool.is_some()) {
+    // A tool's name helps to decide the call's `access`: whether it reads or writes.
+    // Known limit: the name is ignored if an SDK's span lies directly inside the tool, between `pay` and the POST.
+    let encloses_sdk_span = enclosed_span != node.span && enclosed_tool.is_none();
+    if wrapper.protocol == Protocol::Tool && !encloses_sdk_span {
         node.access = access_inside_tool(node.access, wrapper.access);
     }
 
@@ -75,15 +76,19 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
         call.arguments.clone_from(&wrapper.arguments);
     }
 
-    // In each example, the call is the POST.
+    // A key is `Absent` if the span shows none. It is `Unknown` if the log may hide one: either the key was redacted,
+    // or the span is a tool that did not log its arguments.
     match (&call.key, &wrapper.key) {
-        // The wrapper `pay` logged a key, and the POST did not.
+        // `pay` logged a key, and the POST did not.
         (Key::Absent | Key::Unknown, Key::Known(_)) => call.key.clone_from(&wrapper.key),
-        // The wrapper `pay` logged no arguments. The POST logged its payload, so trust that it had no key.
-        (Key::Absent, Key::Unknown) if call_logged_payload && wrapper.arguments.is_none() => call.key = Key::Absent,
-        // The wrapper `pay` has a redacted key, or neither span logged a payload. The POST may have sent a key in a
-        // header that was not logged.
-        (Key::Absent, Key::Unknown) => call.key = Key::Unknown,
+        // `pay` may have had a key, which the POST may have sent in a header that was not logged.
+        (Key::Absent, Key::Unknown) => {
+            // If only the POST logged what it sent, its span is the better evidence, and the key stays absent.
+            let only_call_logged_payload = call_logged_payload && wrapper.arguments.is_none();
+            if !only_call_logged_payload {
+                call.key = Key::Unknown;
+            }
+        }
         // The wrapper is `shop_pay`. The POST's key became unknown earlier, because `pay` logged no arguments. Now
         // `shop_pay` supplies the arguments, and they contain no key.
         (Key::Unknown, Key::Absent) if takes_arguments && enclosed_tool.is_some() => call.key = Key::Absent,

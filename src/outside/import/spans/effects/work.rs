@@ -89,8 +89,8 @@ impl<'a> UnitsOfWork<'a> {
         self.tops.at_or_above(span).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
     }
 
-    /// For a write with no handler above it, tells whether its handler's span may be missing from the log: the write's
-    /// highest logged ancestor still names a parent.
+    /// Whether the log may have lost the handler of a write that has none above it. That is so if the write's highest
+    /// logged ancestor still names a parent.
     pub(super) fn may_lack_server_span(&self, span: SpanIndex) -> bool {
         self.top(span).parent.is_some()
     }

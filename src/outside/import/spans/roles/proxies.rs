@@ -59,7 +59,9 @@ pub(super) fn find_gateways(tree: &SpanTree, roles: &[SpanRole], calls_and_handl
             }
             // The span is a second handler, as in the last line of the diagram.
             Activity::Handler(backend) if !backend.has_read_only_method() => {
+                // The gateway's call between the two handlers, if it was logged.
                 let call_between = calls_and_handlers.above(index).filter(|above| *above != enclosing_handler);
+                // Forwarding may change a path's prefix, as from `/api/charges` to `/charges`.
                 if !incoming.may_be_forwarded_as(backend) {
                     work.does_more_than_forward = true;
                 } else if let Some(call) = call_between {

@@ -73,6 +73,7 @@ impl Builder<'_> {
             name: node.task_name.or_else(|| self.task_name_from_attributes(node)),
             rerun: None, // Set afterwards, by `group`.
             scope: conversation.unwrap_or(trace),
+            // A repeat must be in the same turn, so `None` rules it out. Each deletion starts a new turn.
             turn: may_count_as_repeat(node).then(|| Fingerprint::of((trace, self.surroundings.deletions_before(node)))),
             repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
             origin: self.origin(node, conversation),

@@ -84,8 +84,8 @@ impl Builder<'_> {
 /// equal for incoming calls that are certainly repeats, such as the two orders.
 fn incoming_call_group(outgoing: &CallNode, incoming: &[Membership]) -> Option<usize> {
     let incoming_index = outgoing.outer_delivery?.node;
-    // A task may also include a reworded order, which could be a second purchase with its own charges. So this uses
-    // the `part` of the task, which holds only certain repeats.
+    // A task may also include a reworded order, which could be a second purchase with its own charges. So a task is
+    // divided into parts, and only the calls within one part are known to be repeats.
     Some(incoming[incoming_index].part)
 }
 

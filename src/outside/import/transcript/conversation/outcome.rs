@@ -21,8 +21,8 @@ impl Write {
         // A shell command has one output for all its steps. The write's place among those steps decides whether the
         // write caused an error in that output.
         if let Some(place_in_command) = &self.place_in_command {
-            // The first result sets `end`. An agent may then poll a long command for more output. The result of a poll
-            // lacks what the command printed before.
+            // An agent may poll a long command for more output, and a poll's result lacks what was printed before. So
+            // only the first result is whole. `end` is unset until that result has been read.
             let is_first_result = self.call.end.is_none();
             return place_in_command.outcome(Output { is_whole: is_first_result, ..result.as_command_output() });
         }
@@ -32,7 +32,7 @@ impl Write {
             reader::read(Input::Logged { text, is_error: result.is_error }, call)
         };
 
-        // First read the text alone. If it shows a success, the arguments need not be converted and compared with it.
+        // First read the text alone. That is cheap, and is enough to recognise a success.
         match classify(&result.text, None).kind {
             Kind::Success => return Outcome::SUCCESS,
             // For a tool such as `deployment_status`, "running" is a complete answer.

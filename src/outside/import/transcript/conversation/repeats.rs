@@ -1,13 +1,10 @@
 //! Revises the outcome of a write if the agent sent the same call again, which casts doubt on the first result.
 //!
-//! | First result | Alone, it counts as | It is doubted if the call |
+//! | First result | Outcome at first | It may be doubted if the same call |
 //! |---|---|---|
-//! | "Error: something went wrong" | `Failed`, with no effect | is repeated, with no change in between |
-//! | "Error: template not found" | `Declined`, with no effect | later succeeds, with no change or command in between |
-//! | `{}` from `create_ticket` | a success | later succeeds, and [`unconfirmed`] finds that `{}` confirms no effect |
-//!
-//! An error is `Declined` if it is worded like a refusal, and `Failed` if its cause is unknown. A *change* is something
-//! that the agent did, such as editing a file. A *command* is a shell line or a piece of code that the agent ran.
+//! | An unexplained error: "something went wrong" | `Failed`: no effect | is sent again |
+//! | A refusal: "template not found" | `Declined`: no effect | later succeeds |
+//! | A reply that says nothing: `{}` | A success | later returns a real result, such as `{"id": 7}` |
 //!
 //! A doubted call may or may not have taken effect, so its repeat is a possible duplicate. These rules are heuristics.
 
@@ -23,7 +20,8 @@ pub(super) fn revise_outcomes(writes: &mut [Write], changes: &Changes) {
     revise_calls_that_later_succeed(writes, changes);
 }
 
-/// The first row of the table. The rule applies to both the call and its repeat, if both have `Failed`.
+/// `create_ticket` says "something went wrong", and the agent sends the same call again instead of correcting it. The
+/// error may have come after the ticket was created.
 fn revise_repeated_failures(writes: &mut [Write], changes: &Changes) {
     let mut latest_by_request: HashMap<Fingerprint, usize> = HashMap::new();
     for later in 0..writes.len() {
@@ -32,9 +30,11 @@ fn revise_repeated_failures(writes: &mut [Write], changes: &Changes) {
         let payload = writes[later].call.payload_ignoring_caller_ids().map(|payload| payload.stable);
         let request = Fingerprint::of((&writes[later].tool_name, payload));
         let Some(earlier) = latest_by_request.insert(request, later) else { continue };
+        // If the agent changed something in between, such as a file, it may have fixed the cause of a real failure.
         if changes.has_change_between(&writes[earlier], &writes[later]) {
             continue;
         }
+        // An unexplained error of the repeat is just as doubtful as that of the first call.
         for index in [earlier, later] {
             if writes[index].call.outcome() == Some(Outcome::Failed) {
                 revise(&mut writes[index], Outcome::AmbiguousError);
@@ -43,12 +43,12 @@ fn revise_repeated_failures(writes: &mut [Write], changes: &Changes) {
     }
 }
 
-/// The other two rows. The loop runs backwards, so that it knows each call's next success.
+/// Compares each call with its next successful repeat. The loop runs backwards, so it has already seen that repeat.
 fn revise_calls_that_later_succeed(writes: &mut [Write], changes: &Changes) {
     let mut next_success_by_request: HashMap<Fingerprint, usize> = HashMap::new();
     for index in (0..writes.len()).rev() {
         let write = &writes[index];
-        // These rules compare two results, and a new ID could be why they differ. So here the IDs must be equal too.
+        // Here the IDs must be equal too, because a new ID could be the reason why the repeat succeeded.
         let request = Fingerprint::of((&write.tool_name, write.call.stable_payload()));
         let next_success = next_success_by_request.get(&request).copied();
         if write.call.succeeded() {
@@ -66,9 +66,10 @@ fn revise_calls_that_later_succeed(writes: &mut [Write], changes: &Changes) {
 /// How `first` ended, given that `repeat` succeeded. `None` if it keeps its outcome.
 fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<Outcome> {
     match first.call.outcome()? {
-        // If nothing changed, a tool that had really refused these arguments would have refused them again. Between
-        // two shell calls, any command may have removed the reason, as `gh auth login` does.
+        // If the template was really missing, the repeat would have been refused too. So the refusal is doubted, unless
+        // the agent did something in between that could have created the template.
         Outcome::Declined if !changes.has_change_or_command_between(first, repeat) => Some(Outcome::AmbiguousError),
+        // The first call reported no error, but a result such as `{}` does not show that a ticket was created.
         outcome if outcome.is_success() => unconfirmed::revised_outcome(first, repeat, changes),
         _ => None,
     }
