@@ -132,7 +132,7 @@ pub fn set_join_notice(app: &mut App, notice: JoinNotice) {
 
 /// Gives a workshop the results with which to compare its second quiz, if nobody takes the first.
 pub fn set_earlier_quiz(app: &mut App, quiz: Option<EarlierQuiz>) {
-    app.set_earlier_quiz(quiz);
+    app.set_saved_first_quiz(quiz);
 }
 
 /// Whether the host has quit after the second quiz, with all results saved.

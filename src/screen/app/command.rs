@@ -30,7 +30,7 @@ pub(super) enum Command {
     Choose(Target),
     /// Closes the screens that were opened over a lesson page.
     ReturnToLesson,
-    /// Clears the answers of the open lesson or quiz.
+    /// Clears the answers of the open lesson or quiz. The first such command only asks, and the second confirms.
     RestartLesson,
     /// Discards a workshop that has just resumed.
     DiscardWorkshop,
@@ -120,6 +120,8 @@ impl App {
 
     /// Asks the popup what it would do with the action. This is a dry run on a copy of the popup. The real popup gets
     /// the action later, when the app executes `Command::InPopup`.
+    ///
+    /// One reply takes effect at once: a popup that passes the action on to the screen is closed here.
     fn resolve_in_popup(&mut self, popup: Layer, action: Action) -> Command {
         let reply = match popup {
             Layer::Details { mut first_paragraph } => {

@@ -102,10 +102,10 @@ impl App {
                 }
             }
             Some(Escape::Back(_)) if self.is_on_workshop_quiz() => {
-                self.pop();
+                self.close_screen();
                 self.show_hint("The quiz keeps its votes. The menu (m) leads back to it.");
             }
-            Some(Escape::Back(_)) => self.pop(),
+            Some(Escape::Back(_)) => self.close_screen(),
             Some(Escape::ExplorePage) => self.explore_page(),
             // The list of findings handles that Esc itself, by closing this app.
             Some(Escape::BackToFindings) | None => {}

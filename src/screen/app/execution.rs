@@ -39,7 +39,7 @@ impl App {
             Command::Act(action) => self.act(action),
             Command::Choose(target) => self.go_to(target),
             // Close every screen that is open over the lesson's page.
-            Command::ReturnToLesson => self.unwind_to(self.stack_depth_after(command)),
+            Command::ReturnToLesson => self.close_screens_above(self.stack_depth_after(command)),
             Command::RestartLesson => self.restart_lesson(),
             Command::DiscardWorkshop => self.discard_workshop(),
             Command::SaveResults => self.save_results(),

@@ -11,7 +11,7 @@ use crate::runs::grid::Grid;
 use crate::screens::reply::SaveRequest;
 
 impl App {
-    /// Whether the caller should reload the scenario file when it changes. Lessons and challenges have their own runs.
+    /// Whether to reload the scenario file when it changes. Lessons and challenges have their own runs.
     pub fn follows_file(&self) -> bool {
         !self.is_on_lesson_page() && self.challenges().open.is_none()
     }
@@ -75,7 +75,7 @@ impl App {
             editor.replace_spec(spec.clone());
             // The grid keeps the file's version of the scenario, so that the user can still pick it after later edits.
             self.place.grid.set_scenario_from_file(spec);
-            return self.try_show_edited().map_err(|error| format!("Not shown: {error}."));
+            return self.try_show_run_from_editor().map_err(|error| format!("Not shown: {error}."));
         }
 
         // For a fair comparison, the grid's preset strategies take some settings from the file, such as its timeout.

@@ -43,7 +43,7 @@ impl App {
     pub(super) fn undo_jump(&mut self) {
         if let Some(lesson) = self.talk.before_jump.take() {
             self.lesson_or_quiz = *lesson;
-            self.load_page_at_end();
+            self.show_page_fully_played();
         }
     }
 }

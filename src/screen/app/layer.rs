@@ -110,7 +110,7 @@ impl App {
     pub(super) fn open_modal(&mut self, modal: Modal) {
         // Both modals list the lesson's chapters. If the user's scenario is about e-mails instead of charges, the
         // lesson must be reworded before its chapters are listed.
-        self.adapt_lesson_to_task();
+        self.adapt_lesson_to_startup_task();
         self.pause_for_popup();
         self.modal = Some(modal);
     }

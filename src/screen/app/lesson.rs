@@ -140,7 +140,7 @@ impl App {
 
         let is_jump = matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary);
         if is_jump || action == Action::Autoplay {
-            self.load_page_at_end();
+            self.show_page_fully_played();
         }
         self.close_prepared_answer_if_exited(action);
         true
@@ -187,7 +187,7 @@ impl App {
         if !self.quiz_covers_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
-        self.load_page_at_end();
+        self.show_page_fully_played();
         self.close_prepared_answer_if_exited(Action::FirstPage);
     }
 

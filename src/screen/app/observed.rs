@@ -83,7 +83,7 @@ impl App {
         live.now = present;
         let moves_clock = is_new_run || live.follows;
 
-        // A new run's clock starts at zero, so a time from the previous run would lie in the future.
+        // A new run's clock starts at zero, so the time at which the fault was armed would now lie in the future.
         if is_new_run && let Some(fault) = &mut live.armed {
             fault.armed_at = Time::ZERO;
         }
@@ -97,7 +97,7 @@ impl App {
 
         if is_new_run {
             // Close any screen that the user has opened, such as "Why", because it is about the previous run.
-            self.unwind_to(0);
+            self.close_screens_above(0);
         }
         if moves_clock {
             self.place.clock_time = present;

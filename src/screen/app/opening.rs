@@ -28,7 +28,7 @@ impl App {
         };
 
         if let Some(depth) = self.depth_of_reusable_place(view, &place.grid) {
-            return self.unwind_to(depth);
+            return self.close_screens_above(depth);
         }
         self.push(place);
         self.prepare_screen_state();
@@ -53,7 +53,7 @@ impl App {
 
     /// Opens a view, or closes it if it is on top.
     pub(super) fn toggle_view(&mut self, view: View) {
-        if self.view() == view { self.pop() } else { self.open_view(view) }
+        if self.view() == view { self.close_screen() } else { self.open_view(view) }
     }
 
     /// Opens a run from a list, paused at its start.
@@ -111,7 +111,7 @@ impl App {
     /// Makes a view the only open screen, with the current runs.
     pub(super) fn start_at(&mut self, view: View) {
         let root = Place::new(view, self.grid().clone(), self.clock_time());
-        self.unwind_to(0);
+        self.close_screens_above(0);
         self.replace_top(root);
     }
 }

@@ -8,7 +8,7 @@
 //! | starts the lesson | | empty | `Page` |
 //! | explores the page's run | `push` | `Page` | `Run` |
 //! | opens the "Why" screen | `push` | `Page, Run` | `Why` |
-//! | presses Esc | `pop` | `Page` | `Run` |
+//! | presses Esc | `close_screen` | `Page` | `Run` |
 //!
 //! A covered [`Place`] keeps its fields. Some state of a screen is outside its place: see [`PublicState`].
 
@@ -196,7 +196,7 @@ impl App {
     }
 
     /// Closes the top place, unless it is the root.
-    pub(super) fn pop(&mut self) {
+    pub(super) fn close_screen(&mut self) {
         let Some(below) = self.stack.0.pop() else { return };
         self.replace_top(below.place);
         self.restore_public_state(below.public_state);
@@ -226,9 +226,9 @@ impl App {
     }
 
     /// Closes every place above this depth.
-    pub(super) fn unwind_to(&mut self, depth: usize) {
+    pub(super) fn close_screens_above(&mut self, depth: usize) {
         while self.depth() > depth {
-            self.pop();
+            self.close_screen();
         }
     }
 
@@ -244,7 +244,7 @@ impl App {
 /// State that belongs to one place, but is stored in public fields of [`App`] for API compatibility.
 ///
 /// All places share those fields. In the stack `Compare, Run, Compare`, the second comparison overwrites the first.
-/// So `push` saves the fields, and `pop` restores them.
+/// So `push` saves the fields, and `close_screen` restores them.
 #[derive(Debug)]
 struct PublicState {
     /// The user's setting for drawing the *future*: the events that the clock has not reached yet.
@@ -264,7 +264,8 @@ impl App {
         let future_setting = self.future;
         if self.place.view == View::Page {
             // A lesson page ignores the user's setting. For example, a question hides the future, which would give the
-            // answer away. A screen that opens over the page must do the same, so override the setting until `pop`.
+            // answer away. A screen that opens over the page must do the same, so override the setting while
+            // that screen is open.
             let page_shows_future = self.shows_future();
             self.future = page_shows_future;
         }

@@ -1,4 +1,13 @@
 //! The state of the screens, and the questions that other modules ask about it.
+//!
+//! Four methods of `App` say where the user is. Suppose that the menu is open over a lesson page with the summary:
+//!
+//! | Method | Names | In the example |
+//! |---|---|---|
+//! | `view()` | The open screen | The lesson page |
+//! | `drawn_view()` | The same, or the screen that a lesson page embeds | The summary |
+//! | `layer()` | The screen or popup that takes the keys | The menu |
+//! | `context()` | The key bindings that apply | Those of the menu |
 
 use std::cell::LazyCell;
 use std::path::PathBuf;
@@ -57,6 +66,10 @@ impl App {
         self.analysis.phones.as_ref()
     }
 
+    pub(super) const fn phones_mut(&mut self) -> Option<&mut Phones> {
+        self.analysis.phones.as_mut()
+    }
+
     /// Whether the user has named a file for the quiz results, with `--out`.
     pub(super) const fn has_results_path(&self) -> bool {
         self.analysis.quiz_out.is_some()
@@ -69,6 +82,10 @@ impl App {
 
     pub(super) const fn search_screen_mut(&mut self) -> &mut SearchScreen {
         &mut self.evidence
+    }
+
+    pub(super) fn incidents_screen(&self) -> &Cases {
+        &self.analysis.cases
     }
 
     pub(crate) fn editor_state(&self) -> Option<&Edit> {
@@ -87,6 +104,10 @@ impl App {
     /// Whether a comparison is on screen, by itself or as a lesson page.
     pub(super) fn shows_comparison(&self) -> bool {
         self.drawn_view() == View::Compare
+    }
+
+    pub(super) fn shows_why_screen(&self) -> bool {
+        self.drawn_view() == View::Why
     }
 
     /// Whether the screen for a single run is drawn. That screen also draws all lesson pages other than summaries and

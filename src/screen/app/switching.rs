@@ -3,6 +3,7 @@
 //! A *grid* holds every strategy under every fault, and a *cell* is one of those runs. Each *place*, an entry in the
 //! stack of open screens, has its own grid. `self.place` is the top one, and `place.clock_time` is its clock.
 
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Contract, Time};
 use retryscope_core::sim::TooManyEvents;
 
@@ -107,16 +108,21 @@ impl App {
         _ = self.replace_grid(self.place.grid.with_contract_and_sets(self.place.grid.base.contract.clone(), sets));
     }
 
-    /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
-    pub(super) fn show_edited(&mut self) {
-        // The editor displays any error itself.
-        _ = self.try_show_edited();
+    /// Makes `spec` the current run, and rebuilds the other runs of the grid to match.
+    pub(super) fn replace_current_run(&mut self, spec: &RunSpec) -> Result<(), TooManyEvents> {
+        self.replace_grid(self.place.grid.around_edited_spec(spec))
     }
 
-    pub(super) fn try_show_edited(&mut self) -> Result<(), TooManyEvents> {
+    /// Runs the edited scenario, keeping the clock. An edit that exceeds the event limit is undone.
+    pub(super) fn show_run_from_editor(&mut self) {
+        // The editor displays any error itself.
+        _ = self.try_show_run_from_editor();
+    }
+
+    pub(super) fn try_show_run_from_editor(&mut self) -> Result<(), TooManyEvents> {
         let Some(spec) = self.editor_state().map(|edit| edit.spec().clone()) else { return Ok(()) };
         let was_at_end = self.clock_time() >= self.end_of_run();
-        if let Err(error) = self.replace_grid(self.place.grid.around_edited_spec(&spec)) {
+        if let Err(error) = self.replace_current_run(&spec) {
             if let Some(edit) = &mut self.analysis.edit {
                 edit.undo();
                 edit.refused = Some(format!("{error}."));
@@ -174,7 +180,7 @@ impl App {
 
         // Closing places can reset the editor's state, so set that aside meanwhile.
         let edit = self.analysis.edit.take();
-        self.unwind_to(base_depth);
+        self.close_screens_above(base_depth);
         let is_base_a_run = self.view() == View::Run;
         if is_base_a_run {
             self.replace_top(new_run);

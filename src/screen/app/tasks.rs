@@ -5,14 +5,10 @@
 //! - The Search screen, which looks for faults that break a strategy. Its Map tab plots outcomes against two settings.
 //! - The Advice screen, which recommends how to retry.
 //! - A level of the game, which searches for its par, and grades what the player submits.
-//!
-//! In some levels, the player submits a fix for a strategy. Grading then looks for a *counterexample*, a run in which
-//! the strategy still fails.
 
 use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::search::safety::Failure;
 
-use super::{Analysis, App, View};
+use super::{App, View};
 use crate::runs::task::AnyTask;
 use crate::screens::challenges::actions::{self as challenges, Graded};
 use crate::screens::reply::SaveRequest;
@@ -21,8 +17,8 @@ impl App {
     /// Starts the task of the open screen, and cancels the tasks of the screens that the user has left. A cancelled
     /// task starts again when the user returns to its screen.
     pub(super) fn update_background_tasks(&mut self) {
-        // The Why screen has no task, but its state is needed only while that screen is drawn.
-        if self.drawn_view() != View::Why {
+        // The Why screen has no task, but its state can be freed once the user has left.
+        if !self.shows_why_screen() {
             self.analysis.why = None;
         }
 
@@ -85,34 +81,39 @@ impl App {
         while self.awaits_grade_or_par()
             && let Some(finished) = self.analysis.challenges.grading.poll()
         {
-            // The player's strategy is in the scenario editor.
-            let Analysis { challenges, edit: Some(editor), .. } = &mut self.analysis else { continue };
-            let graded = challenges::apply_finished_search(challenges, editor, finished);
-            let Some(Graded { grade, editor_has_counterexample, failure_outside_moves }) = graded else { continue };
-
-            // Grading first tries the level's *moves*, which are the faults that the level offers. If a lost response
-            // breaks the fix, for example, `apply_finished_search` adds that fault to the run in the editor.
-            if editor_has_counterexample {
-                self.show_edited();
-            }
-            // A fix that survives the moves may be tested further, for example with a 503 or a crash.
-            if let Some(failure) = failure_outside_moves {
-                self.show_failure(failure);
-            }
-            // Showing a counterexample clears the level's grade, so record the new grade last.
-            let has_new_progress = self.analysis.challenges.record_grade(Some(grade));
-            if has_new_progress {
-                self.save_request = Some(SaveRequest::Progress);
+            // Every open level has an editor, which holds the level's scenario with the player's changes.
+            if let Some(editor) = &mut self.analysis.edit
+                && let Some(graded) = challenges::apply_finished_search(&mut self.analysis.challenges, editor, finished)
+            {
+                self.apply_grade(graded);
             }
         }
     }
 
-    /// Shows a counterexample that needs a fault which the level does not offer. The run is not copied to the editor,
-    /// because that fault would then become a part of the player's next submission.
-    fn show_failure(&mut self, failure: Failure) {
-        if self.replace_grid(self.place.grid.around_edited_spec(failure.spec())).is_ok() {
+    /// Records a grade. If the player has submitted a fix that still fails, this also shows the failing run, or
+    /// *counterexample*.
+    fn apply_grade(&mut self, graded: Graded) {
+        let Graded { grade, editor_has_counterexample, failure_outside_moves } = graded;
+
+        // The fix fails under one of the level's *moves*, the faults that the level offers, such as a lost response.
+        // `apply_finished_search` has already added that fault to the scenario in the editor.
+        if editor_has_counterexample {
+            self.show_run_from_editor();
+        }
+
+        // The fix fails under a fault that the level does not offer, such as a 503. This fault stays out of the editor,
+        // where it would become a part of the player's next submission.
+        if let Some(counterexample) = failure_outside_moves
+            && self.replace_current_run(counterexample.spec()).is_ok()
+        {
             self.pause_at(self.trace().end());
-            self.analysis.challenges.failure = Some(failure);
+            self.analysis.challenges.failure = Some(counterexample);
+        }
+
+        // Showing a counterexample clears the level's grade, so record the new grade last.
+        let has_new_progress = self.analysis.challenges.record_grade(Some(grade));
+        if has_new_progress {
+            self.save_request = Some(SaveRequest::Progress);
         }
     }
 

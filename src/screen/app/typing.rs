@@ -25,7 +25,7 @@ impl App {
         match self.focused_editor().map(|edit| editor::type_key(edit, key)) {
             None | Some(Reply::Ignored) => false,
             Some(Reply::Edited) => {
-                self.show_edited();
+                self.show_run_from_editor();
                 true
             }
             Some(_) => true,

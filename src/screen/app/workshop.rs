@@ -73,7 +73,7 @@ impl App {
         self.sync_phones();
     }
 
-    pub(crate) fn set_earlier_quiz(&mut self, quiz: Option<EarlierQuiz>) {
+    pub(crate) fn set_saved_first_quiz(&mut self, quiz: Option<EarlierQuiz>) {
         if let Some(workshop) = &mut self.workshop {
             workshop.saved_first_quiz = quiz;
         }
@@ -121,7 +121,7 @@ impl App {
         let Some(workshop) = &self.workshop else { return };
         let broadcast = Broadcast {
             activity: self.activity_of_phones(),
-            still: self.still_for_phones(workshop.last_broadcast.still),
+            still: self.picture_for_phones(workshop.last_broadcast.still),
             withholds_lesson: self.withholds_lesson_from_phones(),
             quiz_rounds: voting::quiz_rounds(&self.lesson_or_quiz),
             correct_answers: self.revealed_quiz_answers(),
@@ -130,7 +130,8 @@ impl App {
             return;
         }
 
-        // The seats must be open before the phones are first sent to the levels.
+        // Open the seats before the phones are first sent to the levels. If that fails, the phones are sent there
+        // anyway, and the host sees the error.
         let needs_seats = broadcast.activity == Activity::Levels && !self.is_hosting_seats();
         let Some(workshop) = &mut self.workshop else { return };
         let new_seats = if needs_seats { Some(workshop.server.open_seats(&self.analysis.challenges)) } else { None };
@@ -161,7 +162,7 @@ impl App {
 
     /// The still picture of a lesson page that the phones show. They get none during a quiz, and keep the `previous`
     /// picture while the host is on another screen.
-    fn still_for_phones(&self, previous: Option<Still>) -> Option<Still> {
+    fn picture_for_phones(&self, previous: Option<Still>) -> Option<Still> {
         if self.lesson_or_quiz.workshop_quiz.is_some() {
             return None;
         }

@@ -10,11 +10,11 @@
 //! ```
 
 mod challenge;
-mod harm;
+mod flaw;
 mod harness;
 mod service;
 
-use harm::Flaw;
+use flaw::Flaw;
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Listing;
@@ -84,7 +84,7 @@ impl CodeView {
     /// diff from that run's code.
     pub(crate) fn harness(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&RunSpec>) -> Self {
         let task = &trace.scenario().task;
-        let listing = with_flaw(harness::listing(trace.spec(), task), harm::of_harness(trace, snapshot));
+        let listing = with_flaw(harness::listing(trace.spec(), task), flaw::of_harness(trace, snapshot));
         let old = previous.map(|run| harness::listing(run, task));
         let lines = diff(listing, old, harness::current_line(trace, snapshot));
         Self::generated("Harness code", lines, previous.map(|run| names::of_strategy(&run.base_scenario().strategy)))
@@ -92,7 +92,7 @@ impl CodeView {
 
     /// The request handler of the run's contract, as a diff if there is a `previous` one.
     pub(crate) fn service(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&Contract>) -> Self {
-        let listing = with_flaw(service::listing(&trace.scenario().contract), harm::of_service(trace, snapshot));
+        let listing = with_flaw(service::listing(&trace.scenario().contract), flaw::of_service(trace, snapshot));
         let lines = diff(listing, previous.map(service::listing), service::current_line(trace, snapshot.at));
         Self::generated("Service code", lines, previous.map(|contract| contract.name.to_string()))
     }
@@ -158,17 +158,17 @@ fn diff<LineId: Copy + Ord>(
     current: Option<LineId>,
 ) -> Vec<CodeLine> {
     let is_diff = old.is_some();
-    let mut only_in_old = old.unwrap_or_default();
+    let mut unmatched_old = old.unwrap_or_default();
     let mut merged = Vec::new();
     for statement in new {
-        let unchanged = only_in_old.iter().position(|old| old.id == statement.id && old.text == statement.text);
+        let unchanged = unmatched_old.iter().position(|old| old.id == statement.id && old.text == statement.text);
         if let Some(index) = unchanged {
-            only_in_old.remove(index);
+            unmatched_old.remove(index);
         }
         let change = if is_diff && unchanged.is_none() { Change::Added } else { Change::Same };
         merged.push((statement, change));
     }
-    merged.extend(only_in_old.into_iter().map(|statement| (statement, Change::Removed)));
+    merged.extend(unmatched_old.into_iter().map(|statement| (statement, Change::Removed)));
 
     // Within a line ID, the removed line comes first, because `false` sorts before `true`.
     merged.sort_by_key(|(statement, change)| (statement.id, *change != Change::Removed));

@@ -38,7 +38,7 @@ pub(crate) const ADVICE_PAGES: ButtonGroups = ButtonGroups {
 /// A run that was opened to be watched, such as the fix after a win.
 pub(crate) const REPLAY: ButtonGroups = ButtonGroups { main: &[("space", "play")], bottom_row: &[BACK] };
 
-/// A screen's usual buttons. The caller substitutes [`ADVICE_PAGES`] or [`REPLAY`] when they apply.
+/// A screen's usual buttons. `seat::buttons::for_screen` substitutes [`ADVICE_PAGES`] or [`REPLAY`] when they apply.
 pub(crate) const fn for_context(context: Context) -> ButtonGroups {
     let (main, bottom_row): (&[KeyButton], &[KeyButton]) = match context {
         Context::Game => (&[("Tab", "all settings")], &[SKIP, UNDO, HINT, IMPOSSIBLE, BACK]),

@@ -66,9 +66,9 @@ impl Checkpoint {
 
     /// Checks that `questions` lists the position of every question that had been asked when the workshop was saved.
     ///
-    /// An old save file does not say where in the lesson its questions were. The caller then infers the positions from
-    /// the saved votes, and so misses any question on which nobody voted. If this returns `false`, the inferred
-    /// positions cannot be trusted.
+    /// An old save file does not say where in the lesson its questions were. [`QuestionBeats::of_rounds`] infers the
+    /// positions from the saved votes, and so misses any question on which nobody voted. If this returns `false`, the
+    /// inferred positions cannot be trusted.
     pub fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         self.lesson.matches_asked_questions(questions)
     }

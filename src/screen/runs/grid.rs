@@ -66,6 +66,8 @@ impl Default for Sets {
 }
 
 /// Variations of one scenario by strategy and fault, and optionally a recorded run.
+///
+/// The public fields are released, and cannot be renamed. Accessors such as `cursor()` give them clearer names.
 #[derive(Clone, Debug)]
 pub struct Grid {
     /// Each cell copies this scenario, and replaces the strategy and the fault. At first this is the user's scenario,
@@ -84,9 +86,9 @@ pub struct Grid {
     /// How each of `strategies` makes its key.
     column_keys: Vec<ColumnKey>,
     /// The two scenarios of `own`, with their keys and circumstances.
-    stored_own_specs: OwnSpecs,
-    /// Supplies the keys of any further agents in `base`, such as a second worker.
-    spec_with_other_agents_keys: RunSpec,
+    own_with_keys: OwnSpecs,
+    /// Each cell's spec starts as a copy of this. It supplies the keys of any further agents, such as a second worker.
+    cell_spec_template: RunSpec,
 
     /// The cell whose run the user has opened.
     pub chosen: Cell,
@@ -239,7 +241,7 @@ impl Grid {
     }
 }
 
-// The public fields are released, and cannot be renamed. These accessors give other modules clearer names for them.
+// Clearer names for the released fields.
 impl Grid {
     /// The cell under the cursor on the Summary screen.
     pub(crate) const fn cursor(&self) -> Cell {
@@ -276,7 +278,7 @@ impl Grid {
         !self.is_contract_switched()
     }
 
-    /// The standard grid around `own`, whose cell is chosen.
+    /// The standard grid around `own`, whose cell is chosen. The presets keep their own settings, such as the timeout.
     pub fn new(own: Scenario) -> Self {
         Self::with_unchanged_presets(&RunSpec::from_scenario(own))
     }

@@ -13,63 +13,52 @@
 use crate::app::{App, Origin};
 use crate::keys::Action;
 
-/// Where the speaker goes after a prepared answer.
-enum Destination {
-    PreviousScreen,
-    Summary,
-    Page(usize),
-}
-
 impl App {
     pub(in crate::app) fn open_chapter(&mut self, chapter: usize) {
         // Close the list of chapters, and then any quiz or earlier answer.
         self.modal = None;
-        self.unwind_to(self.depth_without_quiz_or_prepared_answer());
+        self.close_screens_above(self.depth_without_quiz_or_prepared_answer());
 
         if self.lesson_or_quiz.advanced_chapters().contains(&chapter) {
-            self.push_page(Origin::PreparedAnswer { return_page: self.lesson_or_quiz.page_index() });
+            self.open_lesson_screen(Origin::PreparedAnswer { return_page: self.lesson_or_quiz.page_index() });
         } else {
             self.return_to_lesson();
         }
         self.lesson_or_quiz.open_chapter(chapter);
-        self.load_page_at_end();
+        // A page normally plays its run as an animation. A jump skips that animation.
+        self.show_page_fully_played();
     }
 
-    /// Called after `action` has turned the page. Closes a prepared answer if the new page is outside it.
+    /// Closes a prepared answer if `action` has just turned the lesson to a page of the main chapters.
     pub(super) fn close_prepared_answer_if_exited(&mut self, action: Action) {
-        let is_in_main_chapters = !self.lesson_or_quiz.is_advanced();
-        let has_left_answer = self.place.origin.is_prepared_answer() && is_in_main_chapters;
+        let lesson = &self.lesson_or_quiz;
+        let has_left_answer = self.place.origin.is_prepared_answer() && !lesson.is_advanced();
         if !has_left_answer {
             return;
         }
 
-        // Decide first, because closing the answer turns the lesson back to its `return_page`.
-        let destination = self.destination_after_answer(action);
-        self.pop();
-        match destination {
-            Destination::PreviousScreen => {}
-            Destination::Summary => {
-                if !self.shows_summary() {
-                    self.open_summary(Origin::Ordinary);
-                }
-            }
-            Destination::Page(page) => {
-                self.return_to_lesson();
-                self.lesson_or_quiz.open_page(page);
-                self.load_page_at_end();
-            }
-        }
-    }
+        // Closing the answer's screen turns the lesson back to page 5, so first note where the key has led.
+        let reached_page = lesson.page_index();
+        let has_reached_closing_page = lesson.is_on_closing_page();
+        self.close_screen();
 
-    fn destination_after_answer(&self, action: Action) -> Destination {
+        // `s` or End: show the summary.
         if matches!(action, Action::Summary | Action::End) {
-            return Destination::Summary;
+            if !self.shows_summary() {
+                self.open_summary(Origin::Ordinary);
+            }
+            return;
         }
 
-        // When the speaker pages off either end of an answer, the lesson lands on the page to which `s` and End jump.
-        // Those two keys were handled above, so landing there is the sign that the speaker has paged off the answer.
-        let lesson = &self.lesson_or_quiz;
-        let has_paged_off_answer = lesson.is_on_summary_jump_target();
-        if has_paged_off_answer { Destination::PreviousScreen } else { Destination::Page(lesson.page_index()) }
+        // `→` or `←`: the lesson itself does not know where the speaker came from. Past either end of an answer, it
+        // turns to the talk's closing page. The speaker did not ask for that page, so stay on page 5.
+        if has_reached_closing_page {
+            return;
+        }
+
+        // Another jump, such as Home: show the page that the speaker asked for.
+        self.return_to_lesson();
+        self.lesson_or_quiz.open_page(reached_page);
+        self.show_page_fully_played();
     }
 }

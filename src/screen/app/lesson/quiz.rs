@@ -16,12 +16,12 @@ impl App {
 
     pub(in crate::app) fn push_quiz(&mut self, quiz: LessonState) {
         let suspended_lesson = Box::new(std::mem::replace(&mut self.lesson_or_quiz, quiz));
-        self.push_page(Origin::Quiz { suspended_lesson });
+        self.open_lesson_screen(Origin::Quiz { suspended_lesson });
     }
 
     /// Closes the quiz, if one is open, and every place above it.
     pub(in crate::app) fn close_quiz(&mut self) {
-        self.unwind_to(self.depth_below(Origin::is_quiz));
+        self.close_screens_above(self.depth_below(Origin::is_quiz));
     }
 
     /// The lesson that a quiz has replaced.

@@ -28,7 +28,7 @@ impl App {
     pub(in crate::app) fn show_join_screen(&mut self) {
         let was_shown = self.overlay == Some(Overlay::Join);
         self.open_overlay(Overlay::Join);
-        let Some(phones) = &mut self.analysis.phones else { return };
+        let Some(phones) = self.phones_mut() else { return };
         let Some(choice) = &mut phones.address_choice else { return };
 
         let has_changed = choice.refresh();
@@ -39,6 +39,7 @@ impl App {
             phones.address.clone_from(&address.url);
             phones.reach = address.reach;
         }
+        // The list of the game's levels shows this address too.
         self.copy_join_address_to_levels();
     }
 
@@ -84,7 +85,7 @@ impl App {
     pub(super) fn forget_votes(&mut self) {
         if let Some(workshop) = &mut self.workshop {
             workshop.server.forget_rounds(round_numbers_of(self.lesson_or_quiz.workshop_quiz));
-        } else if let Some(phones) = &mut self.analysis.phones {
+        } else if let Some(phones) = self.phones_mut() {
             phones.ballot.forget();
         }
     }

@@ -11,7 +11,7 @@ use crate::lesson::state::LessonState;
 
 impl App {
     /// Adapts whichever is open, the lesson or a quiz.
-    pub(in crate::app) fn adapt_lesson_to_task(&mut self) {
+    pub(in crate::app) fn adapt_lesson_to_startup_task(&mut self) {
         if !self.lesson_or_quiz.begun
             && let Some(task) = self.startup_task().cloned()
         {

@@ -2,6 +2,8 @@
 //!
 //! Each open screen, or *place*, has a grid of runs: every strategy under every fault. Usually the grid's current run,
 //! `trace()`, is focused. On a screen with a cursor, such as the summary, the run under the cursor is focused instead.
+//!
+//! A lesson page can embed the summary. `view()` then returns `Page`, and `drawn_view()` returns `Summary`.
 
 use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::HasSpec as _;
@@ -13,10 +15,9 @@ use crate::runs::grid::{Cell, Grid};
 
 impl App {
     pub(in crate::app) fn focused_run(&self) -> &Trace {
-        // `drawn_view()` equals `view()`, except on a lesson page, where it names the screen that the page looks like.
         let selected = match self.drawn_view() {
             View::Game => self.current_game().map(Game::trace),
-            View::Incidents => self.analysis.cases.selected_run(),
+            View::Incidents => self.incidents_screen().selected_run(),
             _ => self.cell_under_cursor().and_then(|cell| self.grid().run(cell)).map(|run| &**run),
         };
         selected.unwrap_or_else(|| self.trace())
@@ -25,6 +26,7 @@ impl App {
     pub(super) fn cell_under_cursor(&self) -> Option<Cell> {
         match self.view() {
             View::Summary => Some(self.grid().cursor()),
+            // An embedded summary does not always have a cursor.
             View::Page if self.is_on_selectable_summary() => Some(self.grid().cursor()),
             View::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
             _ => None,
@@ -45,10 +47,11 @@ impl App {
 
         let mut place = Place::new(view, self.grid().clone(), self.clock_time().min(self.end_of_run()));
         if let Some(cell) = self.cell_under_cursor().filter(|cell| self.grid().run(*cell).is_some()) {
-            // Selecting a run returns its last clock stop at or before the requested time.
+            // Make the run under the cursor the current run. The clock may have to move: if it reads 90 s and that run
+            // ends at 34 s, `select_cell` returns 34 s.
             place.clock_time = place.grid.select_cell(cell, self.clock_time());
         }
-        // The code pane goes on showing the same side: the harness or the service.
+        // A pane beside the run can show the code of either the harness or the service. Keep the user's choice.
         place.run.code_subject = self.place.run.code_subject;
         place
     }

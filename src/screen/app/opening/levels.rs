@@ -28,7 +28,7 @@ impl App {
 
         if draft.is_some() {
             self.analysis.edit = draft;
-            self.show_edited();
+            self.show_run_from_editor();
         }
         // A restored game already has moves, so bring its grade up to date.
         if self.challenges().game().is_some() {

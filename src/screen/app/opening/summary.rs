@@ -22,7 +22,7 @@ impl App {
         if let Some(depth) = self.depth_of_open_summary(talk_spec.as_ref(), &previous_grid)
             && !self.has_edits_above(depth)
         {
-            self.unwind_to(depth);
+            self.close_screens_above(depth);
         } else {
             let grid = match &talk_spec {
                 Some(spec) => Grid::with_unchanged_presets(spec),

@@ -95,9 +95,9 @@ impl App {
         let playback_from_program = self.player;
         match self.depth_of(view) {
             // The places of the game stay as they are. Replacing a challenge's place would close the challenge.
-            Some(depth) if matches!(view, View::Levels | View::Game | View::Fix) => self.unwind_to(depth),
+            Some(depth) if matches!(view, View::Levels | View::Game | View::Fix) => self.close_screens_above(depth),
             Some(depth) => {
-                self.unwind_to(depth);
+                self.close_screens_above(depth);
                 self.replace_top(place);
             }
             None => self.push(place),

@@ -37,7 +37,7 @@ impl App {
     }
 
     /// In some levels, the player fixes a strategy by choosing from a list of settings. Each choice replays the run.
-    pub(in crate::app) fn replay_if_fixing_level(&mut self) {
+    pub(in crate::app) fn replay_if_level_asks_for_fix(&mut self) {
         // A player in a browser gets this one animation, although the others are off there.
         let may_start = self.auto_start == AutoStart::On || self.is_seat();
         // The player can swap the list for the full editor, which does not replay.

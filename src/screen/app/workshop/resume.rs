@@ -47,7 +47,7 @@ impl App {
 
         self.lesson_or_quiz = lesson;
         self.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
-        self.load_page_at_end();
+        self.show_page_fully_played();
         for quiz in quizzes {
             self.keep_closed_quiz(quiz);
         }
@@ -59,7 +59,7 @@ impl App {
             self.sync_phones();
         }
         if checkpoint.part != Part::Levels {
-            self.unwind_to(0);
+            self.close_screens_above(0);
             self.sync_phones();
         }
         if let Part::Quiz(which) = checkpoint.part {
@@ -93,14 +93,14 @@ impl App {
 
     /// Discards the workshop that has resumed. The join screen stays open.
     pub(in crate::app) fn discard_workshop(&mut self) {
-        self.unwind_to(0);
+        self.close_screens_above(0);
         // The app hosts no seats until the levels are shown again.
         self.role = Role::Alone;
         self.lesson_or_quiz.restart();
         // The host may have locked the keyboard to the keys for presenting.
         self.lesson_or_quiz.locked = false;
         self.talk.elapsed = Duration::ZERO;
-        self.load_page_at_end();
+        self.show_page_fully_played();
         if let Some(phones) = &mut self.analysis.phones {
             // The open question closes first, so that no vote arrives after the others have been cleared.
             phones.close_vote(&mut self.lesson_or_quiz);

@@ -67,7 +67,7 @@ impl<'a> History<'a> {
             None => (outcome, String::new()),
         };
 
-        // Also say what led to the shortcut. In the example above, the resent key (cause 2) explains the replay.
+        // Also say what led to the shortcut. For example, a resent key explains a replay.
         if shortcut.is_some() {
             causes.extend(self.resent_pinned_key(agent));
         }
@@ -103,7 +103,7 @@ impl<'a> History<'a> {
 
     /// Every trace has a scenario, even a recording of a real client. The client may have charged three invoices,
     /// although the scenario lists one operation. The other two operations are then *unlisted*.
-    fn has_unlisted_tasks(self) -> bool {
+    fn has_unlisted_operations(self) -> bool {
         self.trace.has_more_tasks()
     }
 
@@ -184,10 +184,10 @@ impl<'a> History<'a> {
         let name = capital(&agent_name(self.trace, agent));
         let effect = self.trace.task_of(agent).effect();
         let noun = &effect.noun;
-        let has_unlisted_tasks = self.has_unlisted_tasks();
-        let has_several_tasks = self.snapshot.charged_each().len() > 1 || has_unlisted_tasks;
+        let has_unlisted_operations = self.has_unlisted_operations();
+        let has_several_tasks = self.snapshot.charged_each().len() > 1 || has_unlisted_operations;
         // With unlisted operations, one agent has performed several, so "its operation" would be ambiguous.
-        let of_task = if has_unlisted_tasks {
+        let of_task = if has_unlisted_operations {
             " for one operation"
         } else if has_several_tasks {
             " for its operation"
@@ -217,7 +217,7 @@ impl<'a> History<'a> {
         let name = agent_name(self.trace, agent);
         let (at, report) = self.snapshot.report_of(agent)?;
         // A shortcut, such as a replay, may have given the agent a successful response. So may an unlisted operation.
-        let may_have_seen_success = shortcut.is_some() || self.has_unlisted_tasks();
+        let may_have_seen_success = shortcut.is_some() || self.has_unlisted_operations();
         let clause = match (kind, report) {
             // Give no reason, because "without a successful response" might be untrue.
             (OutcomeKind::FalseSuccess, _) if may_have_seen_success => return None,

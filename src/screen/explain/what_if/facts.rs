@@ -51,6 +51,11 @@ impl<'a> Facts<'a> {
         self.pin().is_some()
     }
 
+    /// Whether the harness keeps a record of each operation, but never resends a request that may have taken effect.
+    pub(super) fn harness_sends_once(self) -> bool {
+        self.pin().is_some_and(Pin::sends_once)
+    }
+
     pub(super) fn pin(self) -> Option<&'a Pin> {
         self.key_source_of_all_requests()?.pin()
     }

@@ -48,7 +48,7 @@ impl LessonState {
     /// its summary. In a lesson without a summary, the last page takes its place.
     pub(crate) fn leads_to_advanced_chapters(&self) -> bool {
         let is_last_main_chapter = self.beat().chapter + 1 == self.advanced_chapters().start;
-        self.first_advanced_page.is_some() && (is_last_main_chapter || self.is_on_summary_jump_target())
+        self.first_advanced_page.is_some() && (is_last_main_chapter || self.is_on_closing_page())
     }
 
     /// The keyboard shortcuts that the page offers. Only the last page of the main lesson has one, which lists

@@ -1,8 +1,7 @@
 //! Finds the page and the votes of a saved workshop in a lesson whose pages have moved since.
 //!
 //! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third
-//! question on page 15, and an earlier page is then deleted. It resumes on page 14, because page 15 now shows the
-//! answer.
+//! question on page 15, and an earlier page is then deleted. It resumes on page 14, where that question now is.
 //!
 //! A question has two *rounds* of voting, before and after a discussion. Votes are stored under a *round number*, which
 //! is unique in the lesson, and is computed from the question's position. If the question moves, its rounds therefore

@@ -16,8 +16,8 @@ impl LessonState {
         self.page_index = self.summary_index();
     }
 
-    /// Whether [`Self::go_to_summary_page`] leads here. In a lesson without a summary, this is true on the last page.
-    pub(crate) fn is_on_summary_jump_target(&self) -> bool {
+    /// Whether this page closes the main lesson: it is the last summary, or the last page if there is no summary.
+    pub(crate) fn is_on_closing_page(&self) -> bool {
         self.page_index == self.summary_index()
     }
 

@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec, crash_and_rewording_of_strategy};
 use retryscope_core::model::by_name::Preset as _;
-use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time};
+use retryscope_core::model::{Contract, Fault, SimDuration, Time};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
 
@@ -66,8 +66,7 @@ impl GridBuilder {
         let (strategies, column_keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
 
-        let own_scenarios = [&own_specs.opened, &own_specs.edited].map(|spec| spec.base_scenario().clone());
-        let mut faults = list_rows(&sets, &own_scenarios);
+        let mut faults = list_rows(&sets, &own_specs);
 
         let column = strategies.iter().position(|strategy| *strategy == chosen_column.strategy);
         let chosen_cell = Cell {
@@ -76,30 +75,32 @@ impl GridBuilder {
         };
         let cell_count = strategies.len() * faults.len();
 
-        let mut grid = Grid {
-            // What all cells share.
-            base: run_to_show.base_scenario().clone(),
-            spec_with_other_agents_keys: without_drift(run_to_show),
-            circumstances,
+        // The user starts on the chosen cell at 00:00. All runs are simulated, and none is from a real client.
+        let summary_cursor = chosen_cell;
+        let recorded_run = None;
+        // The grid remembers two times, because the user may ask for 90 s in a run that can show only 34 s.
+        let requested_time = Time::ZERO;
+        let shown_time = Time::ZERO;
 
-            // The columns and rows.
+        let mut grid = Grid {
+            // The released fields `base` and `own` hold `Scenario`s, which cannot say whether a key is hashed or
+            // pinned. So the grid keeps the full specs beside them.
+            base: run_to_show.base_scenario().clone(),
+            cell_spec_template: template_for_cells(run_to_show),
+            own: [&own_specs.opened, &own_specs.edited].map(|spec| spec.base_scenario().clone()),
+            own_with_keys: own_specs,
+
+            sets,
             strategies,
             column_keys,
             faults,
-
-            // Kept for rebuilding the grid.
-            sets,
-            own: own_scenarios,
-            stored_own_specs: own_specs,
+            circumstances,
             preset_timeout,
 
-            // The run opens at 00:00, with the summary's cursor (`choice`) on its cell.
             chosen: chosen_cell,
-            choice: chosen_cell,
-            clock: [Time::ZERO; 2],
-
-            // A new grid has only simulated runs, and no run that was seen in a real client's traffic.
-            seen: None,
+            choice: summary_cursor,
+            clock: [requested_time, shown_time],
+            seen: recorded_run,
             shows_seen: false,
 
             // `outcomes` is filled below. The other two fields are caches, which are filled on first use.
@@ -188,17 +189,18 @@ impl Grid {
     }
 }
 
-/// Makes a spec cheap to copy for every cell. Its strategy's `drift`, the arguments that a retry changes, may be large.
-/// No cell needs that list, because each cell takes the strategy of its column.
-fn without_drift(spec: &RunSpec) -> RunSpec {
+/// The spec that each cell copies, before the cell puts in its own strategy and fault. To keep those copies cheap, this
+/// drops the old strategy's `drift`: the arguments that a retry changes, which may be large.
+fn template_for_cells(spec: &RunSpec) -> RunSpec {
     spec.with(|parts| parts.base_scenario.strategy.drift = None)
 }
 
 /// The preset faults, and then any other fault of the user's scenarios.
-fn list_rows(sets: &Sets, own: &[Scenario]) -> Vec<Fault> {
+fn list_rows(sets: &Sets, own_specs: &OwnSpecs) -> Vec<Fault> {
     let mut faults = sets.faults.clone();
     let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
-    for fault in extra_presets.iter().chain(own.iter().map(|scenario| &scenario.fault)) {
+    let own_faults = [&own_specs.opened, &own_specs.edited].map(|spec| &spec.base_scenario().fault);
+    for fault in extra_presets.iter().chain(own_faults) {
         find_or_push(&mut faults, fault);
     }
     faults

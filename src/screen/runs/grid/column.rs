@@ -1,8 +1,11 @@
 //! A column of the grid of runs: a strategy, and how it makes its key.
 //!
-//! The built-in strategy `pinned-key`, or *pinned preset*, needs special treatment. The options of a pinned key list
-//! the material arguments, and the preset makes that list anew for each run. For example, the subject of an e-mail
-//! must not be material in a run in which the model rewords it. So the preset's column cannot store those options.
+//! A column has one run for each fault. Usually all those runs make their key in the same way, and the column stores
+//! that `KeySource`.
+//!
+//! The *preset* (built-in strategy) `pinned-key` is the exception. Its `KeySource` says which arguments are material,
+//! and that depends on the run. For example, an e-mail's subject is not material if the model rewords it. So this
+//! column stores only the marker `PinnedKeyPreset`, and each run works out its own material arguments.
 
 use retryscope_core::internal::spec::{KeySource, Parts, Policy, RunSpec};
 use retryscope_core::model::{SimDuration, Strategy};
@@ -16,7 +19,7 @@ pub(super) struct Column {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ColumnKey {
     /// The key is pinned with the default options for each run.
-    PinnedPreset,
+    PinnedKeyPreset,
     /// Every run of the column makes its key in this way.
     Source(KeySource),
 }
@@ -24,8 +27,8 @@ pub(super) enum ColumnKey {
 impl Column {
     pub(super) fn of_spec(spec: &RunSpec) -> Self {
         let Policy { strategy, key } = spec.policy();
-        if is_pinned_preset_apart_from_timeout(&strategy) && has_default_pin_options(spec) {
-            return Self { strategy, key: ColumnKey::PinnedPreset };
+        if is_pinned_key_preset_apart_from_timeout(&strategy) && has_default_pin_options(spec) {
+            return Self { strategy, key: ColumnKey::PinnedKeyPreset };
         }
         Self { strategy, key: ColumnKey::Source(key) }
     }
@@ -34,7 +37,7 @@ impl Column {
         // Look up the built-in policy with this strategy, to learn how it makes its key.
         let Policy { strategy, key } = Policy::restored_from(strategy);
         if Policy::is_pinned_key_preset(&strategy) {
-            return Self { strategy, key: ColumnKey::PinnedPreset };
+            return Self { strategy, key: ColumnKey::PinnedKeyPreset };
         }
         Self { strategy, key: ColumnKey::Source(key) }
     }
@@ -44,7 +47,8 @@ impl Column {
         Self { strategy, key: ColumnKey::Source(key) }
     }
 
-    /// Replaces the timeout, unless the strategy has SDK retries (`transport`), which its own timeout has to outlast.
+    /// Replaces the strategy's timeout. A strategy that calls through a retrying SDK (`transport`) is left unchanged,
+    /// because the harness must wait long enough for all of the SDK's retries.
     pub(super) fn with_timeout(mut self, timeout: Option<SimDuration>) -> Self {
         if let Some(timeout) = timeout
             && self.strategy.transport.is_none()
@@ -54,10 +58,11 @@ impl Column {
         self
     }
 
-    /// Whether both columns are the pinned preset, and have the same timeout.
-    pub(super) fn is_same_pinned_preset(&self, other: &Self) -> bool {
-        let both_are_pinned_preset = self.key == ColumnKey::PinnedPreset && other.key == ColumnKey::PinnedPreset;
-        both_are_pinned_preset && self.strategy.timeout == other.strategy.timeout
+    /// Whether both columns are the preset `pinned-key`, and have the same timeout.
+    pub(super) fn is_same_pinned_key_preset(&self, other: &Self) -> bool {
+        let both_are_pinned_key_preset =
+            self.key == ColumnKey::PinnedKeyPreset && other.key == ColumnKey::PinnedKeyPreset;
+        both_are_pinned_key_preset && self.strategy.timeout == other.strategy.timeout
     }
 
     pub(super) fn is_hashed(&self) -> bool {
@@ -72,9 +77,9 @@ impl Column {
 }
 
 /// The timeout is ignored, because a grid can give the user's timeout to all its presets.
-fn is_pinned_preset_apart_from_timeout(strategy: &Strategy) -> bool {
-    let pinned_preset = Policy::recipe();
-    let with_preset_timeout = Strategy { timeout: pinned_preset.strategy.timeout, ..strategy.clone() };
+fn is_pinned_key_preset_apart_from_timeout(strategy: &Strategy) -> bool {
+    let pinned_key_preset = Policy::recipe();
+    let with_preset_timeout = Strategy { timeout: pinned_key_preset.strategy.timeout, ..strategy.clone() };
     Policy::is_pinned_key_preset(&with_preset_timeout)
 }
 

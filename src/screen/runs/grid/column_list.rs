@@ -88,5 +88,5 @@ fn replace_or_push(columns: &mut Vec<Column>, column: Column) {
 /// `pinned-key` and `pinned-intent-key` share a column if their timeouts are equal.
 fn position_of(columns: &[Column], column: &Column) -> Option<usize> {
     let same_strategy = columns.iter().position(|other| other.strategy == column.strategy);
-    same_strategy.or_else(|| columns.iter().position(|other| other.is_same_pinned_preset(column)))
+    same_strategy.or_else(|| columns.iter().position(|other| other.is_same_pinned_key_preset(column)))
 }

@@ -34,7 +34,7 @@ impl Grid {
             circumstances.add_to(parts);
             // The preset `pinned-key` does not treat an argument as material if the model rewords it. The circumstances
             // may have added a rewording, so let `pin_key` recompute the list of material arguments.
-            if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedPreset) {
+            if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedKeyPreset) {
                 parts.pin_key();
             }
         })
@@ -45,7 +45,7 @@ impl Grid {
 
         // A column gives the strategy and the key of the first agent. A scenario can add other agents with keys of
         // their own. Start from the spec that has those keys, and replace everything else.
-        self.spec_with_other_agents_keys.with(|parts| {
+        self.cell_spec_template.with(|parts| {
             // `..self.base.clone()` would also copy the base's strategy, which may be large.
             let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
             parts.base_scenario = Scenario {
@@ -64,7 +64,7 @@ impl Grid {
             parts.circumstances.clear();
 
             match self.column_keys.get(cell.strategy) {
-                Some(ColumnKey::PinnedPreset) => parts.pin_key(),
+                Some(ColumnKey::PinnedKeyPreset) => parts.pin_key(),
                 Some(ColumnKey::Source(source)) if agrees_with(source, strategy) => parts.set_key(source.clone()),
                 // `strategies` is public, so a user of the library can change or add a strategy after the grid was
                 // built. The column's key is then outdated or missing. Derive the key from the strategy instead.
@@ -91,8 +91,8 @@ impl Grid {
     pub(super) fn own_specs(&self) -> OwnSpecs {
         let [opened, edited] = &self.own;
         OwnSpecs {
-            opened: self.stored_own_specs.opened.with(|parts| parts.base_scenario = opened.clone()),
-            edited: self.stored_own_specs.edited.with(|parts| parts.base_scenario = edited.clone()),
+            opened: self.own_with_keys.opened.with(|parts| parts.base_scenario = opened.clone()),
+            edited: self.own_with_keys.edited.with(|parts| parts.base_scenario = edited.clone()),
         }
     }
 
@@ -100,7 +100,7 @@ impl Grid {
     pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
         let [opened, _edited] = &mut self.own;
         *opened = reloaded.base_scenario().clone();
-        self.stored_own_specs.opened = reloaded;
+        self.own_with_keys.opened = reloaded;
     }
 }
 

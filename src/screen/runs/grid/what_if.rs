@@ -11,7 +11,7 @@ use super::circumstances::Circumstances;
 
 impl Grid {
     /// The whole grid after a change.
-    pub(crate) fn after(&self, change: &RunChange) -> Self {
+    pub(crate) fn with_change(&self, change: &RunChange) -> Self {
         let mut builder = self.to_builder();
         builder.circumstances = self.circumstances_after(change);
         if let RunChange::Fault(fault) = change {
@@ -22,7 +22,7 @@ impl Grid {
         builder.build(&self.spec_with_fault_after(change))
     }
 
-    /// The current run's whole spec after a change. Unlike [`Self::after`], this builds no grid and simulates nothing.
+    /// The current run's whole spec after a change. This builds no grid, and simulates nothing.
     pub(crate) fn spec_after(&self, change: &RunChange) -> RunSpec {
         let spec = self.spec_with_fault_after(change);
         self.in_circumstances(&spec, self.chosen, &self.circumstances_after(change))

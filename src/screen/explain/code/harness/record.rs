@@ -21,8 +21,8 @@
 //! In the pseudocode, "refused" means that the service answered and rejected the request. Any connection error is
 //! called "reset". A key is "too old" once the service may have forgotten it.
 //!
-//! Each line comes with a [`LineId`], which names its role. The caller sorts the lines by those IDs. A [`Reaction`] is
-//! what the strategy alone would do after an attempt: retry, or report a status. A [`Pin`] holds the
+//! Each line comes with a [`LineId`], which names its role. `harness::listing` sorts the lines by those IDs.
+//! A [`Reaction`] is what the strategy alone would do after an attempt: retry, or report a status. A [`Pin`] holds the
 //! settings of the pinned key.
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};

@@ -1,10 +1,11 @@
 //! Explains the answers to the "What if" questions about a restarted agent or a second agent.
 //!
 //! `original` is the run as it was, and `changed` has the question's change. Each function returns the first
-//! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as
-//! `key_prevents_duplicate` simulate the run once more to confirm a cause, so they come last in a condition.
+//! sentence that is true of the runs, or `None`. After `None`, `reason::of_run` gives a general explanation.
+//!
+//! Checks such as `key_prevents_duplicate` confirm a cause by simulating the run once more. That is slow, so they come
+//! last in a condition.
 
-use retryscope_core::internal::spec::Pin;
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::what_if::has_restart;
 use retryscope_core::model::AgentId;
@@ -104,19 +105,20 @@ fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> 
         |result: &str| format!("{id} has its own operation ID, so {result}, although the arguments are equal.");
 
     // A harness that sends each operation only once would block a repeat. Only the new ID lets this call through.
-    if changed.pin().is_some_and(Pin::sends_once) {
+    if changed.harness_sends_once() {
         return because_of_id("the harness sends it");
     }
 
-    // If the run has a pinned key, simulate it again with a hashed key, which ignores the operation ID. If the second
-    // effect disappears in that simulation, then the ID is the reason why the effect exists.
-    if changed.hash_would_suppress_effect_of(second_agent) {
-        // The sentence may credit the operation's own key only if the service makes use of keys.
-        return if changed.trace.scenario().contract.stores_keys() {
-            because_of_id(&format!("it gets its own key and its own {noun}"))
-        } else {
-            because_of_id("the harness sends it")
-        };
+    // A pinned key depends on the operation ID, and a hashed key does not. If the second effect would disappear with a
+    // hashed key, the ID is the reason why that effect exists.
+    if changed.has_pinned_key() && changed.hash_would_suppress_effect_of(second_agent) {
+        // The service would have taken the equal hash for a retry.
+        if changed.trace.scenario().contract.stores_keys() {
+            return because_of_id(&format!("it gets its own key and its own {noun}"));
+        }
+        // The simulation shows only that the effect would disappear, and not why. A service that stores no keys cannot
+        // have recognised the hash, so this sentence makes no claim about keys.
+        return because_of_id("the harness sends it");
     }
 
     if changed.has_duplicate() {

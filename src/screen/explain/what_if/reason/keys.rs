@@ -1,8 +1,10 @@
 //! Explains the answers to the "What if" questions about a key that is ignored, expires or changes with the wording.
 //!
 //! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
-//! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as
-//! `same_key_would_help` simulate the run once more to confirm a cause, so they come last in a condition.
+//! sentence that is true of the runs, or `None`. After `None`, `reason::of_run` gives a general explanation.
+//!
+//! Checks such as `same_key_would_help` confirm a cause by simulating the run once more. That is slow, so they come
+//! last in a condition.
 
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::trace::{Refusal, Response};

@@ -1,8 +1,10 @@
 //! Explains the answers to the "What if" questions about late, lost and failed responses, and how the agent reacts.
 //!
 //! `before` is the original run, and `after` is the run with the question's change. Each function returns the first
-//! sentence that is true of the runs, or `None`, in which case the caller gives a general explanation. Checks such as
-//! `retry_adds_effect` simulate the run once more to confirm a cause, so they come last in a condition.
+//! sentence that is true of the runs, or `None`. After `None`, `reason::of_run` gives a general explanation.
+//!
+//! Checks such as `retry_adds_effect` confirm a cause by simulating the run once more. That is slow, so they come
+//! last in a condition.
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::steps::StepKind;

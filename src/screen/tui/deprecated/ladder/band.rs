@@ -10,8 +10,10 @@
 //! service  ----------------------------------
 //! ```
 //!
-//! A Braille cell is 2 *dots* wide and 4 high. Every `x` and `y` counts dots from the top left. A line is *strong* if
-//! it is a request that the agent sent, and not a copy that the network made. Every other line is *weak*.
+//! A Braille cell is 2 *dots* wide and 4 high. Every `x` and `y` counts dots from the top left.
+//!
+//! A cell has only one colour. Where lines cross, a *strong* line sets that colour. The strong lines are the requests
+//! that the agent sent. Every other line, such as a response or the network's copy of a request, is *weak*.
 
 mod line;
 
@@ -153,20 +155,26 @@ impl Band {
 impl Cell {
     /// Updates the cell for a point that is about to be drawn in it.
     fn set_time_slope_and_colour(&mut self, line: &Line, point: &Point) {
-        let weak_dots = self.dots & !self.strong;
-        let dots_of_same_strength = if line.is_strong() { self.strong } else { weak_dots };
-        // A point that is drawn exactly over the only earlier dot replaces that dot, and so counts as the first too.
-        let is_first_of_its_strength = dots_of_same_strength == 0 || dots_of_same_strength == dot_bit(point);
+        // A strong line overrides whatever weak lines have set, so it ignores their dots.
+        let earlier_dots = if line.is_strong() { self.strong } else { self.dots & !self.strong };
+        let other_dots = earlier_dots & !dot_bit(point);
+        let dot_row = point.y % CELL_HEIGHT;
 
-        // If points at 3 s and 4 s share the cell, it keeps the earlier time.
-        self.at = if is_first_of_its_strength { point.at } else { self.at.min(point.at) };
-
-        // The slope must belong to a line of the cell's colour, so a new colour brings a new slope.
-        let changes_colour = self.role != Some(line.role);
-        if is_first_of_its_strength || changes_colour {
-            self.slope = line.ascii_symbol(point.y % CELL_HEIGHT);
+        // The point's dot is the only one that counts, so the cell takes everything from this point.
+        if other_dots == 0 {
+            self.at = point.at;
+            self.slope = line.ascii_symbol(dot_row);
+            self.role = Some(line.role);
+            return;
         }
-        self.role = Some(line.role);
+
+        // Several dots share the cell. If they are at 3 s and 4 s, the cell keeps the earlier time.
+        self.at = self.at.min(point.at);
+        // The slope must belong to a line of the cell's colour, so a new colour brings a new slope.
+        if self.role != Some(line.role) {
+            self.slope = line.ascii_symbol(dot_row);
+            self.role = Some(line.role);
+        }
     }
 }
 
