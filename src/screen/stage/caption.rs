@@ -66,7 +66,8 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
 
     let moment = describe_moment(scene);
     let unawaited_message = describe_unawaited_message(scene).unwrap_or_default();
-    if trace.events_at(snapshot.at).is_empty() {
+    let is_between_events = trace.events_at(snapshot.at).is_empty();
+    if is_between_events {
         let unseen_effect = describe_unseen_effect(scene).unwrap_or_default();
         Caption::from_texts(StyleRole::Text, &[moment, unseen_effect, unawaited_message])
     } else {
@@ -122,6 +123,7 @@ fn about_mistaken_agent(scene: &Scene<'_>, agent: AgentId) -> Caption {
 /// `Without an idempotency key, request 2 made a second charge.` If request 1 arrives late, request 1 is named.
 fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
     let Scene { trace, snapshot, .. } = scene;
+    // `nth` counts the effects of one operation from 1.
     let Some(duplicate) = snapshot.ledger.iter().rfind(|effect| effect.nth > 1) else { return reason };
     let Some(request) = duplicate.request else { return reason };
     let Some(original) = History { trace, snapshot }.original_of(duplicate) else { return reason };
@@ -151,8 +153,8 @@ impl Vocabulary for Scene<'_> {
     fn key(&self, key: Key) -> Option<String> {
         // Short names are used only once a lesson has introduced keys. A `Given` key, which comes from a real client or
         // is a hash of the arguments, is always quoted in full.
-        let keeps_whole_text = !self.mentions_keys || matches!(key, Key::Given(_));
-        if keeps_whole_text { None } else { Some(key_name(self.trace, key)) }
+        let has_short_name = self.mentions_keys && !matches!(key, Key::Given(_));
+        if has_short_name { Some(key_name(self.trace, key)) } else { None }
     }
 
     fn mentions_missing_key(&self) -> bool {

@@ -83,8 +83,8 @@ fn styles(appearance: Appearance) -> Vec<(String, Style)> {
         ("the selection".to_owned(), appearance.selection()),
         ("code".to_owned(), appearance.code()),
         // A chip is the coloured label of an idempotency key. Successive keys alternate between two styles.
-        ("the first chip".to_owned(), appearance.key_chip(0)),
-        ("the second chip".to_owned(), appearance.key_chip(1)),
+        ("the first chip".to_owned(), appearance.first_key_chip()),
+        ("the second chip".to_owned(), appearance.second_key_chip()),
     ];
     for role in StyleRole::iter() {
         styles.push((format!("{role:?}"), appearance.style(role)));

@@ -104,12 +104,12 @@ pub(crate) fn wrap_to_rows(appearance: Appearance, text: &str, columns: usize, r
     for (index, input_line) in input_lines.iter().enumerate() {
         let rows_for_later_lines = input_lines.len() - index - 1;
         let free_rows = rows - lines.len() - rows_for_later_lines;
-        let mut wrapped = wrap(input_line, columns);
-        if wrapped.len() > free_rows {
-            let last_row = wrapped.split_off(free_rows - 1).join(" ");
-            wrapped.push(truncate(appearance, &last_row, columns));
+        let mut parts = wrap(input_line, columns);
+        if parts.len() > free_rows {
+            let last_row = parts.split_off(free_rows - 1).join(" ");
+            parts.push(truncate(appearance, &last_row, columns));
         }
-        lines.append(&mut wrapped);
+        lines.append(&mut parts);
     }
     lines
 }
@@ -133,14 +133,12 @@ pub(crate) fn flow(appearance: Appearance, pieces: Vec<LineBuilder>, columns: us
     let places = flow_places(&pieces, columns);
     let mut lines: Vec<LineBuilder> = Vec::new();
     for (piece, place) in pieces.into_iter().zip(places) {
-        // A piece at the left edge starts a new line. Any other piece extends the last line.
-        let continues_line = place.x > 0;
-        let start = if continues_line && let Some(line) = lines.pop() {
-            line.pad_to(place.x.into())
-        } else {
-            LineBuilder::new(appearance)
-        };
-        lines.push(start.append(piece));
+        let starts_new_line = place.x == 0;
+        if starts_new_line {
+            lines.push(LineBuilder::new(appearance).append(piece));
+        } else if let Some(last_line) = lines.pop() {
+            lines.push(last_line.pad_to(place.x.into()).append(piece));
+        }
     }
     lines.into_iter().map(LineBuilder::line).collect()
 }

@@ -213,7 +213,7 @@ impl Value {
         }
     }
 
-    /// The text below the settings. It speaks of a charge, so the caller adapts it to any other task.
+    /// The text below the settings. It speaks of a charge. `Effect::substitute_nouns` adapts it to any other task.
     pub(crate) const fn explanation(self) -> &'static str {
         match self {
             Self::PinnedKey => recipe::SUMMARY,

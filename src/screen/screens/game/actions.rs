@@ -42,7 +42,7 @@ pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
         }
         Action::PageForward => return Reply::Go(Target::NextChallenge),
         Action::Save => return Reply::Save(SaveRequest::Scenario),
-        // `Check` and `Hint` never get here, because the caller handles them first.
+        // `Check` and `Hint` never get here, because `challenges::actions` handles them first.
         _ => return Reply::Ignored,
     }
     Reply::Edited

@@ -20,8 +20,8 @@ pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
     Reply::Handled
 }
 
-/// The number of items that an arrow key moves between: causes for up and down, and otherwise duplicates. The caller
-/// only asks whether there are several, so duplicates are counted up to 2.
+/// The number of items that an arrow key moves between: causes for up and down, and otherwise duplicates.
+/// `App::empty_list_reason` only asks whether there are several, so duplicates are counted up to 2.
 pub(crate) fn selectable_count(why: &Why, action: Action) -> usize {
     match action {
         Action::Move(Direction::Up | Direction::Down) => why.cause_count(),

@@ -1,10 +1,10 @@
 //! Counts the effects and the operations at the clock's time, and says whether the count is a failure.
 //!
 //! Each operation should have one effect. So `2 charges` is a duplicate in a run with one operation, but a run that
-//! charges two invoices correctly has `2 charges for 2 operations`. The trace calls an operation a *task*.
+//! charges two invoices correctly has `2 charges for 2 operations`.
 //!
-//! A simulation's scenario lists every operation. A real client's scenario lists only one, even if the client charges
-//! three invoices. The other two are *unlisted* operations.
+//! The scenario normally lists every operation. But the scenario of a real client always lists just one. If that client
+//! charges three invoices, the run has two *unlisted* operations.
 
 use retryscope_core::trace::Verdict;
 
@@ -44,34 +44,38 @@ impl Scene<'_> {
         wording::uneven_counts(self.trace.scenario().task.effect(), &self.snapshot.charged_each(), self.snapshot.ended)
     }
 
-    /// The verdict on a number of `charges`, or `None` if nothing is known to be wrong yet.
+    /// What is wrong with a listed operation that has this many `charges`. `None` if nothing is wrong so far.
     ///
-    /// For a simulation, pass the charges of one operation. For a real client, pass the total of all its operations.
+    /// If there are unlisted operations, `charges` includes their charges too.
     pub(crate) fn failing_verdict(&self, charges: u32) -> Option<Verdict> {
-        let verdict = self.verdict_so_far(charges);
-        let is_wrong = match verdict {
-            Verdict::ExactlyOnce => false,
-            Verdict::Duplicate => true,
-            // Having no effect is wrong at the end, unless the agent honestly reports "failed" or "unknown".
-            Verdict::Missing => self.snapshot.ended && !self.trace.worst().is_honest(),
-        };
-        is_wrong.then_some(verdict)
-    }
-
-    fn verdict_so_far(&self, charges: u32) -> Verdict {
-        // Suppose that a real client charges two invoices, and fails to charge a third. The total of 2 does not show
-        // that a charge is missing, but the verdict of the finished run does.
+        // Suppose that a real client charges two invoices, and fails to charge a third. `charges` is 2, which hides the
+        // missing charge. Once the run has ended, use the trace's verdict, which is that of the worst operation.
         if self.has_unlisted_operations() && self.snapshot.ended {
-            return self.trace.verdict();
+            return match self.trace.verdict() {
+                Verdict::Missing => self.failure_without_effect(),
+                Verdict::ExactlyOnce => None,
+                Verdict::Duplicate => Some(Verdict::Duplicate),
+            };
         }
 
         match charges {
-            0 => Verdict::Missing,
+            0 => self.failure_without_effect(),
             // The same invoice was charged twice.
-            2.. if self.snapshot.is_duplicate() => Verdict::Duplicate,
-            // There is one charge, or a real client has charged several invoices once each.
-            _ => Verdict::ExactlyOnce,
+            2.. if self.snapshot.is_duplicate() => Some(Verdict::Duplicate),
+            // Each charge is for a different invoice.
+            _ => None,
         }
+    }
+
+    /// Judges an operation that has no effect.
+    fn failure_without_effect(&self) -> Option<Verdict> {
+        // The effect may still come.
+        if !self.snapshot.ended {
+            return None;
+        }
+        // Having no effect is acceptable if the agent admits it, by reporting "failed" or "unknown".
+        let worst_outcome = self.trace.worst();
+        if worst_outcome.is_honest() { None } else { Some(Verdict::Missing) }
     }
 
     fn has_unlisted_operations(&self) -> bool {

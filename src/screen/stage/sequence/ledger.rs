@@ -54,13 +54,13 @@ impl Stage<'_> {
         for index in self.first_row_in_view.saturating_sub(1)..self.in_view().end {
             let Some(EntryText { first, second, is_time_below }) = self.ledger_entry(index) else { continue };
             let time = self.entry_time(index);
-            let (time_beside, time_below) = if is_time_below { (None, time) } else { (time, None) };
-            self.draw_first_line(frame, index, first, time_beside);
+            let (time_in_first_line, time_in_second_line) = if is_time_below { (None, time) } else { (time, None) };
+            self.draw_first_line(frame, index, first, time_in_first_line);
 
             let below = self.line_of(self.ledger_text_area(index), index + 1);
             // A second line without words may still hold the time.
             let second = second.unwrap_or_else(|| self.empty_label());
-            self.draw_second_line(frame, below, self.grey_unless_in_focus(second, index), time_below);
+            self.draw_second_line(frame, below, self.grey_unless_in_focus(second, index), time_in_second_line);
         }
     }
 
@@ -69,7 +69,7 @@ impl Stage<'_> {
         let row = self.diagram.rows.get(index)?;
         let Some(cell) = row.ledger else {
             // A run that was imported from a log may not record what a request did. The row then says so.
-            return self.unobserved_label(row).map(EntryText::one_line);
+            return self.unknown_effect_label(row).map(EntryText::one_line);
         };
         if cell.at > self.scene.revealed_until() {
             return None;
@@ -121,7 +121,7 @@ impl Stage<'_> {
     /// is room, the line reads `no new charge at 00:33`, which makes clear that 00:33 is the time of the entry.
     fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
         if let Some(time) = &time {
-            // Shorten the words to leave room for `00:33`. If `at` then fits too, write `no new charge at 00:33`.
+            // The words are shortened to make room for `00:33`, but never just to make room for `at`.
             let words = label.clone().fit(line.width.saturating_sub(capped_u16(time.len()) + 1));
             let gap = if words.width() > 0 { " " } else { "" };
             let dated = words.text(StyleRole::Dim, format!("{gap}at {time}"));
@@ -130,7 +130,7 @@ impl Stage<'_> {
             }
         }
 
-        // Otherwise `00:33` goes at the right edge.
+        // Otherwise `00:33` goes at the right edge: `no new charge  00:33`.
         let free_columns = self.draw_entry_time(frame, line, time, 0);
         write(frame, Rect { width: free_columns, ..line }, &label.fit(free_columns).line());
     }
@@ -150,17 +150,18 @@ impl Stage<'_> {
     fn draw_entry_time(&self, frame: &mut Frame<'_>, line: Rect, time: Option<String>, needed: usize) -> u16 {
         let Some(time) = time else { return line.width };
         let is_too_long = needed + 1 + time.len() > usize::from(line.width);
-        let time = if is_too_long { self.only_seconds(time) } else { time };
+        let time = if is_too_long { self.shortened_time(time) } else { time };
         let x = line.right().saturating_sub(capped_u16(width(&time))).max(line.x);
         put(frame, (x, line.y), &time, (line.right() - x).into(), self.scene.appearance.style(StyleRole::Dim));
         (x - line.x).saturating_sub(1)
     }
 
-    /// Drops the hours and minutes, which the axis shows too: `24:00:00.003` becomes `…:00.003`. A time without hours
-    /// is shortened only in the layout for phones, where `00:33` becomes `:33`.
-    fn only_seconds(&self, time: String) -> String {
+    /// Shortens a long time to its seconds. The viewer can read the hours and minutes on the axis.
+    fn shortened_time(&self, time: String) -> String {
         match time.split(':').collect::<Vec<_>>()[..] {
+            // `24:00:00.003` becomes `…:00.003`.
             [_hours, _minutes, seconds] => format!("{}:{seconds}", self.scene.appearance.glyph(Glyph::Ellipsis)),
+            // On a phone, `00:33` becomes `:33`.
             [_minutes, seconds] if self.columns.is_for_phone => format!(":{seconds}"),
             _ => time,
         }

@@ -52,7 +52,7 @@ enum LegendPlace {
 }
 
 /// Renders the tab. If all runs have the same outcome, or all end in some kind of duplicate, the map is *uniform*, and
-/// a few lines of text replace it. Returns the area below that text, in which the caller previews a run, or else an
+/// a few lines of text replace it. Returns the area below that text, which is free for a run's preview, or else an
 /// empty area.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) -> Rect {
     let appearance = input.appearance;

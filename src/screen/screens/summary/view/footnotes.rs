@@ -7,7 +7,7 @@
 //! | The [`service`] | Its guarantees about keys | If the user has switched to another service |
 //! | The speaker's notes | | If they are turned on |
 //!
-//! If there are too few rows, the caller drops lines by priority: `Spacing`, then `Low`, and then `High`. `Required`
+//! If there are too few rows, lines are dropped by priority: `Spacing`, then `Low`, and then `High`. `Required`
 //! lines stay.
 
 mod advice;

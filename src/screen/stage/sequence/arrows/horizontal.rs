@@ -148,11 +148,11 @@ impl Stage<'_> {
     fn quick_segment(&self, span: Rect, label_area: Rect, message: &Message, arrival: Time) -> Segment {
         let appearance = self.scene.appearance;
         // A recording of a real client may have seen only the sending of a message, or only its arrival.
-        let is_partly_unseen = self.scene.trace.is_unseen(message.id);
-        let stroke = if is_partly_unseen { Stroke::Dashed } else { Stroke::Light };
+        let is_partly_recorded = self.scene.trace.is_unseen(message.id);
+        let stroke = if is_partly_recorded { Stroke::Dashed } else { Stroke::Light };
 
         // The line touches the sender's border only if the message is known to come from there.
-        let (from, tail) = if is_partly_unseen {
+        let (from, tail) = if is_partly_recorded {
             let beside_sender = if message.is_outbound() { span.x } else { span.right() - 1 };
             (beside_sender, appearance.glyph(Glyph::Unsure))
         } else if is_connection_refusal(message) {
@@ -179,8 +179,10 @@ impl Stage<'_> {
     /// The line of a message that never arrives. It covers three quarters of the way, in half the usual latency.
     fn lost_segment(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
         let Scene { appearance, trace, picture_end, .. } = *self.scene;
+        // If a recording saw only the sending, the message may have arrived after all.
+        let is_partly_recorded = trace.is_unseen(message.id);
         let (stroke, head) =
-            if trace.is_unseen(message.id) { (Stroke::Dashed, Glyph::Unsure) } else { (Stroke::Light, Glyph::Lost) };
+            if is_partly_recorded { (Stroke::Dashed, Glyph::Unsure) } else { (Stroke::Light, Glyph::Lost) };
 
         let receiver_x = receiver_x(span, message);
         let short_by = span.width / 4;
@@ -209,27 +211,18 @@ impl Stage<'_> {
         const HEAD: u16 = 1;
         const TAIL: u16 = 1;
 
-        // An end of the arrow counts only if it lies inside `label_area`.
-        let end_cells = if message.is_outbound() && segment.from < label_area.x {
-            // ├──── req 1 ─────▶│
-            //   [  label_area  ]
-            HEAD
-        } else if message.is_outbound() {
-            // │   └─── copy ───▶│
-            //   [  label_area  ]
-            let gap_before_tail = segment.from - label_area.x;
-            gap_before_tail + TAIL + HEAD
-        } else if is_connection_refusal(message) {
-            // │◀─── refused ────│   The tail is the last `─`.
-            //   [  label_area  ]
-            TAIL
+        let end_cells = if message.is_outbound() {
+            // The head `▶` takes the last cell of the area. The tail is normally left of the area, and takes none.
+            // But a copy can start inside the area. Its label must then also avoid the tail and the cells before it.
+            let starts_inside_area = segment.from >= label_area.x;
+            if starts_inside_area { (segment.from - label_area.x) + TAIL + HEAD } else { HEAD }
         } else {
-            // │◀─── charged ────┤
-            //   [  label_area  ]
-            0
+            // The head `◀` is left of the area, and the tail `┤` is on the Ledger's border, so neither takes a cell.
+            // But a connection refusal starts just short of that border, in the last cell of the area.
+            if is_connection_refusal(message) { TAIL } else { 0 }
         };
 
-        // Keep some of the line visible, unless the label needs the room, as for a lost message, a resend or a copy.
+        // A lost message, a resend and a copy have long labels, which may cover the whole line.
         let has_long_label = is_lost(message) || names::is_repeat(self.scene.trace, message.id);
         let line_cells = if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_label { VISIBLE_LINE } else { 0 };
 
@@ -329,36 +322,34 @@ impl Stage<'_> {
     }
 
     /// Draws as much of a segment as the message has covered, but always enough to hold the label. The *tip* is the
-    /// cell that the head has reached.
-    ///
-    /// ```text
-    /// ├─ req 1 ▶        │   at the start, the tip is at `starting_tip`
-    /// ├─── req 1 ──▶    │   halfway
-    /// ├───── req 1 ────▶│   at the end, the tip is at `segment.to`
-    /// ```
-    fn draw_labelled(&self, frame: &mut Frame<'_>, area: Rect, segment: &Segment, label: LineBuilder) {
+    /// cell that the head has reached. It starts just beyond the label, and moves from there to `segment.to`.
+    fn draw_labelled(&self, frame: &mut Frame<'_>, label_area: Rect, segment: &Segment, label: LineBuilder) {
         let label_width = if label.width() == 0 { 0 } else { capped_u16(label.width()) + LABEL_PADDING };
 
-        // The head starts just beyond the label, and moves from there to the end of the segment.
         let points_right = segment.from < segment.to;
-        let (tip, between_ends) = if points_right {
-            let left = area.x.max(segment.from + 1);
-            let starting_tip = (left + label_width).min(area.right() - 1);
-            let tip = starting_tip + segment.travelled_part_of(segment.to.saturating_sub(starting_tip));
-            (tip, left..tip)
+        let tip = if points_right {
+            // ├─ req 1 ▶        │   at the start
+            // ├───── req 1 ────▶│   at the end
+            let label_start = label_area.x.max(segment.from + 1);
+            // Even a long label must not push the head onto the Ledger's border.
+            let starting_tip = (label_start + label_width).min(label_area.right() - 1);
+            starting_tip + segment.travelled_part_of(segment.to.saturating_sub(starting_tip))
         } else {
-            let right = area.right().min(segment.from);
-            let starting_tip = right.saturating_sub(label_width + 1);
-            let tip = starting_tip - segment.travelled_part_of(starting_tip.saturating_sub(segment.to));
-            (tip, area.x.max(tip + 1)..right)
+            // │       ◀ charged ┤   at the start
+            // │◀─── charged ────┤   at the end
+            let label_end = label_area.right().min(segment.from);
+            let starting_tip = label_end.saturating_sub(label_width + 1);
+            starting_tip - segment.travelled_part_of(starting_tip.saturating_sub(segment.to))
         };
-        self.draw_segment(frame, area.y, segment, tip);
+        self.draw_segment(frame, label_area.y, segment, tip);
 
-        // The label is centred between the tail and the head.
-        let spare_cells = between_ends.end.saturating_sub(between_ends.start + label_width);
-        let x = between_ends.start + spare_cells / 2;
-        let width = label_width.min(area.right().saturating_sub(x));
-        write(frame, Rect { x, width, ..area }, &label.padded().line());
+        // Centre the label in the part of `label_area` that lies between the two ends of the line.
+        let (left_end, right_end) = if points_right { (segment.from, tip) } else { (tip, segment.from) };
+        let free_cells = label_area.x.max(left_end + 1)..label_area.right().min(right_end);
+        let spare_cells = free_cells.end.saturating_sub(free_cells.start + label_width);
+        let x = free_cells.start + spare_cells / 2;
+        let width = label_width.min(label_area.right().saturating_sub(x));
+        write(frame, Rect { x, width, ..label_area }, &label.padded().line());
     }
 
     /// Draws a segment from its tail to `tip`, the cell that its head has reached.

@@ -159,22 +159,22 @@ impl<'a> Builder<'a> {
             // `invoice-8 acme $49.00`, and below that `skips it as a repeat`.
             EventKind::Remembered if self.input.options.highlight == Highlight::Arguments => {
                 self.rows.start_exchange(Cell { entry: AgentEntry::SkippedOperation, ..cell });
-                self.rows.push_agent(cell);
+                self.rows.push_agent_cell(cell);
             }
             // `NothingToRead` means that the agent wants to verify, but no lookup is possible.
             any_event!(TimedOut | LookupTimedOut | NothingToRead | Remembered | HarnessResumed) => {
-                self.rows.push_agent(cell);
+                self.rows.push_agent_cell(cell);
                 self.rows.set_activity(agent, Activity::Idle);
             }
             EventKind::HarnessCrashed { .. } => {
-                self.rows.push_agent(cell);
+                self.rows.push_agent_cell(cell);
                 self.rows.set_activity(agent, Activity::Down { since: at });
             }
             EventKind::Paused { .. } => self.rows.set_activity(agent, Activity::BackingOff { since: at }),
             EventKind::Resending { .. } => {
                 // The SDK is about to retry. If an error response is the cause, the row of that response is enough.
                 if self.just_received(cell).is_none() {
-                    self.rows.push_agent(cell);
+                    self.rows.push_agent_cell(cell);
                 }
                 self.rows.set_activity(agent, Activity::BackingOff { since: at });
             }
@@ -270,7 +270,7 @@ impl<'a> Builder<'a> {
         if report == Report::Completed && follows_success {
             self.rows.replace_last_agent_cell(cell);
         } else {
-            self.rows.push_agent(cell);
+            self.rows.push_agent_cell(cell);
         }
         self.rows.set_activity(cell.agent, Activity::Idle);
     }

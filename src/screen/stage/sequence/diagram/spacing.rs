@@ -27,7 +27,7 @@ const SCALES_MS: [u64; 33] = [
 ];
 /// From this scale on, the axis shows the time of every row of a wait.
 const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
-/// Intervals between two labels that would make the axis look crowded. A longer interval, such as 5 s, is used instead.
+/// These intervals would put a time on every second or third row, which makes the axis look crowded.
 const CROWDED_LABEL_INTERVALS_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
 /// A scale finer than a second is used only if no wait is longer than this.
 const FRACTIONAL_WAIT_MAX: SimDuration = SimDuration::secs(3);
@@ -71,15 +71,15 @@ impl Spacing {
     }
 
     /// The spacing that fills `height` rows best. `rows_with` gives the height of the diagram with a given spacing, and
-    /// `longest_wait` is `None` if the run has no wait. On a lesson page, both cover the run only to the page's end.
+    /// `longest_wait` is `None` if the run has no wait.
     ///
     /// The spare rows are handed out in the order of the steps below. A step that does not fit is skipped.
     pub(super) fn filling(height: usize, longest_wait: Option<SimDuration>, rows_with: impl Fn(Self) -> usize) -> Self {
         // The diagram includes the top margin, but not the bottom one.
         let fits = |spacing: Self| rows_with(spacing) + spacing.margin <= height;
 
-        // On a lesson page, the scale suits only the waits up to the page's end. Without `wait_rows_max`, a later
-        // wait of days would get thousands of rows.
+        // A lesson may play only the first 30 s of a run. The scale is then chosen for those 30 s, but rows are still
+        // built for the rest of the run. Limit each wait, or a later wait of days would get thousands of rows.
         let mut spacing = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
 
         // 1. A few rows for the waits, and then a blank row between exchanges.
@@ -138,17 +138,22 @@ impl Spacing {
         let scale_ms = if is_to_scale { self.scale_ms } else { None };
 
         (0..count).map(move |index| {
-            // The clock enters the row at `at`, and the axis shows `axis_time` beside it.
-            let (at, axis_time) = if let Some(scale_ms) = scale_ms {
-                // The rows of a wait from 00:02 stand for 00:10, 00:20 and so on, but the first is entered at 00:02.
-                let row_time = Time::from_ms((from.as_ms() / scale_ms + index + 1) * scale_ms);
-                let is_on_axis = row_time.as_ms().is_multiple_of(label_interval_ms(scale_ms));
-                (if index == 0 { from } else { row_time }, is_on_axis.then_some(row_time))
-            } else {
-                // The rows share the wait equally, and the axis shows no times.
-                (from + SimDuration::ms(duration.as_ms() * index / count), None)
+            let mut wait = Wait { from, until, shows_duration: index == count / 2, axis_time: None };
+            let Some(scale_ms) = scale_ms else {
+                // Without a scale, the rows share the wait equally, and the axis shows no times.
+                let starts_at = from + SimDuration::ms(duration.as_ms() * index / count);
+                return Row::empty(starts_at, RowKind::Wait(wait));
             };
-            Row::empty(at, RowKind::Wait(Wait { from, until, shows_duration: index == count / 2, axis_time }))
+
+            // At 10 s a row, the rows of a wait from 00:02 stand for the round times 00:10, 00:20 and so on.
+            let round_time = Time::from_ms((from.as_ms() / scale_ms + index + 1) * scale_ms);
+            if round_time.as_ms().is_multiple_of(label_interval_ms(scale_ms)) {
+                wait.axis_time = Some(round_time);
+            }
+
+            // The first row also covers 00:02 to 00:10, so that the wait appears on screen as soon as it begins.
+            let starts_at = if index == 0 { from } else { round_time };
+            Row::empty(starts_at, RowKind::Wait(wait))
         })
     }
 

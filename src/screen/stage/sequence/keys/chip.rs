@@ -36,22 +36,32 @@ impl Stage<'_> {
     }
 
     pub(in crate::stage::sequence) fn key_style(&self, key: Key) -> Style {
-        // An even index selects the first colour, and an odd index the second.
-        let colour_index = match key {
-            Key::Intent(args) => args.index(),
-            // `number` counts an agent's keys from 1, so adding 1 makes the first key even. Adding the agent's index
-            // makes two agents start with different colours.
-            Key::Attempt(agent, number) => agent.index() + number as usize + 1,
-            Key::Run(agent, number) => agent.index() + usize::from(number) + 1,
-            Key::Given(id) => id.index(),
-        };
-        // On a page that compares arguments, operation IDs already use the second colour. Keys then use the colour of
-        // late messages in its place.
-        let clashes_with_ids = self.highlight == Highlight::Arguments && colour_index % 2 == 1;
-        if clashes_with_ids {
-            self.scene.appearance.filled(StyleRole::Late)
-        } else {
-            self.scene.appearance.key_chip(colour_index)
+        let appearance = self.scene.appearance;
+        let has_first_colour = ordinal(key) % 2 == 1;
+        if has_first_colour {
+            return appearance.first_key_chip();
         }
+        // A lesson page that compares arguments shows operation IDs in the second colour. A key must not look like an
+        // ID, so it borrows the colour of late messages.
+        if self.highlight == Highlight::Arguments {
+            return appearance.filled(StyleRole::Late);
+        }
+        appearance.second_key_chip()
+    }
+}
+
+/// Numbers successive keys 1, 2, 3 and so on.
+///
+/// If agents generate their own keys, the second agent starts at 2, so that its first key has the other colour.
+fn ordinal(key: Key) -> usize {
+    match key {
+        // A key that is derived from the arguments. The trace lists each version of the arguments, from index 0.
+        Key::Intent(arguments_id) => arguments_id.index() + 1,
+        // A key that is stored as text, such as a real client's. The trace lists these texts, from index 0.
+        Key::Given(text_id) => text_id.index() + 1,
+        // A key that an agent generated for attempt 1, 2 and so on.
+        Key::Attempt(agent, attempt) => attempt as usize + agent.index(),
+        // A key that an agent keeps until a restart loses it. `generation` is 1 at first, and 2 after such a restart.
+        Key::Run(agent, generation) => usize::from(generation) + agent.index(),
     }
 }

@@ -39,12 +39,13 @@ const CAPTION_COLUMNS: u16 = CARD_COLUMNS - 4;
 const WITHHELD_NOTE: &str = "just leaving";
 
 impl Stage<'_> {
+    /// Draws the cards, withheld keys and comparisons, in the rows that playback has revealed.
     pub(in crate::stage::sequence) fn draw_keys(&self, frame: &mut Frame<'_>) {
-        let has_large_keys = self.has_large_keys();
+        let has_cards = self.has_large_keys();
         let mut previous: Option<KeyRow<'_>> = None;
         for row in self.key_rows().filter(|row| self.diagram.rows[row.index].at <= self.scene.revealed_until()) {
             let is_withheld = self.is_key_withheld(row.message);
-            match (has_large_keys, is_withheld) {
+            match (has_cards, is_withheld) {
                 (true, false) => self.draw_card(frame, row),
                 (true, true) => self.draw_withheld_card(frame, row),
                 (false, true) => self.draw_withheld_key(frame, row.index),
@@ -77,7 +78,9 @@ impl Stage<'_> {
 
         let end = self.scene.page_end.unwrap_or(self.scene.picture_end);
         let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
+        // A comparison needs at least two keys.
         let [_first, .., last] = rows[..] else { return false };
+
         let network_duplicates_a_request = rows.iter().any(|row| is_network_copy(row.message));
         if network_duplicates_a_request {
             return false;
@@ -98,6 +101,7 @@ impl Stage<'_> {
 
     fn draw_card(&self, frame: &mut Frame<'_>, KeyRow { index, message, key }: KeyRow<'_>) {
         let card = self.card_area(index);
+        // The monochrome theme underlines some keys. On a card, that would draw a line under every row.
         let style = replacing_modifiers(self.key_style(key).remove_modifier(Modifier::UNDERLINED));
         fill(frame, card, " ", style);
         self.draw_card_text(frame, card, message, &key_name(self.scene.trace, key), style);

@@ -18,7 +18,7 @@ use crate::theme::{Glyph, StyleRole};
 impl Stage<'_> {
     /// The words of an entry that is not an effect.
     pub(in crate::stage::sequence) fn non_effect_label(&self, row: &Row) -> Option<Label> {
-        let Some(Cell { at, agent, entry }) = row.ledger else { return self.unobserved_label(row) };
+        let Some(Cell { at, agent, entry }) = row.ledger else { return self.unknown_effect_label(row) };
         if at > self.scene.revealed_until() {
             return None;
         }
@@ -68,9 +68,11 @@ impl Stage<'_> {
                 self.with_fault(label, Glyph::Trouble, &names::of_refusal(refusal).forms())
             }
             EventKind::Began { request, .. } => match self.key_of(request) {
+                // `claims key 25D8 and starts`
                 Some(key) if trace.knows_contract() && contract.locks_keys() => self
                     .with_key_chip(label.with(StyleRole::Text, ["claims"]), Rank::High, key)
                     .with_optional(Rank::Medium, StyleRole::Text, ["and starts", "starts"]),
+                // `key 25D8 not found: starts`
                 Some(key) if trace.knows_contract() && contract.stores_keys() => {
                     self.with_key_chip(label, Rank::High, key).with(StyleRole::Text, ["not found: starts", "starts"])
                 }
@@ -139,27 +141,30 @@ impl Stage<'_> {
     pub(super) fn no_new_effect_label(&self, agent: AgentId, request: MessageId, returned: ChargeId) -> Label {
         let noun = &self.scene.trace.task_of(agent).effect().noun;
         let mut forms = vec![format!("no new {noun}"), "nothing new".into(), "not new".into(), "same".into()];
-        let role = self.replay_role(request, returned);
-        if role == StyleRole::Bad {
+        if self.replays_other_operation(request, returned) {
             forms.insert(0, format!("{} no new {noun}", self.scene.appearance.glyph(Glyph::Failed)));
         }
-        self.empty_label().with(role, forms)
+        self.empty_label().with(self.replay_role(request, returned), forms)
     }
 
-    /// The colour of `seen before`. It is bad if, say, invoice-8 gets back the charge of invoice-7, and so is not
-    /// charged.
+    /// The colour of `seen before`.
     pub(in crate::stage::sequence) fn replay_role(&self, request: MessageId, returned: ChargeId) -> StyleRole {
+        if self.replays_other_operation(request, returned) { StyleRole::Bad } else { StyleRole::Good }
+    }
+
+    /// Whether, say, the request for invoice-8 gets back the charge of invoice-7. Invoice-8 is then not charged.
+    fn replays_other_operation(&self, request: MessageId, returned: ChargeId) -> bool {
         let trace = self.scene.trace;
         // The trace of a real client does not say to which operation a replayed request belongs.
         if trace.observed().is_some() {
-            return StyleRole::Good;
+            return false;
         }
         let operation = trace.task_id_of(trace.message(request).agent);
-        if trace.ledger()[returned.index()].task == Some(operation) { StyleRole::Good } else { StyleRole::Bad }
+        trace.ledger()[returned.index()].task != Some(operation)
     }
 
     /// Marks a request whose effect a log does not record.
-    pub(super) fn unobserved_label(&self, row: &Row) -> Option<Label> {
+    pub(super) fn unknown_effect_label(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
         // A slow request has two rows, and is marked only in the one where it lands.
         if matches!(row.arrow?, Arrow::Departure(_)) {
@@ -168,10 +173,10 @@ impl Stage<'_> {
         let id = self.diagram.message_in(row)?;
         let message = trace.message(id);
         // Either the log has only one end of the message, or the message arrived and the log has no ledger.
-        let is_unobserved = trace.is_unseen(id) || (message.arrives_at().is_some() && !trace.knows_ledger());
+        let is_effect_unknown = trace.is_unseen(id) || (message.arrives_at().is_some() && !trace.knows_ledger());
         let is_shown_request =
             row.at <= self.scene.revealed_until() && matches!(message.payload, Payload::Request { .. });
-        (is_unobserved && is_shown_request).then(|| {
+        (is_effect_unknown && is_shown_request).then(|| {
             self.empty_label().with(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"]))
         })
     }

@@ -6,7 +6,7 @@
 //! ┗━ under invoice-7 ━━━━━━━━━━┛   RecordRow::Bottom
 //! ```
 //!
-//! The caller supplies each row's text as a [`Label`], which shortens itself to fit, dropping parts of low `Rank`
+//! Each row's text is a [`Label`], which shortens itself to fit, dropping parts of low `Rank`
 //! first. `key 25D8` is a *chip*: text on a coloured background.
 
 use ratatui::Frame;

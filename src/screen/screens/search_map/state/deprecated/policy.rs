@@ -1,8 +1,11 @@
-//! The former Policies tab: a grid of key and lookup settings, with one page per contract. Its API is released.
+//! The state of the former Policies tab. No screen shows it any more, but its API is released.
 //!
-//! Each cell is a *policy*: the current strategy with the key setting of its row and the lookup (`Verify`) setting of
-//! its column. A background task searches each policy for faults that break it. `Task::mark_for_restart` cancels that
-//! task and marks it as *due*, and [`Policies::open`] then restarts it with the policies that have no findings yet.
+//! The tab is a grid, with one page per contract. Each cell is a *policy*: the scenario's strategy with the key setting
+//! of its row and the lookup (`Verify`) setting of its column. A background task searches each policy for faults that
+//! break it.
+//!
+//! Only [`Policies::open`] starts that task. A program should call it at first, and again whenever the scenario or the
+//! page changes. Further calls do no harm.
 
 #![expect(clippy::disallowed_methods, reason = "released items take plain scenarios")]
 
@@ -44,26 +47,32 @@ pub fn bounds() -> Bounds {
 }
 
 impl Policies {
-    /// Searches the variations of the scenario's policy, starting with its own contract.
+    /// Shows the grid for `scenario`, and starts to search the policies that have no findings yet.
     pub fn open(&mut self, scenario: &Scenario) {
         if self.cached_scenario.as_ref() != Some(scenario) {
-            let mut contracts = named_contracts(&scenario.contract);
-            if !contracts.contains(&scenario.contract) {
-                contracts.insert(0, scenario.contract.clone());
-            }
-            let is_same_grid = self.cached_scenario.as_ref().is_some_and(|cached| have_same_grid(cached, scenario));
-            if !is_same_grid || self.contracts != contracts {
-                self.task.mark_for_restart();
-                self.task.latest = Some(vec![Page::new(); contracts.len()]);
-                self.contracts = contracts;
-            }
-            self.cached_scenario = Some(scenario.clone());
-            self.home();
+            self.switch_to(scenario);
         }
-
+        // The task is due if it has never run, or was cancelled by `mark_for_restart`.
         if self.task.is_due() {
             self.start(scenario.clone());
         }
+    }
+
+    /// Moves the cursor to the policy of a new scenario. Discards the findings if they do not apply to that scenario.
+    fn switch_to(&mut self, scenario: &Scenario) {
+        let mut contracts = named_contracts(&scenario.contract);
+        if !contracts.contains(&scenario.contract) {
+            contracts.insert(0, scenario.contract.clone());
+        }
+
+        let is_same_grid = self.cached_scenario.as_ref().is_some_and(|cached| have_same_grid(cached, scenario));
+        if !is_same_grid || self.contracts != contracts {
+            self.task.mark_for_restart();
+            self.task.latest = Some(vec![Page::new(); contracts.len()]);
+            self.contracts = contracts;
+        }
+        self.cached_scenario = Some(scenario.clone());
+        self.home();
     }
 
     /// Computes all pages, the current one first, and publishes after each policy.
@@ -78,16 +87,17 @@ impl Policies {
             for page in (first..contracts.len()).chain(0..first) {
                 for n in pages[page].len()..POLICIES {
                     let scenario = scenario_of_cell(&base, n, &contracts[page]);
-                    let found = scenario.check().is_ok().then(|| search(&scenario, publisher));
+                    let findings = scenario.check().is_ok().then(|| search(&scenario, publisher));
                     // Discard a cancelled search.
                     if publisher.is_stopped() {
                         return;
                     }
-                    pages[page].push(found);
+                    pages[page].push(findings);
                     publisher.publish(pages.clone(), progress(&pages));
                 }
             }
         });
+        // Starting a task resets its progress to zero, but the findings that were kept count as done.
         self.task.progress = initial_progress;
     }
 
@@ -105,7 +115,7 @@ impl Policies {
         self.shown().get(self.cursor)
     }
 
-    /// The scenario that Enter opens: the counterexample if there is one, otherwise `base` with the selected policy.
+    /// The scenario to play for the selected policy: its counterexample, or else `base` with that policy.
     pub fn selected_scenario(&self, base: &Scenario) -> Option<Scenario> {
         let scenario = scenario_of_cell(base, self.cursor, self.contracts.get(self.page)?);
         let findings = self.found()?.as_ref()?;
@@ -113,7 +123,8 @@ impl Policies {
             return Some(smallest.scenario(&scenario));
         }
 
-        // No combination of faults breaks the policy, but another run may, such as one with a crash.
+        // The search found no faults that break the policy. Try the extra runs, such as one with a crash. Any duplicate
+        // or false report counts here, including a false "failed", which the search does not look for.
         let failure = ExtraRuns::new(&scenario, &bounds()).failure(&OutcomeKind::ALL.map(Forbid::Kind));
         Some(failure.map_or(scenario, |failure| failure.scenario))
     }
@@ -123,7 +134,7 @@ impl Policies {
         self.selected_scenario(of)
     }
 
-    /// The page and cell index of the current run's policy.
+    /// The page and cell index of the scenario's own policy.
     pub fn own(&self) -> Option<(usize, usize)> {
         let Scenario { strategy, contract, .. } = self.cached_scenario.as_ref()?;
         let page = self.contracts.iter().position(|known| known == contract)?;
@@ -136,7 +147,7 @@ impl Policies {
         self.cursor = row * columns + column;
     }
 
-    /// Moves the cursor to the current run's policy.
+    /// Moves the cursor to the scenario's own policy.
     pub fn home(&mut self) {
         (self.page, self.cursor) = self.own().unwrap_or_default();
     }
@@ -144,8 +155,10 @@ impl Policies {
     /// Shows the next or previous contract. If that page is incomplete, the next [`Self::open`] computes it first.
     pub fn turn_page(&mut self, way: StepDirection) {
         self.page = wrapping_step(self.page, self.contracts.len(), way);
+        // Fetch the latest findings first, because the task may have completed this page meanwhile.
         self.task.poll();
-        if self.shown().len() < POLICIES {
+        let is_page_incomplete = self.shown().len() < POLICIES;
+        if is_page_incomplete {
             self.task.mark_for_restart();
         }
     }
@@ -175,6 +188,7 @@ fn scenario_of_cell(base: &Scenario, n: usize, contract: &Contract) -> Scenario 
     scenario
 }
 
+/// Searches for faults that cause a duplicate or a false "completed".
 fn search(scenario: &Scenario, publisher: &Publisher<Vec<Page>>) -> Findings {
     let mut search = Exploration::new(scenario, bounds(), Forbid::USUAL.to_vec());
     // `advance` does the next part of the search, and returns whether any work remains.

@@ -126,7 +126,7 @@ impl Builder<'_> {
             LedgerEntry::FoundByPerson(found),
         );
         let runs_again = steps::runs_again(self.trace, agent, at);
-        self.rows.push_agent(Cell { at, agent, entry: AgentEntry::PersonDecides { step: *step, runs_again } });
+        self.rows.push_agent_cell(Cell { at, agent, entry: AgentEntry::PersonDecides { step: *step, runs_again } });
     }
 
     /// Adds a step such as `harness BLOCKS the repeat`, below any rows for the pending call. The agent becomes idle.

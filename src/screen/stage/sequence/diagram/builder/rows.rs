@@ -85,7 +85,7 @@ impl<'a> Rows<'a> {
 
     /// Adds the first row of an *exchange*: an attempt, a lookup or a call of the model. It gets more space above it.
     pub(super) fn start_exchange(&mut self, cell: Cell<AgentEntry>) {
-        self.push_agent_below(Gap::BeforeExchange, cell);
+        self.push_agent_cell_below(Gap::BeforeExchange, cell);
     }
 
     /// Adds a row for each cell, with no space between them. If `cells` is empty, no exchange starts.
@@ -100,14 +100,14 @@ impl<'a> Rows<'a> {
 
     /// Adds a row directly below the last one.
     pub(super) fn continue_exchange(&mut self, cell: Cell<AgentEntry>) {
-        self.push_agent_below(Gap::None, cell);
+        self.push_agent_cell_below(Gap::None, cell);
     }
 
-    pub(super) fn push_agent(&mut self, cell: Cell<AgentEntry>) {
-        self.push_agent_below(Gap::BeforeEvent, cell);
+    pub(super) fn push_agent_cell(&mut self, cell: Cell<AgentEntry>) {
+        self.push_agent_cell_below(Gap::BeforeEvent, cell);
     }
 
-    fn push_agent_below(&mut self, gap: Gap, cell: Cell<AgentEntry>) {
+    fn push_agent_cell_below(&mut self, gap: Gap, cell: Cell<AgentEntry>) {
         self.push(&Row { agent_cell: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, gap);
     }
 
@@ -195,7 +195,9 @@ impl<'a> Rows<'a> {
         // The limit counts twice: once for the original's trip, and once for the time between the two arrivals.
         let arrives_soon = travel <= self.quick_travel_max + self.quick_travel_max;
 
-        // A copy's lane can branch off the original's arrow if that arrow is in the last row.
+        // A copy's lane can branch off the original's arrow if that arrow is in the last row:
+        //   ├──┬─ request 1 ─▶│
+        //   │  ┃ copy         │
         let branches_off_original = if self.is_side_by_side {
             // Side by side, even a quick request takes a lane, so the speed of the copy does not matter.
             let row_at_departure = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
@@ -280,6 +282,7 @@ impl<'a> Rows<'a> {
     /// The message that reaches its receiver in the last row.
     fn last_arrival(&self) -> Option<MessageId> {
         match self.diagram.rows.last()?.arrow? {
+            // No message is still crossing, so this arrow is complete.
             Arrow::SingleRow(id) if self.crossing_last_row.is_none() => Some(id),
             Arrow::Landing(lane) => Some(self.diagram.lanes[lane].message),
             Arrow::SingleRow(_) | Arrow::Departure(_) => None,

@@ -1,14 +1,13 @@
-//! Draws a message that reaches the service, and the ledger's entry for it, in one of several runs side by side.
-//!
-//! A message usually arrives from its *lane*, the vertical line down which it has run. If the network copies a request,
-//! the copy can leave and arrive within one row, and then has no lane. The copy's arrow starts with the mark `≡`
-//! instead, to the right of all lanes.
+//! Draws a message that reaches the service, and the ledger's entry for it. This is for the *narrow* layout, which
+//! shows several runs side by side.
 //!
 //! ```text
-//! ┗━┃━━ request 1 ━▶ ch_2     from a lane, passing behind another lane
-//!   ┃ ≡─── copy ───▶ ch_2     without a lane
-//!     └─ after_lanes ───┘     one blank column separates this area from the lanes
+//! ┗━┃━━ request 1 ━▶ ch_2
+//!     └─ after_lanes ───┘
 //! ```
+//!
+//! A *lane* is the vertical line down which a message runs while it is in flight. Here, request 1 leaves its lane, and
+//! passes behind another. The entry `ch_2` is drawn first, at the right edge. The arrow gets the width that remains.
 
 use std::ops::Range;
 
@@ -24,9 +23,41 @@ use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, capped_u16, put, replacing_modifiers, write};
 
 /// The most columns of a ledger entry, so that the arrow beside it can carry a name.
-const ENTRY_COLUMNS: u16 = 14;
+const ENTRY_COLUMNS_MAX: u16 = 14;
+
+// Widths, in columns.
+const SPACE: u16 = 1;
+const TIP: u16 = 1;
+const COPY_MARK: u16 = 1;
 
 impl Stage<'_> {
+    /// Draws the row's ledger entry, if any, at the right edge. Returns the number of columns used, which includes a
+    /// space before the entry. The entry is shortened so that this space is not left of `left_limit`.
+    pub(super) fn draw_narrow_ledger_entry(
+        &self,
+        frame: &mut Frame<'_>,
+        areas: &RowAreas,
+        row: &Row,
+        left_limit: u16,
+    ) -> u16 {
+        let Some(label) = self.ledger_side(row) else { return 0 };
+        let label = self.grey_unless_in_focus(label, areas.index);
+
+        let line = areas.without_padding;
+        let free_columns = line.right().saturating_sub(left_limit + SPACE);
+        let is_beside_arrow = row.arrow.is_some();
+        let words = label.fit(if is_beside_arrow { free_columns.min(ENTRY_COLUMNS_MAX) } else { free_columns }).line();
+        let word_columns = capped_u16(words.width()).min(free_columns);
+        write(frame, Rect { x: line.right() - word_columns, width: word_columns, ..line }, &words);
+
+        let used_columns = SPACE + word_columns;
+        if self.is_duplicate(row) {
+            let area = Rect { x: line.right() - used_columns, width: used_columns, ..line };
+            frame.buffer_mut().set_style(area, replacing_modifiers(self.scene.appearance.style(StyleRole::Alarm)));
+        }
+        used_columns
+    }
+
     pub(super) fn draw_arrival(
         &self,
         frame: &mut Frame<'_>,
@@ -37,34 +68,39 @@ impl Stage<'_> {
     ) {
         let appearance = self.scene.appearance;
         let y = areas.without_padding.y;
+        let right_edge = areas.without_padding.right();
 
         if let Some(lane) = lane {
-            // The ledger's entry may take all of `after_lanes`, because the arrow's tip fits in the blank column before
-            // it.
-            let blank_x = areas.after_lanes.x - 1;
-            let before_entry_x = self.draw_narrow_ledger_entry(frame, areas, row, areas.after_lanes.x);
-            let tip_x = before_entry_x.saturating_sub(1).max(blank_x);
+            // ┗━━ request 1 ━▶ ch_2
+            // There is a blank column between the lanes and `after_lanes`. A long entry can push the tip `▶` that far.
+            let leftmost_tip_x = areas.after_lanes.x - 1;
+            let entry_left_limit = leftmost_tip_x + TIP;
+            let entry_columns = self.draw_narrow_ledger_entry(frame, areas, row, entry_left_limit);
+            let tip_x = right_edge.saturating_sub(entry_columns + TIP).max(leftmost_tip_x);
 
             let (role, stroke) = self.lane_style(lane);
             self.draw_arrow_shaft(frame, areas, self.narrow_lane_x(lane)..tip_x, role, stroke);
             put(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
             self.draw_name_on_shaft(frame, areas, areas.after_lanes.x..tip_x, message, role);
         } else {
-            // The ledger's entry leaves two columns of `after_lanes`, for the mark and the tip.
+            // ≡──── copy ────▶ ch_2
+            // The network has copied a request, and the copy leaves and arrives within this row. It has no lane, so
+            // its arrow starts at the mark `≡`.
             let mark_x = areas.after_lanes.x;
-            let before_entry_x = self.draw_narrow_ledger_entry(frame, areas, row, mark_x + 2);
-            let tip_x = before_entry_x.saturating_sub(1).max(mark_x);
+            let entry_left_limit = mark_x + COPY_MARK + TIP;
+            let entry_columns = self.draw_narrow_ledger_entry(frame, areas, row, entry_left_limit);
+            let tip_x = right_edge.saturating_sub(entry_columns + TIP).max(mark_x);
 
             let role = self.message_role(message);
             self.draw_arrow_shaft(frame, areas, mark_x..tip_x, role, Stroke::Light);
             put(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
             put(frame, (mark_x, y), appearance.glyph(Glyph::COPY), 1, appearance.line_style(role));
-            self.draw_name_on_shaft(frame, areas, mark_x + 1..tip_x, message, role);
+            self.draw_name_on_shaft(frame, areas, mark_x + COPY_MARK..tip_x, message, role);
         }
     }
 
-    /// Centres a message's name on `shaft`, between two spaces. The name is shown whole or not at all, because an
-    /// abbreviation would say less than the line, which leads back to the request.
+    /// Centres a message's name on `shaft`, between two spaces. A name that does not fit is omitted. The viewer can
+    /// still follow the arrow back to its request.
     fn draw_name_on_shaft(
         &self,
         frame: &mut Frame<'_>,
@@ -73,7 +109,7 @@ impl Stage<'_> {
         message: &Message,
         role: StyleRole,
     ) {
-        let name_columns = shaft.end.saturating_sub(shaft.start + 2);
+        let name_columns = shaft.end.saturating_sub(shaft.start + 2 * SPACE);
         let name = self.scene.trace.message_label(message.id);
         let name = self.label_with_agent_name(message.agent).with(role, [name]).longest_line();
         if name.width() <= name_columns.into() {
@@ -81,32 +117,5 @@ impl Stage<'_> {
             let padded = LineBuilder::new(self.scene.appearance).text(role, " ").append(name).text(role, " ");
             write(frame, Rect { x, width: shaft.end - x, ..areas.without_padding }, &padded.line());
         }
-    }
-
-    /// Draws the ledger's entry at the right edge, after a space that is at `leftmost` or further right.
-    ///
-    /// Returns the `x` of that space, or the right edge if the row has no entry.
-    pub(super) fn draw_narrow_ledger_entry(
-        &self,
-        frame: &mut Frame<'_>,
-        areas: &RowAreas,
-        row: &Row,
-        leftmost: u16,
-    ) -> u16 {
-        let right = areas.without_padding.right();
-        let room = right.saturating_sub(leftmost + 1);
-        let is_beside_arrow = row.arrow.is_some();
-        let Some(label) = self.ledger_side(row).map(|label| self.grey_unless_in_focus(label, areas.index)) else {
-            return right;
-        };
-
-        let words = label.fit(if is_beside_arrow { room.min(ENTRY_COLUMNS) } else { room }).line();
-        let start = right - capped_u16(words.width()).min(room);
-        write(frame, Rect { x: start, width: right - start, ..areas.without_padding }, &words);
-        if self.is_duplicate(row) {
-            let area = Rect { x: start - 1, width: right + 1 - start, ..areas.without_padding };
-            frame.buffer_mut().set_style(area, replacing_modifiers(self.scene.appearance.style(StyleRole::Alarm)));
-        }
-        start - 1
     }
 }

@@ -31,7 +31,7 @@ impl Stage<'_> {
         &self,
         frame: &mut Frame<'_>,
         areas: &RowAreas,
-        has_clock_reached_event: bool,
+        has_clock_reached_row: bool,
         lanes_in_row: &[&VisibleLane<'_>],
     ) {
         let appearance = self.scene.appearance;
@@ -49,7 +49,7 @@ impl Stage<'_> {
                 // If several lanes start in one row, the rightmost has the corner, and the others branch off the line.
                 let is_branch = Some(visible.x) != rightmost_departure_x;
                 if is_branch { appearance.branch(stroke) } else { appearance.line_symbol(stroke, DOWN | sender_side) }
-            } else if visible.lane.landing_row == Some(row) && has_clock_reached_event {
+            } else if visible.lane.landing_row == Some(row) && has_clock_reached_row {
                 // The lane turns towards its receiver only once the clock has reached this row.
                 appearance.line_symbol(stroke, UP | receiver_side)
             } else if row == visible.last_row {
@@ -83,11 +83,12 @@ impl Stage<'_> {
     /// The lanes follow the agent's symbol at equal distances.
     pub(super) fn narrow_lane_x(&self, lane: &Lane) -> u16 {
         let content_area = self.columns.content_area();
-        // The same gap is the left margin, and separates the lanes.
-        let gap = padding(content_area);
-        let symbol_x = content_area.x + gap;
-        let distance = 1 + gap;
-        let lane_columns = content_area.width.saturating_sub(gap + LANE_TO_WORDS_COLUMNS + WORD_COLUMNS);
+        // A run with a margin also has a blank column between its lanes: `│ ● ┃ ┃`. Otherwise it has neither: `│●┃┃`.
+        let margin = padding(content_area);
+        let symbol_x = content_area.x + margin;
+        let distance = 1 + margin;
+
+        let lane_columns = content_area.width.saturating_sub(margin + LANE_TO_WORDS_COLUMNS + WORD_COLUMNS);
         let lanes_that_fit = (lane_columns / distance).max(LANES_MIN);
         symbol_x + distance * (capped_u16(lane.position) + 1).min(lanes_that_fit)
     }

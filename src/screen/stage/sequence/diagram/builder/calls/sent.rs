@@ -3,7 +3,7 @@
 //! The stage usually draws an attempt as one row, `attempt 2`. But suppose that the model writes "March invoice", and
 //! rewords its retry as "Bill for March". Those words explain the run, so each call is *quoted*.
 //!
-//! The caller has decided whether a call deserves a quote ([`CallDisplay`]). This file picks a [`CallLayout`], adds the
+//! A [`CallDisplay`] says whether a call deserves a quote. This file picks a [`CallLayout`], adds the
 //! layout's rows, and picks the matching [`AttemptText`] for the attempt's own row.
 //!
 //! A call and its attempt form one *exchange*: a group of rows with extra space above it.
@@ -77,7 +77,7 @@ enum CallLayout {
 }
 
 impl Builder<'_> {
-    /// Adds the rows of the call. Returns the text for the attempt's own row, which the caller adds.
+    /// Adds the rows of the call. Returns the text for the attempt's own row, which `add_attempt` adds.
     pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: Request) -> AttemptText {
         let layout = self.choose_call_layout(display, request);
         match layout {
