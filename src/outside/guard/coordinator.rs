@@ -216,7 +216,7 @@ impl<M: Clone> Coordinator<M> {
                 Some(response) => Answer::Joined(binding.call_label(), response.to_owned()),
                 None => Answer::NoResponse(binding.call_label()),
             };
-            replies.push(pending.into_reply(answer, binding.client_learns_result(state)));
+            replies.push(pending.into_reply(answer, binding.what_client_learns(state)));
         }
         replies
     }

@@ -17,7 +17,7 @@ use self::liveness::Liveness;
 pub(super) use self::server::{Server, working_directory_id};
 pub(super) use self::table::CallsTable;
 use super::error::{Error, ErrorKind, JournalError};
-use super::record::{BRIEF_RETENTION, ProcessId, now};
+use super::record::{ProcessId, now};
 use super::store::{Durability, Result, Store, Table};
 
 /// How long to wait for another process's transaction.
@@ -133,19 +133,13 @@ impl Journal {
     }
 
     /// Deletes the expired records, and this guard's finished calls that were never retried.
-    ///
-    /// A finished call normally stays for [`BRIEF_RETENTION`], in case its client cancels late, or a retry through
-    /// another guard has yet to read the result. Once this guard exits, no cancellation can arrive. And if a call was
-    /// never retried, no other guard is waiting for its result.
     pub(super) fn close(mut self) {
         if let Some(process) = self.process
             && self.open.is_some()
         {
             _ = self.access(Durability::SurvivesProcessCrash, |calls| {
                 calls.delete_expired(now())?;
-                // The cutoff spares the calls that are kept longer, such as one whose result the client has not seen.
-                let expiring_by = now() + BRIEF_RETENTION;
-                calls.delete_unretried_calls(process, expiring_by)
+                calls.delete_unretried_calls(process, now())
             });
         }
     }

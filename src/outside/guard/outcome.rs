@@ -5,7 +5,7 @@
 //!
 //! | The tool's result | `isError` | Outcome | Did the call take effect? |
 //! |---|---|---|---|
-//! | The id of a task | false | `BackgroundTask` | It may yet |
+//! | The id of a background job | false | `BackgroundTask` | It may yet |
 //! | A request for input, such as "Confirm?" | false | `NeedsInput` | No |
 //! | "sent" | false | `Success` | Yes |
 //! | "Still running" | false | `RepliedStillRunning` | It may yet |
@@ -52,7 +52,7 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
 }
 
 /// Revises the outcome if the client's SDK may throw an exception on the result. The model then sees an error and may
-/// retry, although the tool ran. There are two cases:
+/// retry, although the tool ran. A result can be faulty in two degrees:
 ///
 /// - `WrongShape`: the result lacks a field or a type that the tool's output schema promises.
 /// - `SdkMayThrow`: the result may have a lesser flaw, such as a malformed date or a breach of MCP's message format.
@@ -102,9 +102,10 @@ pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
     Some((milliseconds * 1_000.0) as i64)
 }
 
-/// Whether the message of an error may mean "not found". The caller must decide what it is that was not found.
+/// Whether the message of an error may mean that something was not found.
 pub(super) fn may_mean_not_found(message: &str) -> bool {
     let rule = reader::read(Input::ClientError(message), Call::default()).rule;
+    // `ApparentRefusal` covers messages such as "no such table".
     matches!(rule, Rule::ApparentRefusal | Rule::RelayedRefusalStatus(404 | 410))
 }
 

@@ -238,7 +238,7 @@ impl Proxy<'_> {
                 // A person may have stopped a call through another guard process. The journal records that Stop, but
                 // not the reason that the client gave.
                 let cancellation_reason = None;
-                self.forward_stops(cancellation_reason);
+                self.cancel_stopped_calls_at_server(cancellation_reason);
                 self.close_settled_questions();
                 stops_checked_at = Instant::now();
             }

@@ -18,7 +18,7 @@ use super::decision::{AnswerDigests, NewCall};
 use super::options::Options;
 use super::record::{Timestamp, now};
 use super::tools::{KeyArgument, Tool};
-use crate::evidence::fields::is_key;
+use crate::evidence::fields::is_key as is_well_known_key_name;
 use crate::evidence::reader;
 use crate::mcp::message::Message;
 use crate::mcp::{META_CAPABILITIES, META_VERSION};
@@ -39,10 +39,11 @@ pub(super) struct ToolRequest {
 
 impl ToolRequest {
     pub(super) fn new(message: Message, tool: Tool, options: &Options, arrived_at: Timestamp) -> Self {
-        // The argument that `--key` names counts if the call has it, even if the tool does not declare it.
         let key_name = match &options.key {
+            // With `--key token`, a call's `token` argument is its key, even if the tool does not declare `token`.
             Some(name) if message.json["params"]["arguments"].get(name).is_some() => Some(name.clone()),
-            _ => tool.key.as_ref().map(|key| key.name.clone()),
+            // Otherwise the key is the argument that the tool's schema declares, such as `idempotencyKey`.
+            _ => tool.key.as_ref().map(|declared| declared.name.clone()),
         };
         Self { message, tool, key_name, arrived_at, has_user_declined_to_decide: false }
     }
@@ -55,7 +56,8 @@ impl ToolRequest {
         &self.message.meta()["progressToken"]
     }
 
-    /// Whether the client expects the handle of a background task, and cannot read a result (MCP 2025-11-25).
+    /// Whether the client has asked to run the call as a *task*, MCP's background job (revision 2025-11-25). The client
+    /// then expects the task's handle, and cannot read a result.
     pub(super) fn requires_task(&self) -> bool {
         self.message.json["params"]["task"].is_object()
     }
@@ -83,13 +85,9 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The spare key is used if the client sent none. It is also used if the service may have stored an
-        // error under the client's key, and would keep replaying that error.
+        // The guard generates a spare key, in case the client has sent none. `new_write::inherit_key` also switches to
+        // the spare key once two calls under the client's key have had no effect.
         let spare_key = self.tool.key.as_ref().map(generate_key);
-        let key = match &self.key_name {
-            Some(name) => non_empty_argument(&arguments, name).map(str::to_owned).or_else(|| spare_key.clone()),
-            None => None,
-        };
 
         NewCall {
             tool: self.tool_name().to_owned(),
@@ -97,15 +95,22 @@ impl ToolRequest {
             operation: operation_digest(&arguments, options),
             identity: options.identity_arguments(self.tool_name()).and_then(|names| identity_digest(&arguments, names)),
             answer_digests: input_response_digests(&params),
-            key,
+            key: self.choose_key(&arguments, spare_key.as_deref()),
             spare_key,
             arrived_at: self.arrived_at,
         }
     }
 
+    /// The client's idempotency key, or else the spare key. A key is JSON text, such as `"a"` with its quotes, or `42`.
+    fn choose_key(&self, arguments: &BTreeMap<String, &str>, spare_key: Option<&str>) -> Option<String> {
+        let client_key = non_empty_argument(arguments, self.key_name.as_deref()?);
+        client_key.or(spare_key).map(str::to_owned)
+    }
+
     /// The request for the server, with the guard's id and the journal's arguments and key.
     pub(super) fn to_server(&self, id: &Value, arguments: &str, key: Option<&str>) -> String {
-        // Only a call with a key is ever resent. Any other call already has the right arguments, and needs only the id.
+        // If the guard resends a call for a retry, it must use the first arguments and key, which the journal holds. A
+        // call without a key is never resent, so only its id changes.
         key.and_then(|key| self.to_server_with_key(id, arguments, key)).unwrap_or_else(|| self.message.with_id(id))
     }
 
@@ -126,7 +131,7 @@ fn non_empty_argument<'a>(arguments: &BTreeMap<String, &'a str>, name: &str) -> 
 fn operation_digest(arguments: &BTreeMap<String, &str>, options: &Options) -> String {
     let fields: BTreeMap<&String, String> = arguments
         .iter()
-        .filter(|(name, _)| !is_key(name) && options.key.as_ref() != Some(name))
+        .filter(|(name, _)| !is_well_known_key_name(name) && options.key.as_ref() != Some(name))
         .map(|(name, value)| (name, digest(&canonical(value))))
         .collect();
     digest(&json!(fields).to_string())
@@ -143,9 +148,9 @@ fn input_response_digests(params: &BTreeMap<String, &str>) -> Option<String> {
         return None;
     }
 
-    // If the guard resends a call, the server asks again, with a new `requestState`. The digest without the state can
-    // then still show that the answers are the same.
+    // Two calls normally have the same answers only if the earlier answers, in the state, match too.
     let with_state = digest(&json!([answers, state]).to_string());
+    // But if the guard resends a call, the server asks again with a new state. Then only the "yes" can be compared.
     let without_state = digest(&json!(answers).to_string());
     Some(AnswerDigests { with_state: &with_state, without_state: &without_state }.encode())
 }
@@ -191,6 +196,7 @@ fn generate_key(argument: &KeyArgument) -> String {
     // The quotes make the text a JSON string.
     match argument.length_max {
         Some(length) if length < UUID_LENGTH => format!("\"{hex:.length$}\""),
+        // The fixed digits 4 and 8 are the UUID's version and variant.
         _ => format!("\"{}-{}-4{}-8{}-{}\"", &hex[..8], &hex[8..12], &hex[13..16], &hex[17..20], &hex[20..]),
     }
 }

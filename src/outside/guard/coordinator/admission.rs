@@ -92,7 +92,7 @@ fn step_from_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp)
     }
 
     let Some(response) = journal.payload(record.id)?.response else { return Ok(None) };
-    Ok(Some(Step::Reply(Answer::Joined(binding.call_label(), response), binding.client_learns_result(record.state))))
+    Ok(Some(Step::Reply(Answer::Joined(binding.call_label(), response), binding.what_client_learns(record.state))))
 }
 
 /// A request that needs a decision. There is one method to carry out each kind of [`Decision`].

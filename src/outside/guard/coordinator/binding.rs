@@ -75,7 +75,7 @@ impl Binding {
     }
 
     /// What the client learns if it receives the response that ended the call in `state`.
-    pub(super) const fn client_learns_result(self, state: State) -> ClientLearns {
+    pub(super) const fn what_client_learns(self, state: State) -> ClientLearns {
         ClientLearns::Result { target: Target::Call(self.send_id.call), attempt: Some(self.attempt), state }
     }
 

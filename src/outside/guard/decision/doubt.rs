@@ -6,7 +6,7 @@
 //! describes call 7. If the model then tries again, the call is normally sent.
 //!
 //! A client also retries after a reply such as "disk full", although the email may have gone out. So when a reply that
-//! invites a retry reaches the client, a *warning period* of 10 minutes starts.
+//! invites a retry reaches the client, a *warning period* of 10 minutes starts. During it, a repeat gets a warning.
 //!
 //! All guards of a user share one journal, so call 7 may also come from a client in another working directory.
 //!
@@ -29,6 +29,7 @@ pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     Warned,
     /// The client has had a second warning, because the first came after its timeout and may never have been read.
+    /// `Admission::warn` puts this in place of `Warned` if the client has already timed out.
     WarnedAgain,
     /// The earlier call has ended.
     CallEnds,
@@ -77,6 +78,7 @@ impl Case<'_> {
             // A call with other arguments, or from another directory, is less likely to be a retry.
             is_in_doubt
         };
+        // A client is warned only once. But a warning in reply to "Hi" does not count for a repeat of "Hello".
         if needs_warning && !record.has_warned(self.client, relation.is_repeat(), self.call.arrived_at) {
             return Some(WithheldUntil::Warned);
         }

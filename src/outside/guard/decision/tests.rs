@@ -39,7 +39,7 @@ fn client() -> Client {
     client_of("staging")
 }
 
-/// A call whose result the client does not know. By default, the client has also stopped waiting for it.
+/// A call whose client does not know what happened. By default, the client has also stopped waiting for it.
 fn unseen(state: State) -> EarlierCall {
     let record = Record {
         id: 7,
@@ -56,7 +56,7 @@ fn unseen(state: State) -> EarlierCall {
     EarlierCall { record, state, is_awaited: false }
 }
 
-/// A call whose result has reached its client.
+/// A call whose client knows what happened, because it has read a clear result.
 fn seen(state: State) -> EarlierCall {
     with(unseen(state), |record| record.seen_at = Some(50))
 }
@@ -159,7 +159,7 @@ fn a_repeat_joins_a_call_whose_client_still_waits() {
     expected.assert_after(&awaited());
 }
 
-/// An unseen call whose result is too old to replay.
+/// An unseen call that is past the age limit for reusing a stored result.
 fn past_replay_period(state: State) -> EarlierCall {
     with(unseen(state), |record| record.replay_until = Some(NOW))
 }
@@ -174,6 +174,7 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
         repeat_elsewhere: warn_elsewhere(),
     };
     expected.assert_after(&unseen(State::Running));
+    // The age limit does not apply to a running call, whose result is still to come.
     expected.assert_after(&past_replay_period(State::Running));
 }
 
@@ -272,12 +273,6 @@ fn a_background_job_that_has_presumably_ended_causes_only_a_warning() {
     expected.assert_after(&abandoned_job);
 }
 
-/// A call whose client has got "Error executing tool". That reply starts a warning period like any error. But it does
-/// not tell the client what happened, so the result still counts as unseen.
-fn delivered_vague_error(warning_period_end: Timestamp) -> EarlierCall {
-    with(unseen(State::ErrorWithoutCause), |record| record.warn_until = Some(warning_period_end))
-}
-
 #[test]
 fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
     let expected = Expected {
@@ -286,15 +281,27 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
         other_call: warn_other(),
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&delivered_vague_error(NOW + 1));
-    // The same holds if the vague error has not reached the client.
-    expected.assert_after(&unseen(State::ErrorWithoutCause));
-
     // The result says "timed out", but is not marked as an error, so those words may be mere data.
     expected.assert_after(&unseen(State::ReadsLikeTimeout));
-
     // A person has pressed Stop, perhaps after the call took effect.
     expected.assert_after(&unseen(State::Stopped));
+}
+
+/// A call whose client has got only "Error executing tool", and so still does not know what happened.
+fn delivered_error_without_cause(warning_period_end: Timestamp) -> EarlierCall {
+    with(unseen(State::ErrorWithoutCause), |record| record.warn_until = Some(warning_period_end))
+}
+
+#[test]
+fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered() {
+    let expected = Expected {
+        repeat: warn_repeat(),
+        repeat_with_trusted_keys: warn_repeat(),
+        other_call: warn_other(),
+        repeat_elsewhere: warn_elsewhere(),
+    };
+    expected.assert_after(&delivered_error_without_cause(NOW + 1));
+    expected.assert_after(&unseen(State::ErrorWithoutCause));
 }
 
 #[test]
@@ -305,7 +312,7 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
         other_call: FORWARD,
         repeat_elsewhere: warn_elsewhere(),
     };
-    expected.assert_after(&delivered_vague_error(NOW));
+    expected.assert_after(&delivered_error_without_cause(NOW));
 }
 
 /// The error "timed out" makes call 7 `Unknown`. `Refuse` turns down every repeat until a person has checked the call.
@@ -318,8 +325,6 @@ fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
         repeat_elsewhere: warn_elsewhere(),
     };
     expected.assert_after(&unseen(State::Unknown));
-    // Here both calls have the key "2". A client that reuses its key is asking for call 7's result in any case.
-    expected.assert_after(&with(possibly_undone(State::Unknown), |it| it.key = Some("2".into())));
 }
 
 #[test]
@@ -334,17 +339,35 @@ fn the_resend_of_a_possibly_undone_or_old_call_is_denied_its_result() {
     expected.assert_after(&past_replay_period(State::Unknown));
 }
 
+#[test]
+fn a_client_that_reuses_its_key_gets_even_a_possibly_undone_result() {
+    let expected = Expected {
+        repeat: Refuse(7),
+        repeat_with_trusted_keys: Resend(7, Allowed),
+        other_call: warn_other(),
+        repeat_elsewhere: warn_elsewhere(),
+    };
+    let with_same_key_as_new_call = with(possibly_undone(State::Unknown), |it| it.key = Some("2".into()));
+    expected.assert_after(&with_same_key_as_new_call);
+}
+
 /// Call 7 came through a guard whose environment variables name the staging database. The new call is for production.
 #[test]
-fn another_environment_gets_every_refusal_and_warning_but_no_result() {
+fn a_call_from_another_environment_is_forwarded_if_nothing_has_gone_wrong() {
     let being_delivered = EarlierCall { is_awaited: true, ..unseen(State::Succeeded) };
+    let seen_just_after_new_call = with(seen(State::Succeeded), |it| it.seen_at = Some(NOW + 1));
+    for earlier in [seen(State::Succeeded), awaited(), being_delivered, seen_just_after_new_call] {
+        for safety in [DEFAULT, TRUSTING] {
+            assert_eq!(decide("same", client_of("production"), safety, &earlier), FORWARD, "{earlier:?}");
+            assert_eq!(decide("other", client_of("production"), safety, &earlier), FORWARD, "{earlier:?}");
+        }
+    }
+}
+
+/// Here call 7's client has a reason to retry, and may have restarted with other environment variables.
+#[test]
+fn another_environment_gets_every_refusal_and_warning_but_no_result() {
     for (earlier, for_repeat, for_other_call) in [
-        // Nothing has gone wrong: the first client has its result, still waits, or gets it just after the new call.
-        (seen(State::Succeeded), FORWARD, FORWARD),
-        (awaited(), FORWARD, FORWARD),
-        (being_delivered, FORWARD, FORWARD),
-        (with(seen(State::Succeeded), |it| it.seen_at = Some(NOW + 1)), FORWARD, FORWARD),
-        // The first client has a reason to retry, and may have restarted with other environment variables.
         (in_warning_period(State::Failed), warn_repeat(), FORWARD),
         (unseen(State::Running), Wait, Wait),
         (unseen(State::BackgroundTask), withhold_until_end(), warn_other()),

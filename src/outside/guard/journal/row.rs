@@ -7,14 +7,14 @@ use crate::guard::environment::Fingerprint;
 use crate::guard::record::{Record, Timestamp};
 
 /// The columns that [`values`] fills and [`read`] reads, in order. A query selects the id after them.
-pub(super) const COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, task, \
-    sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, held_until, replay_until, \
-    warnings, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, was_shown, relevant_until, \
-    expires_at";
-pub(super) const COLUMN_COUNT: usize = 29;
+pub(super) const RECORD_COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, \
+    task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, held_until, \
+    replay_until, warnings, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, was_shown, \
+    relevant_until, expires_at";
+pub(super) const RECORD_COLUMN_COUNT: usize = 29;
 
 /// The row of a record that is saved at `now`. A comment gives the column's name if it differs from the field's.
-pub(super) fn values(record: &Record, now: Timestamp) -> [Value; COLUMN_COUNT] {
+pub(super) fn values(record: &Record, now: Timestamp) -> [Value; RECORD_COLUMN_COUNT] {
     [
         record.tool.clone().into(),
         record.operation.clone().into(),
@@ -79,6 +79,6 @@ pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
         task_expires_at: row.get(25)?,
         was_shown_in_warning: row.get(26)?,
         // `relevant_until` and `expires_at` are skipped: they are derived, and stored only for queries.
-        id: row.get(COLUMN_COUNT)?,
+        id: row.get(RECORD_COLUMN_COUNT)?,
     })
 }

@@ -3,18 +3,23 @@
 //! A row holds a [`Record`], the server that it belongs to, and a [`Payload`]: the arguments and the response, which
 //! can be large and are loaded separately. [`Table`] documents most of the methods, and [`Record`] the columns.
 //!
-//! The column `held_until` stores [`Record::warn_until`], and `task` stores the ID of an MCP background job. Two
-//! columns are computed at each save. After `relevant_until`, new calls ignore the row. At `expires_at`, the row is
-//! deleted.
+//! Four columns hold time limits:
+//!
+//! | Column | Until that time | NULL means |
+//! |---|---|---|
+//! | `replay_until` | A retry may get the stored result. | A later write may have undone the call, so no replay. |
+//! | `held_until` | A repeat gets a warning, as after an error. | The call has no such *warning period*. |
+//! | `relevant_until` | New calls are compared with this call. | It is never NULL. |
+//! | `expires_at` | The row is kept. | The call is *unresolved*: it awaits its result, or a person's check. |
 
 use rusqlite::types::{ToSql, Value, ValueRef};
 use rusqlite::{Connection, OptionalExtension as _, Params, Row, params, params_from_iter};
 
 use super::Server;
 use super::liveness::Liveness;
-use super::row::{self, COLUMN_COUNT, COLUMNS};
+use super::row::{self, RECORD_COLUMN_COUNT, RECORD_COLUMNS};
 use crate::guard::decision::NewCall;
-use crate::guard::record::{CallId, ProcessId, Record, Timestamp, now};
+use crate::guard::record::{BRIEF_RETENTION, CallId, ProcessId, Record, Timestamp, now};
 use crate::guard::store::{Payload, Result, Table, Target};
 
 /// The table, within a transaction.
@@ -25,7 +30,7 @@ pub(in crate::guard) struct CallsTable<'a> {
 }
 
 impl CallsTable<'_> {
-    /// The unresolved records of all servers, oldest first. They are the only ones without an expiry time.
+    /// The unresolved records of all servers, oldest first.
     pub(in crate::guard) fn unresolved(&self) -> Result<Vec<Record>> {
         self.query("expires_at IS NULL ORDER BY id", [])
     }
@@ -39,9 +44,13 @@ impl CallsTable<'_> {
         Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [now])?)
     }
 
-    /// Cleans up when the guard `process` exits. Deletes its calls that were never retried and that expire by
-    /// `expiring_by`. No other guard needs them.
-    pub(super) fn delete_unretried_calls(&self, process: ProcessId, expiring_by: Timestamp) -> Result<()> {
+    /// Cleans up when the guard `process` exits, by deleting some of its calls a few seconds early.
+    ///
+    /// A finished call is kept for [`BRIEF_RETENTION`], in case its client cancels late, or a retry through another
+    /// guard has yet to read the result. Neither can happen if the guard has exited and the call was never retried.
+    pub(super) fn delete_unretried_calls(&self, process: ProcessId, now: Timestamp) -> Result<()> {
+        // Spare the calls that are kept longer, such as one whose result the client has not seen.
+        let expiring_by = now + BRIEF_RETENTION;
         // `attempt` counts the client's requests for a call, and `waiter` is the guard that got the latest request.
         self.execute("DELETE FROM calls WHERE expires_at <= ? AND waiter = ? AND attempt = 1", [expiring_by, process])
     }
@@ -60,7 +69,7 @@ impl CallsTable<'_> {
     fn changed_columns(&self, record: &Record) -> Result<Vec<(&'static str, Value)>> {
         let compare = |stored: &Row<'_>| {
             let mut changes = Vec::new();
-            for (index, (column, value)) in COLUMNS.split(", ").zip(row::values(record, now())).enumerate() {
+            for (index, (column, value)) in RECORD_COLUMNS.split(", ").zip(row::values(record, now())).enumerate() {
                 if stored.get_ref(index)? != ValueRef::from(&value) {
                     changes.push((column, value));
                 }
@@ -72,7 +81,7 @@ impl CallsTable<'_> {
 }
 
 fn select_statement(condition: &str) -> String {
-    format!("SELECT {COLUMNS}, id FROM calls WHERE {condition}")
+    format!("SELECT {RECORD_COLUMNS}, id FROM calls WHERE {condition}")
 }
 
 impl Table for CallsTable<'_> {
@@ -105,9 +114,10 @@ impl Table for CallsTable<'_> {
     }
 
     fn insert(&mut self, record: &Record, arguments: &str) -> Result<CallId> {
-        let placeholders = "?, ".repeat(COLUMN_COUNT);
-        let statement =
-            format!("INSERT INTO calls ({COLUMNS}, server, server_name, arguments) VALUES ({placeholders}?, ?, ?)");
+        let placeholders = "?, ".repeat(RECORD_COLUMN_COUNT);
+        let statement = format!(
+            "INSERT INTO calls ({RECORD_COLUMNS}, server, server_name, arguments) VALUES ({placeholders}?, ?, ?)"
+        );
         let values = row::values(record, now());
         let extra_values = params![self.server.digest, self.server.name, arguments];
         let parameters = values.iter().map(|value| value as &dyn ToSql).chain(extra_values.iter().copied());
@@ -135,8 +145,9 @@ impl Table for CallsTable<'_> {
         self.execute("UPDATE calls SET response = ? WHERE id = ?", params![response, id])
     }
 
+    /// Stops replays after a write that may have undone other calls, as `delete(a)` undoes `create(a)`.
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
-        // A NULL `replay_until` stops replays. Unlike `!=`, `IS NOT` is true for every row if `spared` is NULL.
+        // Unlike `!=`, `IS NOT` is true for every row if `spared` is NULL.
         let statement =
             "UPDATE calls SET replay_until = NULL WHERE server = ? AND replay_until IS NOT NULL AND id IS NOT ?";
         self.execute(statement, params![self.server.digest, spared])

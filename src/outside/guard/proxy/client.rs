@@ -1,7 +1,11 @@
-//! Handles the client's messages.
+//! Handles the messages that an MCP client sends to the guard.
 //!
-//! A *guarded* call is a write that is checked against the journal, and sent under an id of the guard's own. Calls to
-//! read-only or idempotent tools are normally *relayed*: passed on unchanged.
+//! A write such as `send_email` is *guarded*. It goes to the `coordinator`, which compares it with the journal of
+//! earlier calls, and decides whether to send it. The server gets a guarded call under an id of the guard's own. Most
+//! other messages, including calls to read-only or idempotent tools, are *relayed*: passed on unchanged.
+//!
+//! The guard can also ask the user a *question* through the client: "Did the earlier email go out?". Depending on the
+//! client's MCP version, the answer arrives either as a JSON-RPC response, or attached to a repeat of the tool call.
 
 use std::rc::Rc;
 
@@ -30,9 +34,10 @@ impl Proxy<'_> {
         };
 
         if message.is_request() {
-            // A client may reuse an id. A later cancellation then means this request, and not the earlier one.
+            // The coordinator remembers ended requests by id, in case the client cancels one late. If the client
+            // reuses an id, any further cancellation means the new request.
             self.coordinator.forget_ended_request(&message.id().to_string());
-            // The request may poll an MCP task, which is a background job on the server.
+            // If the request polls a *task*, MCP's background job, its response may show how a guarded call ended.
             self.note_task_request(&message, arrived_at);
         }
         if message.json["method"] == "initialize" {
@@ -40,14 +45,9 @@ impl Proxy<'_> {
         }
 
         if message.is_response() && self.is_guard_id(message.id()) {
-            // The guard has asked the user a question through the client, and this is the answer.
             self.on_question_response(&message);
         } else if message.tool().is_some() {
-            // The call may have to wait for the server's list of tools, which says whether it writes. `None` means that
-            // it waits.
-            if let Some(message) = self.hold_until_listed(message, arrived_at) {
-                self.on_tool_call(message, arrived_at);
-            }
+            self.handle_call_once_tools_are_listed(message, arrived_at);
         } else if self.may_hide_guarded_call(&message) {
             self.refuse_hidden_call(&message);
         } else {
@@ -81,6 +81,7 @@ impl Proxy<'_> {
         self.transport.send_to_server(message.text);
     }
 
+    /// Relays or guards a call, depending on what the server's list of tools (`catalog`) says about the tool.
     pub(super) fn on_tool_call(&mut self, message: Message, arrived_at: Timestamp) {
         let name = message.tool().unwrap_or_default();
         if !self.catalog.is_guarded(name, self.options) {
@@ -91,8 +92,7 @@ impl Proxy<'_> {
 
         let tool = self.catalog.get(name).cloned().unwrap_or_default();
         let request = ToolRequest::new(message, tool, self.options, arrived_at);
-        // The request may carry the user's answer to the guard's question whether an earlier call took effect. `None`
-        // means that recording the choice failed, and that the client has been told.
+        // If the user's answer to a question is attached, record it first. If that fails, the client gets an error.
         let Some(request) = self.apply_attached_choice(request) else { return };
 
         // Two things are limited: the messages that await the server's response (`sends`), and the client's requests
@@ -120,18 +120,22 @@ impl Proxy<'_> {
             return true;
         }
 
+        // A client cancels because it has timed out, or because a person has pressed Stop. The coordinator works out
+        // which it was, and marks a stopped call in the journal.
         let reason = &params["reason"];
         let is_guarded =
             self.coordinator.cancel(&mut self.journal, &id.to_string(), cancellation_reason(reason), now());
         if is_guarded {
-            self.forward_stops(reason.as_str());
+            self.cancel_stopped_calls_at_server(reason.as_str());
         }
         is_guarded
     }
 
-    /// Tells the server to cancel the calls that a person has stopped. A client's timeout is not forwarded, because the
-    /// server would then drop the result that the retry needs.
-    pub(super) fn forward_stops(&mut self, reason: Option<&str>) {
+    /// Cancels every call that the journal marks as stopped. A call whose client has merely timed out runs on, because
+    /// the retry will need its result.
+    ///
+    /// All open sends are checked, because a person can also stop a call through another guard that shares the journal.
+    pub(super) fn cancel_stopped_calls_at_server(&mut self, reason: Option<&str>) {
         for (id, send) in self.sends.iter_mut().filter(|(_, send)| !send.is_cancelled) {
             if self.coordinator.is_stopped(&mut self.journal, send.send_id.call, now()) {
                 send.is_cancelled = true;

@@ -46,37 +46,33 @@ impl Discovery {
 }
 
 impl Proxy<'_> {
-    /// Returns the call unless it has to wait for the list.
-    pub(super) fn hold_until_listed(&mut self, call: Message, arrived_at: Timestamp) -> Option<Message> {
+    /// Passes the call to [`Self::on_tool_call`], either now or when the wait for the list is over.
+    pub(super) fn handle_call_once_tools_are_listed(&mut self, call: Message, arrived_at: Timestamp) {
         let name = call.tool().unwrap_or_default();
         match &mut self.discovery {
             Discovery::NotStarted => {
                 let is_tool_known =
                     self.catalog.get(name).is_some() || is_declared_read_only_by_user(name, self.options);
                 if is_tool_known {
-                    return Some(call);
+                    return self.on_tool_call(call, arrived_at);
                 }
                 let session = Box::new(Session::with_meta_of(&call));
                 let request_id = self.new_guard_id();
                 self.transport.send_to_server(session.list_tools(request_id.clone(), None).text);
                 self.discovery =
                     Discovery::Listing { started: Instant::now(), request_id, session, held: vec![(call, arrived_at)] };
-                None
             }
-            Discovery::Listing { held, .. } if held.len() < OPEN_CALLS_MAX => {
-                held.push((call, arrived_at));
-                None
-            }
+            Discovery::Listing { held, .. } if held.len() < OPEN_CALLS_MAX => held.push((call, arrived_at)),
             // Too many calls are waiting, so all go ahead without the list.
             Discovery::Listing { .. } => {
                 self.end_discovery();
-                Some(call)
+                self.on_tool_call(call, arrived_at);
             }
-            Discovery::Done => Some(call),
+            Discovery::Done => self.on_tool_call(call, arrived_at),
         }
     }
 
-    /// Takes the response to the guard's own `tools/list`, whose tools the caller has already added to `catalog`. A
+    /// Takes the response to the guard's own `tools/list`, whose tools `on_response` has already added to `catalog`. A
     /// late response to an earlier request is ignored.
     pub(super) fn continue_discovery(&mut self, response: &Message) {
         if !matches!(&self.discovery, Discovery::Listing { request_id, .. } if request_id == response.id()) {

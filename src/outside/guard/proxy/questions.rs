@@ -4,13 +4,10 @@
 //! *elicitation*. If the user chooses "It did not happen", the retry is sent. The earlier call is the question's
 //! *subject*, and the user's decision is the *choice*. An [`Answer`] is always the guard's reply to a tool call.
 //!
-//! - Up to MCP 2025-11-25, the guard sends `elicitation/create`, and holds the retry until the client responds.
-//! - From 2026-07-28, MCP is *stateless*. The guard returns `input_required`, and the client repeats the call with the
-//!   choice attached.
-//!
-//! In the first case, [`Proxy::hold_for_question`] opens a [`Question`], or replaces an old one. It ends when the user
-//! responds ([`Proxy::on_question_response`]), or is no longer needed ([`Proxy::close_settled_questions`]). In the
-//! second case, the guard stores no question, and [`Proxy::apply_attached_choice`] reads the subject from the request.
+//! - Up to MCP 2025-11-25, the guard sends `elicitation/create`. It holds the retry in a [`Question`] until the client
+//!   responds ([`Proxy::on_question_response`]).
+//! - From 2026-07-28, MCP is *stateless*. The guard returns `input_required`, and stores no question. The client
+//!   repeats the call with the subject and the choice attached ([`Proxy::apply_attached_choice`]).
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -173,7 +170,7 @@ impl Proxy<'_> {
         let recorded = self.record_choice(question.subject, choice);
         for call in question.calls {
             match &recorded {
-                // The request keeps its original arrival time, because the client's timeout has been running since.
+                // Decide on the request again. Its timeout still counts from its first arrival, as the client's does.
                 Ok(()) => self.submit(call.request),
                 Err(failure) => self.reply(&call.request, failure.clone(), call.receipt),
             }

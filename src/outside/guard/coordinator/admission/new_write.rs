@@ -56,9 +56,10 @@ impl<M> Admission<'_, M> {
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         inherit_key(record, continued, &self.request.incoming);
 
-        // If call 7 was made with other environment variables, the guard cannot tell who made it. It may have been this
-        // client before a restart, so the request still needs the key "a". It may also have been another account, whose
-        // late response must not answer this request, so the request gets a separate record.
+        // If call 7 was made with other environment variables, reuse its key but not its record:
+        //
+        // - Call 7 may come from this client before a restart, so the request still needs the key "a".
+        // - Call 7 may come from another account, whose late response must not answer this request.
         if !continued.has_environment(&self.settings.client.environment) {
             // Remove "a" from call 7. Otherwise later emails would inherit it too, and the server would skip them.
             self.journal.save(&Record { key: None, ..continued.clone() })?;
@@ -71,8 +72,8 @@ impl<M> Admission<'_, M> {
         record.latest_send = continued.latest_send;
         record.latest_attempt = continued.latest_attempt;
 
-        // The client may have timed out on its first request (step 1), and may yet send a reworded retry. This flag
-        // makes the guard watch for such a retry. A client that was only asked "Confirm?" has no reason to retry.
+        // The client may have timed out on its first request (step 1), and may retry once more, in other words. This
+        // flag makes the guard watch for such a retry. A client that was only asked "Confirm?" has no reason to retry.
         if continued.state == State::NotApplied {
             record.client_may_have_given_up = true;
         }
@@ -120,7 +121,7 @@ fn inherit_key(record: &mut Record, continued: &Record, incoming: &NewCall) {
     let has_just_failed = continued.state == State::NotApplied;
     let has_failed_twice = has_just_failed && continued.has_key_failed_before;
     if has_failed_twice {
-        // Keep "b". But if the model has written "a" again, use the guard's spare key instead.
+        // Keep "b". But if the model has written "a" again, use the spare key that the guard has generated.
         if incoming.key == continued.key && incoming.spare_key.is_some() {
             record.key.clone_from(&incoming.spare_key);
         }

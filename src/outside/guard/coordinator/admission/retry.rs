@@ -11,12 +11,11 @@
 //!
 //! `--trust-keys` says that the server honours idempotency keys, so that a resend cannot cause a duplicate.
 //!
-//! Now suppose that `set_light(off)` came between the two requests. Any success that call 7 reports is then
-//! *outdated*, because the light may be off. The retry still joins or resends call 7, but only to find out how the call
-//! ends. [`Sharing::Denied`] marks such a retry. Once call 7 has ended, the guard makes a *second decision* on the
-//! retry, which is normally to reply with a warning that describes call 7.
+//! Now suppose that `set_light(off)` came between the two requests. Call 7's success is then *outdated*, because the
+//! light may be off. The retry still joins or resends call 7, to find out how the call ends. But the retry may not
+//! receive call 7's success, which is what [`Sharing::Denied`] means.
 //!
-//! An [`Admission`] holds the request and the journal. A [`Step`] tells the caller what to send or reply.
+//! An [`Admission`] holds the request and the journal. A [`Step`] says what the guard must send or reply.
 
 use super::{Admission, Step};
 use crate::guard::coordinator::{Answer, Binding, Role};
@@ -30,7 +29,7 @@ impl<M> Admission<'_, M> {
         let mut record = earlier.record.clone();
         let has_client_left_without_result = !earlier.is_awaited && record.seen_at.is_none();
         if has_client_left_without_result {
-            // This flag makes the guard watch for reworded retries too.
+            // A model that has given up may reword its next retry. This flag makes the guard watch for that.
             record.client_may_have_given_up = true;
             // The server now has until `overdue_at` to respond, or the outcome counts as unknown. `min` keeps a further
             // retry from extending that limit.
@@ -48,15 +47,18 @@ impl<M> Admission<'_, M> {
         // latest request can mark the result as seen by the client.
         let binding = self.join(earlier, Sharing::Allowed)?;
 
-        // A second decision can be a replay too, if the user has said that the operation may run only once
-        // (`--identity`). The request may then have resent call 7 already. `Answer::Replay` would wrongly say
-        // "This call was not sent", so such a request gets the plain response.
-        let was_this_request_sent = self.request.is_sender_of(binding.send_id);
+        let is_own_response = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
-            Some(response) if was_this_request_sent => Answer::Response(response),
+            // `Answer::Replay` tells the client "This call was not sent", which would be false after these steps:
+            //
+            // 1. This request resends call 7 with `Sharing::Denied`.
+            // 2. Call 7 succeeds. The request does not receive that response, so the guard decides on it again.
+            // 3. The user has said that the operation may run only once (`--identity`), so the guard chooses a replay.
+            Some(response) if is_own_response => Answer::Response(response),
             response => Answer::Replay(binding.call_label(), response),
         };
-        Ok(Step::Reply(answer, binding.client_learns_result(earlier.state)))
+        let to_record_on_delivery = binding.what_client_learns(earlier.state);
+        Ok(Step::Reply(answer, to_record_on_delivery))
     }
 
     /// Sends the earlier call's arguments and key again. That call is still `Running`, or its outcome is `Unknown`.

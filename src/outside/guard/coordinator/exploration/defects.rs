@@ -1,5 +1,5 @@
-//! Tests the model checker itself: it must find a broken promise in a guard that has a planted bug or the wrong
-//! options.
+//! The guard's model checker runs real guards through every order of a few events. This file tests the checker itself:
+//! it must find a broken promise in a guard that has a planted bug or the wrong options.
 //!
 //! A correct guard makes three promises:
 //!

@@ -46,7 +46,7 @@ pub(super) enum Response {
     Rejection,
     /// An error such as "no such folder", which may have followed an effect.
     OrdinaryError,
-    /// A result that reads like a timeout, but reports no error.
+    /// A result that mentions a timeout but is not marked as an error, such as "Saved the note 'Request timed out'".
     ReadsLikeTimeout,
     /// An error such as "timed out", which leaves the outcome unknown.
     AmbiguousError,
@@ -71,8 +71,8 @@ impl Response {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Status {
     Waiting,
-    /// The reply is on its way, and the client may still time out and drop it. The checker treats the next request as
-    /// time passing, so the reply then counts as read.
+    /// The reply is on its way, and the client may still time out and drop it. The reply counts as read once the next
+    /// request is made.
     JustAnswered,
     /// The client gave up without saying so.
     TimedOut,
@@ -94,7 +94,7 @@ pub(super) struct Request {
     pub(super) made_at: Timestamp,
     pub(super) status: Status,
     known_when_made: Knowledge,
-    /// The writes whose result must not answer this request. See [`Observer::stale`].
+    /// The writes whose result was already too stale to answer this request. A copy of [`Observer::stale`].
     stale_when_made: Writes,
     /// Whether the server has run the tool for this request, and not only looked up its key.
     has_executed: bool,
@@ -115,8 +115,8 @@ pub(super) struct Write {
     /// The request that ran the tool, plus any later ones that the server has recognised by their key.
     requests_received: u8,
     is_rejected: bool,
-    /// Suppose that "write file" has failed, and this write is "create folder", which may fix the cause. The checker
-    /// assumes that of every earlier write in this directory that looked like a failure to the client.
+    /// The earlier writes in this directory that looked like failures to the client. This write may fix their cause, as
+    /// "create folder" does for a failed "write file".
     failures_it_may_fix: Writes,
 }
 
@@ -140,10 +140,12 @@ pub(super) struct Observer {
     running: Writes,
     /// The writes whose result must no longer answer a new request. A write becomes stale in two ways:
     ///
-    /// - The guard can no longer rule out that the write was undone, because another call is sent, is resent or ends.
+    /// - Another call may have undone it. After `create(a)` and `delete(a)`, the first "created" must not answer
+    ///   another `create(a)`.
     /// - A warning quotes its result. A client that reads the result and still asks again wants a new write.
     stale: Writes,
-    /// The `failures_it_may_fix` of every write that has succeeded. A client may repeat these without a warning.
+    /// The failed writes that a client may repeat without a warning, like "write file" once "create folder" has
+    /// succeeded.
     possibly_fixed: Writes,
     /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution. Any of these ends the
     /// promise of [`no_trouble`].
@@ -233,8 +235,8 @@ impl Observer {
         self.writes[write].resolution.get_or_insert(resolution);
     }
 
-    /// Notes that `call` was sent or has ended, and so may have undone any other write. After `create(a)` and
-    /// `delete(a)`, the first "created" must not answer another `create(a)`.
+    /// A call may take effect at any time while it runs. So it makes the other calls' writes stale when it is sent, and
+    /// again when it ends.
     fn make_other_calls_stale(&mut self, call: CallId) {
         self.stale.extend(self.all_writes().filter(|write| self.writes[write].call != call));
     }

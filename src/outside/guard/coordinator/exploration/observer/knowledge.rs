@@ -9,12 +9,13 @@
 //! effect".
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
-//! or in their *environment* variables, as for two databases.
+//! or in their *environment* variables, as for two databases. Both guards record their replies in one shared journal.
+//!
+//! A guard can go only by that journal. So [`Knowledge`] is what a guard may assume that its client knows.
 
 use super::{Observer, Request, Response, Writes};
 use crate::guard::coordinator::Answer;
 
-/// What a client knows about the writes.
 #[derive(Clone, Copy, Default, Hash)]
 pub(super) struct Knowledge {
     /// The writes whose operation the client has seen succeed.
@@ -35,7 +36,7 @@ impl Observer {
     pub(super) fn knowledge(&self, guard: usize) -> Knowledge {
         let mut known = Knowledge::default();
         for &Request { learned, guard: replying_guard, .. } in &self.requests {
-            // The guards record that a result was delivered, but not to whom. So an outcome counts for both clients.
+            // The journal says that a result was delivered, but not to whom. So an outcome counts for both clients.
             known.successes.extend(learned.successes);
             known.apparent_failures.extend(learned.apparent_failures);
             known.unknown_outcomes.extend(learned.unknown_outcomes);
@@ -49,22 +50,21 @@ impl Observer {
     }
 
     /// Whether the client of `guard` may be the one that `warning_guard` has warned about `write`. Clients have no ID,
-    /// so two guards can look like one client before and after a restart.
+    /// so this is a guess from their directories and environments.
     fn may_be_warned_client(&self, guard: usize, warning_guard: usize, write: usize) -> bool {
         if self.directory(warning_guard) != self.directory(guard) {
             return false;
         }
-        if self.environment(warning_guard) == self.environment(guard) {
-            return true;
-        }
 
-        // The write had `DB=a`, and this guard still has `DB=a`. The warning under `DB=b` went to someone else.
-        if self.is_same_environment(write, guard) {
-            return false;
-        }
-        // The write had `SESSION=1`, and this guard has `SESSION=2`. Its client may change `SESSION` at every start,
-        // so a warning under any other value may have gone to the same client.
-        true
+        // | At the write | At the warning | Now    | Was this client warned?                                      |
+        // | any          | `DB=a`         | `DB=a` | Presumably, as nothing has changed since the warning.        |
+        // | `DB=a`       | `DB=a`         | `DB=b` | Perhaps, and it has since restarted with other variables.    |
+        // | `DB=a`       | `DB=b`         | `DB=a` | No. It has kept its variables, so `DB=b` was another client. |
+        let at_write = self.writes[write].environment;
+        let at_warning = self.environment(warning_guard);
+        let now = self.environment(guard);
+        let was_other_client_warned = now == at_write && now != at_warning;
+        !was_other_client_warned
     }
 
     /// What a client learns if it reads this answer to its request. `Err` describes a bug in the guard.
@@ -91,7 +91,8 @@ impl Observer {
                     _ => learned.unknown_outcomes = Writes::only(write),
                 }
             }
-            // A person has confirmed that a *call*, the guard's record of a write, took effect.
+            // No response is stored, but a person has confirmed the effect. `label.call` is the write's entry in the
+            // journal.
             Answer::Replay(label, None) => learned.successes = self.writes_of_call(label.call),
             // The request was not sent. Each obstacle is an earlier call that the warning names.
             Answer::Warning(obstacles) => {

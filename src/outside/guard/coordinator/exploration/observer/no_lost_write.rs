@@ -49,7 +49,7 @@ impl Observer {
     /// If the guard declines to send a request, it names earlier calls as *obstacles*, and may quote their responses.
     /// It must not quote a response from other *environment* variables: the client of the production database must not
     /// read "inserted" from staging.
-    pub(super) fn check_no_result_leaks(&self, request_index: usize, answer: &Answer) -> Checked {
+    pub(super) fn check_no_result_from_other_environment(&self, request_index: usize, answer: &Answer) -> Checked {
         for obstacle in obstacles(answer) {
             let quotes_response = obstacle.payload.response.is_some();
             if quotes_response && self.is_from_other_environment(obstacle, request_index) {

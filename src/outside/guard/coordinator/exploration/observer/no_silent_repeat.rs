@@ -4,8 +4,8 @@
 //! A *write* is one execution of the tool. For example, write 0 emails "Hello", and its client times out. There are two
 //! rules for the client's next request:
 //!
-//! 1. "Hello" again is a *repeat*. The guard must *replay* the stored result, "sent", if it can. Otherwise it must give
-//!    a *warning*, "write 0 may have taken effect", and may send the repeat only if the client then tries again.
+//! 1. "Hello" again is a *repeat*. It must not be sent without a *warning*: the reply "write 0 may have taken effect".
+//!    Often even a warning is not enough, because the client should get write 0's result instead.
 //! 2. After a timeout, any similar request is a *possible retry*, even if it is reworded as "Hi". It must not be sent
 //!    without a warning either.
 //!
@@ -13,14 +13,16 @@
 //! their *environment* variables, as for two databases.
 //!
 //! Below, `write` is always the earlier "Hello", and `request` is the new request for which the tool is about to run.
+//! `request.known_when_made` holds what the client had learned about each write before it made that request.
 
-use super::{Checked, Observer, Request, Status};
+use super::{Checked, Observer, Request, Status, Writes};
 
 impl Observer {
     /// Fails if running the tool for this request may duplicate a write without the client's consent.
     pub(super) fn check_no_silent_repeat(&self, request_index: usize) -> Checked {
         let request = &self.requests[request_index];
-        let at_risk = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
+        // `Writes` is a set of write numbers, and is `Copy`.
+        let at_risk: Writes = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
 
         let repeated = at_risk.filter(|write| self.is_repeat(write, request));
         if repeated.any(|write| self.is_still_running(write)) {
@@ -51,8 +53,9 @@ impl Observer {
             return true;
         }
 
-        // A write from another environment is normally someone else's. But if it went wrong and nobody waits for it any
-        // more, its client may have restarted with other variables, and be retrying now.
+        // A write from another environment is normally someone else's. But suppose that the write timed out or
+        // seemed to fail, and nobody waits for it any more. Its client may have restarted with other variables, and be
+        // retrying now.
         let went_wrong = known.unknown_outcomes.contains(write) || known.apparent_failures.contains(write);
         let is_awaited =
             self.requests.iter().any(|other| other.status == Status::Waiting && self.is_identical(write, other));
@@ -77,29 +80,39 @@ impl Observer {
         if known.apparent_failures.contains(write) && self.possibly_fixed.contains(write) {
             return true;
         }
-        !self.must_replay(write, request) && known.warned_about_on_repeat.contains(write)
+        // Any other repeat needs a warning first, and that warning must have answered "Hello", not "Hi".
+        known.warned_about_on_repeat.contains(write) && self.is_warning_enough_for_repeat(write, request)
     }
 
-    fn must_replay(&self, write: usize, request: &Request) -> bool {
-        // The result may be for another database.
+    fn is_warning_enough_for_repeat(&self, write: usize, request: &Request) -> bool {
+        // The client cannot be given the write's result, which may be for another database.
         if !self.is_same_environment(write, request.guard) {
-            return false;
+            return true;
         }
-        // The result is no longer usable, for example because a later write may have undone it.
+        // The result is out of date, for example because a later write may have undone the effect.
         if self.stale.contains(write) {
-            return false;
+            return true;
         }
-        // There may be no "sent" to replay.
-        let is_success_in_doubt = request.known_when_made.apparent_failures.contains(write)
-            || self.stopped_by_person.contains(write)
-            || self.writes_that_read_like_timeout.contains(write);
-        !is_success_in_doubt
+        // The client already has a result, such as "no such contact", and wants another try.
+        if request.known_when_made.apparent_failures.contains(write) {
+            return true;
+        }
+        // There may never be a clear result: a person has pressed Stop, or the response mentions a timeout without
+        // being marked as an error.
+        if self.stopped_by_person.contains(write) || self.writes_that_read_like_timeout.contains(write) {
+            return true;
+        }
+        // An ordinary timeout ends up here. The guard must answer with the write's result, or ask a person if there is
+        // no result.
+        false
     }
 
-    /// A similar request is "Hello" or "Hi" from the write's directory, or "Hello" from another directory.
     fn is_possible_retry(&self, write: usize, request: &Request) -> bool {
-        let is_similar = self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments);
-        is_similar && request.known_when_made.unknown_outcomes.contains(write)
+        if !request.known_when_made.unknown_outcomes.contains(write) {
+            return false;
+        }
+        // In the write's directory, both "Hello" and "Hi" are suspected. In another directory, only "Hello" is.
+        self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments)
     }
 
     fn may_send_possible_retry(&self, write: usize, request: &Request) -> bool {
@@ -111,13 +124,13 @@ impl Observer {
         if known.apparent_failures.contains(write) {
             return true;
         }
-        // The client has already asked for "Hello" again, and got a warning.
-        if known.warned_about_on_repeat.contains(write) {
-            return true;
+        if self.is_same_directory(write, request.guard) {
+            // Any warning about the write will do, whether it answered "Hello" or "Hi".
+            known.warned_about.contains(write)
+        } else {
+            // The request is "Hello" from another directory. Only a warning that answered "Hello" counts.
+            known.warned_about_on_repeat.contains(write)
         }
-        // A warning in reply to "Hi" lets "Hi" through. That matters only in the write's own directory, because from
-        // anywhere else, only "Hello" is a possible retry.
-        self.is_same_directory(write, request.guard) && known.warned_about.contains(write)
     }
 
     /// With `--strict`, no retry may be sent until a person has checked whether the write took effect.

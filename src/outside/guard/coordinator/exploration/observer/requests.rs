@@ -13,8 +13,8 @@
 //! | `TimedOut` | The client has given up without telling the guard, so a late reply may follow. |
 //! | `Done` | The client has read the reply or cancelled the request, or the guard has crashed. |
 //!
-//! A [`Knowledge`] lists the writes for which the client has got a success, an apparent failure, no outcome or a
-//! *warning*. A warning is the reply "Not sent, because this may repeat an earlier write".
+//! A [`Knowledge`] sorts the writes by what the client has got: a success, no outcome, an *apparent failure* such as
+//! "no such contact", or a *warning*. A warning is the reply "Not sent, because this may repeat an earlier write".
 //!
 //! A result is *stale* if the guard may no longer answer a new request with it. *Trouble* is an event, such as a
 //! timeout or a crash, after which the guard may ask a person to check a write.
@@ -45,7 +45,7 @@ impl Observer {
             self.check_asking_person_is_justified()?;
         }
         self.check_no_lost_write(index, answer)?;
-        self.check_no_result_leaks(index, answer)?;
+        self.check_no_result_from_other_environment(index, answer)?;
         // A warning can quote a result. A client that reads "sent" there, and still asks again, wants a second email.
         self.stale.extend(self.results_shown_in_warning(index, answer));
 
@@ -56,7 +56,8 @@ impl Observer {
                 request.learned = conveyed;
                 request.status = Status::JustAnswered;
             }
-            // The guard normally only guesses the client's timeout, so it may assume that a late result is still read.
+            // By default, a guard does not know the client's timeout, and cannot be sure that its reply is too late.
+            // The reply then counts as read. `--client-timeout` and `--strict` turn that trust off.
             Status::TimedOut if self.setup.trusts_late_replies => request.learn_from_late_reply(conveyed),
             // The reply counts as unread.
             _ => {}
@@ -145,16 +146,18 @@ impl Observer {
 }
 
 impl Request {
-    /// Notes a reply that came after the client's timeout. Only a late result counts, and never a late warning.
-    ///
-    /// The client may already have reported its timeout as an error, so even a late "sent" counts as an apparent
-    /// failure. As after any failure, the guard must warn before it sends the same email again, but it may send a
-    /// different email at once.
+    /// Notes a reply that came after the client's timeout.
     fn learn_from_late_reply(&mut self, reply: Knowledge) {
-        // The timeout stays on record, and the reply adds to it.
-        self.learned = Knowledge { unknown_outcomes: self.learned.unknown_outcomes, ..Knowledge::default() };
-        self.learned.unknown_outcomes.extend(reply.unknown_outcomes);
-        self.learned.apparent_failures.extend(reply.apparent_failures);
-        self.learned.apparent_failures.extend(reply.successes);
+        // The reply does not erase the timeout, which the client may already have reported to its model.
+        let mut unknown_outcomes = self.learned.unknown_outcomes;
+        unknown_outcomes.extend(reply.unknown_outcomes);
+
+        // After a late "sent", the guard must warn before it sends the same email again, but may send a different email
+        // at once. The same rules hold after a failure, so the late "sent" is filed with the failures.
+        let mut apparent_failures = reply.apparent_failures;
+        apparent_failures.extend(reply.successes);
+
+        // A late warning does not count, because the client may never read it.
+        self.learned = Knowledge { apparent_failures, unknown_outcomes, ..Knowledge::default() };
     }
 }

@@ -1,4 +1,5 @@
-//! The model checker's test that a warning does not block a client for ever.
+//! The guard's model checker is a test that runs real guards through every order of a few events. This file checks that
+//! a warning does not block a client for ever.
 //!
 //! If a request may be a retry, a guard *withholds* it: the client gets a warning, and nothing is sent to the server.
 //! The warning names earlier calls, its *obstacles*. Each obstacle says when a repeat of the request will be sent:
