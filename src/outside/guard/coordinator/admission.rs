@@ -122,7 +122,7 @@ impl<M> Admission<'_, M> {
             }
             // These three treat the request as a retry: send call `id` again, wait for it, or return its stored result.
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
-            Decision::Join(id, sharing) => self.join(find(id)?, sharing).map(Step::Join),
+            Decision::Join(id, sharing) => self.join(find(id)?, sharing),
             Decision::Replay(id) => self.replay(find(id)?),
             Decision::Refuse(id) => self.refuse(find(id)?),
             Decision::Withhold(reasons) => self.warn(reasons, &earlier_calls),

@@ -1,12 +1,19 @@
 //! Decides whether an earlier call is a reason to *withhold* a new one: to answer with a warning instead of sending it.
 //!
-//! For example, call 7 emails "Hello" to Ada, and its client times out. The client does not know whether the email went
-//! out, so the outcome is *in doubt*. Its next call may be a retry: either a *repeat*, with the same arguments, or a
-//! rewording, such as "Hi". Unless the guard can answer that call with call 7's result, it gives a warning that
-//! describes call 7. If the model then tries again, the call is normally sent.
+//! A new call is withheld if it may be a retry. Suppose that call 7 emails "Hello" to Ada. A retry is then either a
+//! *repeat*, with the same arguments, or a rewording, such as "Hi":
 //!
-//! A client also retries after a reply such as "disk full", although the email may have gone out. So when a reply that
-//! invites a retry reaches the client, a *warning period* of 10 minutes starts. During it, a repeat gets a warning.
+//! | Call 7's client has got | "Hello" again | "Hi" |
+//! |---|---|---|
+//! | "sent" | is sent | is sent |
+//! | "disk full", although the email may have gone out | is withheld in the warning period | is sent |
+//! | a vague "Error executing tool" | is withheld | is withheld in the warning period |
+//! | nothing, and has timed out | is withheld, unless call 7's result can answer it | is withheld |
+//!
+//! The *warning period* is the 10 minutes after the error has reached the client. In the last two rows, the client does
+//! not know what happened, so the outcome is *in doubt*.
+//!
+//! The warning describes call 7. If the model then tries again, its call is normally sent.
 //!
 //! All guards of a user share one journal, so call 7 may also come from a client in another working directory.
 //!

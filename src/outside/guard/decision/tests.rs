@@ -3,8 +3,18 @@
 //! Call 7 has the operation "same" and the key "1". The new call has the key "2". It is either a *repeat* of "same", or
 //! the operation "other", which could be a reworded retry. *Elsewhere* is another working directory.
 //!
-//! The guard may *forward* the new call as a new write. It may also *withhold* the call, and reply with a *warning*: an
-//! error that describes call 7. Each further decision is explained at its first test.
+//! | Decision | The new call |
+//! |---|---|
+//! | `Forward` | is sent as a new write |
+//! | `Resend` | is sent under call 7's key |
+//! | `Join` | is not sent, but waits for call 7's result |
+//! | `Replay` | gets call 7's stored result |
+//! | `Wait` | is decided later |
+//! | `Withhold` | gets a *warning*: an error that describes call 7. The next try is normally sent. |
+//! | `Refuse` | is turned down until a person has checked call 7 |
+//!
+//! `Join` and `Resend` also say whether the new call may receive call 7's success (`Allowed`), or gets a warning in its
+//! place (`Denied`).
 
 mod warnings;
 
@@ -147,7 +157,6 @@ fn awaited() -> EarlierCall {
     EarlierCall { is_awaited: true, ..unseen(State::Running) }
 }
 
-/// With `Join`, the repeat is not sent, but waits for call 7. `Allowed` lets it receive call 7's result.
 #[test]
 fn a_repeat_joins_a_call_whose_client_still_waits() {
     let expected = Expected {
@@ -164,7 +173,6 @@ fn past_replay_period(state: State) -> EarlierCall {
     with(unseen(state), |record| record.replay_until = Some(NOW))
 }
 
-/// `Resend` sends the repeat under call 7's key. `Wait` puts off the decision while call 7 runs.
 #[test]
 fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
     let expected = Expected {
@@ -183,7 +191,6 @@ fn possibly_undone(state: State) -> EarlierCall {
     with(unseen(state), Record::mark_result_outdated)
 }
 
-/// With `Denied`, the repeat gets a warning in place of call 7's success.
 #[test]
 fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
     let expected = Expected {
@@ -195,7 +202,6 @@ fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
     expected.assert_after(&possibly_undone(State::Running));
 }
 
-/// `Replay` answers with call 7's stored result.
 #[test]
 fn an_unseen_result_is_replayed() {
     let expected = Expected {
@@ -236,7 +242,7 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
     let confirmed_by_person = State::Applied;
     expected.assert_after(&possibly_undone(confirmed_by_person));
 
-    // A call with other arguments has got a warning that quoted call 7's result. A quoted result is never replayed.
+    // A result is not replayed once a warning has quoted it. A client that still asks again wants a new write.
     let already_shown = with(unseen(State::Succeeded), |it| it.was_shown_in_warning = true);
     expected.assert_after(&already_shown);
 }
@@ -315,7 +321,7 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
     expected.assert_after(&delivered_error_without_cause(NOW));
 }
 
-/// The error "timed out" makes call 7 `Unknown`. `Refuse` turns down every repeat until a person has checked the call.
+/// The error "timed out" makes call 7 `Unknown`.
 #[test]
 fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
     let expected = Expected {

@@ -43,7 +43,7 @@ pub(super) fn values(record: &Record, now: Timestamp) -> [Value; RECORD_COLUMN_C
         record.has_key_failed_before.into(),  // has_failed_key
         record.task_expires_at.into(),
         record.was_shown_in_warning.into(), // was_shown
-        record.ignored_from().into(),       // relevant_until
+        record.relevant_until().into(),     // relevant_until
         record.expires_at(now).into(),
     ]
 }

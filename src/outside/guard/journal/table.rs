@@ -7,7 +7,7 @@
 //!
 //! | Column | Until that time | NULL means |
 //! |---|---|---|
-//! | `replay_until` | A retry may get the stored result. | A later write may have undone the call, so no replay. |
+//! | `replay_until` | A retry may get the stored result. | The result is outdated, as after a later write. |
 //! | `held_until` | A repeat gets a warning, as after an error. | The call has no such *warning period*. |
 //! | `relevant_until` | New calls are compared with this call. | It is never NULL. |
 //! | `expires_at` | The row is kept. | The call is *unresolved*: it awaits its result, or a person's check. |

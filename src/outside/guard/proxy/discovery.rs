@@ -112,7 +112,8 @@ impl Proxy<'_> {
             for (call, arrived_at) in held {
                 self.on_tool_call(call, arrived_at);
             }
-            // If the client left during the listing, the journal must learn that nobody waits for these calls.
+            // The client may have disconnected while its calls were held, and so not yet in the journal. Handle the
+            // disconnection now, to record that nobody waits for these calls.
             if !self.is_client_open {
                 self.disconnect_client();
             }

@@ -1,11 +1,16 @@
 //! The guard records each tool call in its journal, in order to recognise a retry. How long is that record needed?
 //!
-//! Suppose that a call sends an email. If the client has missed the response, it may retry much later, so the record is
-//! kept for 7 days. If the client has seen "sent", a repeat means a second email, and the record can soon go.
+//! A record has two time limits. The guard compares new calls with it until [`Record::relevant_until`], and deletes it
+//! at [`Record::expires_at`]. For a call that sends an email, they are normally:
 //!
-//! An error such as "disk full" lies in between. It invites a retry, although the email may have gone out. So for 10
-//! minutes after the client has seen the error, a repeat first gets a warning. This *warning period* ends at
-//! `warn_until`, and the record is needed until then.
+//! | The client has | A repeat | Compared with new calls | Deleted |
+//! |---|---|---|---|
+//! | seen "sent" | means a second email | no longer | after 10 seconds |
+//! | seen "disk full" | may be a retry | for 10 minutes | after 10 minutes |
+//! | missed the response | may be a retry, even much later | until it is deleted | after 7 days |
+//!
+//! The 10 minutes are the *warning period*, which ends at `warn_until`. The email may have gone out despite the error,
+//! so a repeat in that period gets a warning before it can be sent.
 
 use super::{LONG_AGO, NEVER, Record, SECOND, State, Timestamp};
 
@@ -60,7 +65,7 @@ impl Record {
 
     /// When the guard stops comparing new calls with this record, even if the record still exists. This limit does not
     /// apply to a repeat under `--identity`.
-    pub(in crate::guard) fn ignored_from(&self) -> Timestamp {
+    pub(in crate::guard) fn relevant_until(&self) -> Timestamp {
         if self.state == State::Rejected {
             return LONG_AGO;
         }

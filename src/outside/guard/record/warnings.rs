@@ -69,11 +69,11 @@ impl Record {
     pub(in crate::guard) fn has_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
         let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
         if is_repeat {
-            // An email to Ada is stopped, and one to Bob gets a warning, which the model rightly dismisses. If that
-            // warning counted, a second email to Ada would go out unquestioned. So a repeat needs its own warning.
+            // A repeat needs a warning that answered a repeat. Suppose that call 7 emails Ada, and an email to Bob gets
+            // a warning. The model rightly dismisses that warning, but has not agreed to email Ada twice.
             warnings.any(|warning| warning.is_repeat)
         } else {
-            // An inherited warning lets only polls through, and a request with other arguments is not a poll.
+            // For a request with other arguments, any warning counts, unless it was copied from an earlier poll.
             warnings.any(|warning| !self.is_inherited(&warning))
         }
     }
@@ -91,25 +91,27 @@ impl Record {
     /// Guesses whether `warning` went to `client`, which is now making a request. Clients have no ID, but each client
     /// starts its own guard process, in its own working directory and with its own environment variables.
     fn was_given_to(&self, warning: &Warning, client: Client) -> bool {
-        // The client made the call through guard A, and still uses guard A. A warning from guard B was someone else's.
+        // If the client still uses the guard process that handled the call, only that process can have warned it.
         let guard_of_call = self.latest_attempt_process;
         if client.process == guard_of_call {
             return warning.process == client.process;
         }
 
-        // The client may have restarted its guard, so the process proves nothing. But if the client works in `/shop`, a
-        // warning in `/blog` was someone else's.
+        // The client may have restarted its guard, so the process proves nothing. But the directory must match: if the
+        // client works in `/shop`, a warning in `/blog` was someone else's.
         if warning.directory.is_some_and(|directory| directory != client.directory) {
             return false;
         }
 
-        // The call had `DB=staging`, and so has the client. A warning under `DB=production` was someone else's.
+        // If the client still has the call's environment, the warning must have had it too. Between two requests under
+        // `DB=staging`, a warning under `DB=production` was someone else's.
         if self.has_environment(&client.environment) {
             return !warning.has_other_environment;
         }
 
-        // The client may change a variable at each start: it calls with `SESSION=x`, is warned with `y`, and tries
-        // again with `z`. That warning must count, or the client would never get through.
+        // The client's environment differs from the call's, so accept a warning from any environment. Some clients
+        // change a variable at each start: they call with `SESSION=x`, are warned with `y`, and try again with `z`.
+        // They would otherwise never get through.
         true
     }
 }

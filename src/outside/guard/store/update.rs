@@ -34,8 +34,8 @@ pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Res
 }
 
 fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, update: &Update) -> Result<()> {
-    // Suppose that task "1" was started in `/a`, and a client in `/b` fetches its result. That result may belong to
-    // another task "1", so it must not be replayed to a retry from `/a`.
+    // A task's result may be replayed only if it was fetched from the call's own working directory and environment.
+    // If task "1" was started in `/a`, the result that a client in `/b` fetches may belong to another task "1".
     if let Target::BackgroundTask { client, .. } = &update.target
         && !record.matches_directory_and_environment(client)
     {
@@ -59,8 +59,8 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
             journal.set_response(record.id, update.response.as_deref())
         }
         Change::Resolved(resolution) => {
-            // A person has checked whether the call took effect. An old "timed out" must not be replayed after that, so
-            // the stored response is kept only if it and the person agree on a success.
+            // A person has checked whether the call took effect. Keep the stored response only if the person confirms
+            // a known success. Any other response, such as "timed out", must no longer be replayed.
             let confirms_success = had_confirmed_effect && *resolution == Resolution::Applied;
             if confirms_success { Ok(()) } else { journal.set_response(record.id, None) }
         }
@@ -68,7 +68,7 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
     }
 }
 
-/// Guesses which of the calls with one task id `client` is asking about.
+/// Several calls may have started a task with the same id. Guesses which of them `client` is asking about.
 fn choose_task_call(journal: &(impl Table + ?Sized), with_task_id: Vec<Record>, client: &Client) -> Option<Record> {
     let this_guard = client.process;
     let candidates = with_task_id.into_iter().filter(|record| {

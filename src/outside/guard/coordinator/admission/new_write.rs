@@ -1,8 +1,8 @@
 //! The guard has decided that a client's request, such as a first `send_email`, is a new write. This file saves it in
 //! the journal, as a *call*, before it goes to the server.
 //!
-//! Usually the request simply gets a new [`Record`]. Most of this file is about a request that *continues* an identical
-//! call that had no effect:
+//! Usually the request gets a new [`Record`]. But if an identical call has had no effect, the request *continues* that
+//! call: it takes over the call's idempotency key and record. For example:
 //!
 //! 1. Call 7 sends an email with the idempotency key "a", and gets no response.
 //! 2. A person finds no email, and tells the guard so. Call 7's state becomes `NotApplied`.
@@ -54,7 +54,7 @@ impl<M> Admission<'_, M> {
 
     /// Saves the request's `record` with the key of call 7, the `continued` call, and normally in that call's place.
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
-        inherit_key(record, continued, &self.request.incoming);
+        choose_key(record, continued, &self.request.incoming);
 
         // If call 7 was made with other environment variables, reuse its key but not its record:
         //
@@ -67,8 +67,8 @@ impl<M> Admission<'_, M> {
         }
 
         record.id = continued.id;
-        // A call numbers its messages to the server (sends) and the client's requests (attempts). The numbering goes
-        // on, so that a late error or cancellation for the first request is not mistaken for one for this request.
+        // A call numbers the client's requests (attempts) and its own sends to the server. The numbering goes on, so
+        // that a late error or cancellation from step 1 is not applied to the new request.
         record.latest_send = continued.latest_send;
         record.latest_attempt = continued.latest_attempt;
 
@@ -109,11 +109,11 @@ impl<M> Admission<'_, M> {
     }
 }
 
-/// Replaces the request's own key in `record` ("b" in the example) with that of the continued call ("a").
+/// Chooses the key of a request that continues a call. On entry, `record` holds the request's own key, "b".
 ///
-/// A key has *failed* if a person finds that its call had no effect, as in step 2. If "a" fails again, the guard
-/// stops reusing it. The service may have stored an error under "a", and would replay that error to every further call.
-fn inherit_key(record: &mut Record, continued: &Record, incoming: &NewCall) {
+/// The request inherits the call's key, "a", unless that key has *failed* twice. A key fails each time that a person
+/// finds no effect, as in step 2. After two failures, the service may be replaying an error that it stored under "a".
+fn choose_key(record: &mut Record, continued: &Record, incoming: &NewCall) {
     if incoming.key.is_none() || continued.key.is_none() {
         return;
     }

@@ -25,7 +25,7 @@ impl<M> Admission<'_, M> {
             withheld_until: WithheldUntil::Resolved,
         };
         let mut obstacle = self.obstacle(reason, earlier);
-        self.add_quotation(&mut obstacle)?;
+        self.quote_and_mark_as_shown(&mut obstacle)?;
         Ok(Step::Reply(Answer::Refused(Box::new(obstacle)), ClientLearns::NothingToRecord))
     }
 
@@ -34,15 +34,15 @@ impl<M> Admission<'_, M> {
         let has_client_timed_out = self.now >= self.request.deadline;
         let mut obstacles = Vec::new();
         for mut reason in reasons.iter().rev().copied() {
-            // Normally one warning is enough. But a client that has timed out may never read this warning, so its next
-            // try will be warned too. `WarnedAgain` makes the reply say so.
+            // A warning normally promises that the next try will be sent (`Warned`). But a warning after the client's
+            // timeout does not count, as it may never be read. The reply then announces one more (`WarnedAgain`).
             if has_client_timed_out && reason.withheld_until == WithheldUntil::Warned {
                 reason.withheld_until = WithheldUntil::WarnedAgain;
             }
             let mut obstacle = self.obstacle(reason, find_call(earlier_calls, reason.call)?);
             // A call from another working directory may belong to another project, so it is never quoted.
             if obstacles.len() < QUOTED_CALLS_MAX && reason.relation != Relation::SameOperationInOtherDirectory {
-                self.add_quotation(&mut obstacle)?;
+                self.quote_and_mark_as_shown(&mut obstacle)?;
             }
             obstacles.push(obstacle);
         }
@@ -57,8 +57,8 @@ impl<M> Admission<'_, M> {
         Obstacle { reason, earlier: earlier.clone(), is_from_other_environment, payload: Payload::default() }
     }
 
-    /// Adds the earlier call's arguments and response.
-    fn add_quotation(&mut self, obstacle: &mut Obstacle) -> Result<()> {
+    /// Adds the earlier call's arguments and response to `obstacle`. If that shows a result, the journal records it.
+    fn quote_and_mark_as_shown(&mut self, obstacle: &mut Obstacle) -> Result<()> {
         let record = &obstacle.earlier.record;
         obstacle.payload = self.journal.payload(record.id)?;
         if obstacle.is_from_other_environment {

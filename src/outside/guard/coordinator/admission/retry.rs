@@ -1,21 +1,22 @@
-//! The guard has recognised a client's request as the retry of an earlier call. This file records that in the journal,
-//! and links the request to the call with a [`Binding`].
+//! The guard has recognised a client's request as a retry. This file records that in the journal, and returns the
+//! [`Step`] that the guard takes next.
+//!
+//! A *request* is one message from the client, and a *send* is one message to the server. A *call* is one entry in the
+//! journal. It can have several sends, and several requests, which it numbers as *attempts*. A [`Binding`] links a
+//! request to its call.
 //!
 //! For example, call 7 is `set_light(on)`. Its client times out, and requests `set_light(on)` again:
 //!
-//! | Call 7 | The retry |
-//! |---|---|
-//! | is still running | *joins* it, and waits for its end |
-//! | has ended | gets a *replay* of the stored result |
-//! | has a key but no result, and the user passed `--trust-keys` | *resends* it under its first idempotency key |
+//! | Method | Call 7 | The retry |
+//! |---|---|---|
+//! | `join` | is still running | waits for call 7 to end |
+//! | `replay` | has ended | gets the stored result |
+//! | `resend` | has no result, and the user trusts the server to honour keys | is sent under call 7's idempotency key |
 //!
-//! `--trust-keys` says that the server honours idempotency keys, so that a resend cannot cause a duplicate.
-//!
-//! Now suppose that `set_light(off)` came between the two requests. Call 7's success is then *outdated*, because the
-//! light may be off. The retry still joins or resends call 7, to find out how the call ends. But the retry may not
-//! receive call 7's success, which is what [`Sharing::Denied`] means.
-//!
-//! An [`Admission`] holds the request and the journal. A [`Step`] says what the guard must send or reply.
+//! Normally a retry must not get an *outdated* result. If `set_light(off)` came between the requests, call 7's success
+//! no longer means that the light is on. The retry then joins or resends with [`Sharing::Denied`], only to find out how
+//! call 7 ends. After that, the guard decides on the same request a second time. Usually it replies "Not sent, because
+//! call 7 has succeeded", and turns the light on if the client asks once more.
 
 use super::{Admission, Step};
 use crate::guard::coordinator::{Answer, Binding, Role};
@@ -25,40 +26,43 @@ use crate::guard::store::Result;
 
 impl<M> Admission<'_, M> {
     /// Makes the request wait for the earlier call, without sending anything.
-    pub(super) fn join(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Binding> {
+    pub(super) fn join(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
+        self.register_as_latest_request(earlier, sharing).map(Step::Join)
+    }
+
+    /// Answers with the stored result.
+    pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<Step> {
+        let binding = self.register_as_latest_request(earlier, Sharing::Allowed)?;
+
+        // `Answer::Replay` tells the client "This call was not sent". That is false for a request that has itself
+        // resent the call, and is now being decided a second time. Such a request gets the plain response.
+        // This happens with `--identity`, which lets an operation run only once, and so replays even outdated results.
+        let was_request_sent = self.request.is_sender_of(binding.send_id);
+        let answer = match self.journal.payload(earlier.record.id)?.response {
+            Some(response) if was_request_sent => Answer::Response(response),
+            response => Answer::Replay(binding.call_label(), response),
+        };
+        let to_record_on_delivery = binding.what_client_learns(earlier.state);
+        Ok(Step::Reply(answer, to_record_on_delivery))
+    }
+
+    /// Records that this request now waits for the call's result. The journal tracks only a call's latest request, so
+    /// only a reply to that request can mark the result as seen.
+    fn register_as_latest_request(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Binding> {
         let mut record = earlier.record.clone();
-        let has_client_left_without_result = !earlier.is_awaited && record.seen_at.is_none();
-        if has_client_left_without_result {
-            // A model that has given up may reword its next retry. This flag makes the guard watch for that.
+        let was_previous_request_abandoned = !earlier.is_awaited && record.seen_at.is_none();
+        if was_previous_request_abandoned {
+            // The client stopped waiting before it saw a result, so its model may also retry in other words. This flag
+            // makes the guard watch for that.
             record.client_may_have_given_up = true;
-            // The server now has until `overdue_at` to respond, or the outcome counts as unknown. `min` keeps a further
-            // retry from extending that limit.
+            // A call that is still running gets a deadline, after which its outcome counts as unknown. `min` keeps a
+            // further retry from extending the deadline.
             record.overdue_at = record.overdue_at.min(self.settings.overdue_at(self.now));
         }
 
         record.begin_attempt(self.settings.client.process, self.request.deadline);
         self.journal.save(&record)?;
         Ok(Binding::new(&record, Role::Follower, sharing))
-    }
-
-    /// Answers with the stored result.
-    pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<Step> {
-        // Join the call, although it has ended. That makes this request the call's latest, and only a reply to the
-        // latest request can mark the result as seen by the client.
-        let binding = self.join(earlier, Sharing::Allowed)?;
-
-        let is_own_response = self.request.is_sender_of(binding.send_id);
-        let answer = match self.journal.payload(earlier.record.id)?.response {
-            // `Answer::Replay` tells the client "This call was not sent", which would be false after these steps:
-            //
-            // 1. This request resends call 7 with `Sharing::Denied`.
-            // 2. Call 7 succeeds. The request does not receive that response, so the guard decides on it again.
-            // 3. The user has said that the operation may run only once (`--identity`), so the guard chooses a replay.
-            Some(response) if is_own_response => Answer::Response(response),
-            response => Answer::Replay(binding.call_label(), response),
-        };
-        let to_record_on_delivery = binding.what_client_learns(earlier.state);
-        Ok(Step::Reply(answer, to_record_on_delivery))
     }
 
     /// Sends the earlier call's arguments and key again. That call is still `Running`, or its outcome is `Unknown`.

@@ -23,11 +23,11 @@ use super::{
 /// A deliberate fault in the guard, which the exploration must find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Defect {
-    /// "Light on" times out, and "light off" follows. The guard answers a second "light on" with the first one's
-    /// success, although the light is off.
+    /// The guard reuses a result although another write was *sent* later. After "light on" and "light off", it answers
+    /// a second "light on" with the first one's success.
     IgnoresLaterWrites,
-    /// A slow "light on" is sent before "light off", but ends after it. The guard looks only at the order of sending.
-    /// It answers a retry of "light off" with the stored success, although the light may be on.
+    /// The guard reuses a result although another write *ended* later. A slow "light on" ends after "light off", and
+    /// the guard still answers a retry of "light off" with the stored success.
     IgnoresEndedWrites,
     /// The guard forwards an identical retry as already warned, but the warning went to a request with other arguments.
     CountsWarningToOtherArguments,
@@ -52,14 +52,19 @@ struct WrongOptions {
 
 #[test]
 fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
+    // | Setup            | A reply after the client's timeout | A possible retry                              |
+    // | `DEFAULT`        | counts as read                     | gets a warning                                |
+    // | `TRUSTING_KEYS`  | counts as read                     | may be resent under the first idempotency key |
+    // | `STATED_TIMEOUT` | counts as unread                   | gets a warning                                |
+    // | `STRICT`         | counts as unread                   | is blocked until a person has checked         |
     let cases = [
-        // With `TRUSTING_KEYS`, the guard resends a call under its idempotency key. The `DEFAULT` server ignores keys.
+        // The guard resends a call, but the `DEFAULT` server ignores keys.
         WrongOptions { promised: DEFAULT, actual: TRUSTING_KEYS, problem: "an operation was repeated" },
-        // With `STATED_TIMEOUT`, a reply after the client's timeout must count as unread. This guard counts it as read.
+        // The guard assumes that the client has read a late reply.
         WrongOptions { promised: STATED_TIMEOUT, actual: DEFAULT, problem: RETRY_WAS_SENT },
-        // `STRICT` is `STATED_TIMEOUT` plus a promise to hold a possible retry for a person. This guard only warns.
+        // The guard only warns, when it should wait for a person.
         WrongOptions { promised: STRICT, actual: STATED_TIMEOUT, problem: RETRY_WAS_SENT },
-        // The guard is strict without being asked.
+        // The guard waits for a person, when it should only warn.
         WrongOptions { promised: STATED_TIMEOUT, actual: STRICT, problem: "a person was needed" },
     ];
     for WrongOptions { promised, actual, problem } in cases {

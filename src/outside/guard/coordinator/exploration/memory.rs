@@ -39,7 +39,7 @@ impl Table for MemoryJournal {
     /// ignore it.
     fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>> {
         let records = self.calls.values().map(|stored| &stored.record);
-        Ok(records.filter(|record| record.ignored_from() > call.arrived_at).cloned().collect())
+        Ok(records.filter(|record| record.relevant_until() > call.arrived_at).cloned().collect())
     }
 
     fn select(&self, target: &Target) -> Result<Vec<Record>> {

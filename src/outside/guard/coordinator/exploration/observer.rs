@@ -6,9 +6,11 @@
 //! - [`no_lost_write`]: a new request is not answered with an old result that may no longer be true.
 //! - [`no_trouble`]: if nothing has gone wrong, the guard delays nothing and asks nobody.
 //!
-//! A *request* is one message from a client, and a *write* is one execution of the tool. A *call* is an entry in the
-//! journal, and has one or more writes: if a person finds that a write had no effect, the guard reuses the entry for
-//! the next identical write.
+//! | Term | Seen by | Meaning |
+//! |---|---|---|
+//! | *request* | a client | One message to its guard |
+//! | *write* | the server | One execution of the tool |
+//! | *call* | the guards | One entry in the journal. If its write had no effect, an identical write can reuse it. |
 //!
 //! The promises depend on a client's [`Knowledge`]: the writes for which it has seen a success, an error, no outcome or
 //! a warning. For example:

@@ -5,6 +5,12 @@
 //!
 //! Most keywords are copied unchanged. But to the TypeScript SDK, for example, `{"type": "string", "nullable": true}`
 //! means `{"type": ["string", "null"]}`.
+//!
+//! The prediction can fail in two ways:
+//!
+//! - The whole schema is *unusable*, as with a `$ref` to another file. The methods here then return `None`.
+//! - One value in a result is *undecidable*: the guard cannot tell what the SDK does with it, and assumes that the SDK
+//!   may throw. The copy marks such values.
 
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
@@ -15,7 +21,7 @@ use crate::guard::output_schema::pattern::Pattern;
 use crate::guard::output_schema::{formats, quirks};
 
 impl<'a> Rewriter<'a> {
-    /// Adds one keyword of `schema` to its copy. `None` means that the schema cannot be used.
+    /// Adds one keyword of `schema` to its copy.
     pub(super) fn copy_keyword(
         &mut self,
         schema: &'a Value,
@@ -30,8 +36,8 @@ impl<'a> Rewriter<'a> {
         // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
 
-        // For some values, the guard cannot predict what the SDK does, and so assumes that it may throw. Such a value
-        // is *undecidable*. An example is a number above 2⁵³ under `multipleOf`, because JavaScript rounds it.
+        // Some keywords make certain values undecidable. `multipleOf` does so for a number above 2⁵³, which JavaScript
+        // rounds.
         if let Some(decidable_values) = quirks::decidable_values(self.dialect, keyword, value) {
             copy.mark_undecidable_unless(decidable_values);
         }
@@ -44,8 +50,8 @@ impl<'a> Rewriter<'a> {
             "type" if is_nullable => copy.set_keyword(keyword, with_null(self.copy_literal(value)?)),
             "format" => self.copy_format(value.as_str()?, copy),
             "pattern" => self.copy_pattern(value.as_str()?, copy)?,
-            // The pattern `\w` matches the name `é` in Python, but not in JavaScript. An object that has a member with
-            // such a name is undecidable.
+            // An object is undecidable if the SDKs may disagree on whether a property's name matches. For example, `\w`
+            // matches `é` in Python, but not in JavaScript.
             "patternProperties" => {
                 for source in value.as_object()?.keys() {
                     let undecidable_names = self.parse_pattern(source)?.undecidable_text_schema();
@@ -84,8 +90,8 @@ impl<'a> Rewriter<'a> {
             "$ref" | "$dynamicRef" | "$recursiveRef" if self.resolve_reference(value).is_none() => {}
             // Skip a tuple in the older form, because not every SDK reads that form.
             "items" if value.is_array() => {}
-            // Two alternatives that differ only in a `pattern` have the same shape. A valid value would match both, and
-            // so fail `oneOf`, which demands exactly one match.
+            // Relax `oneOf` to `anyOf`. Two alternatives that differ only in a `pattern` have the same shape, so a
+            // valid value would match both, and `oneOf` demands exactly one match.
             "oneOf" => {
                 let alternatives = self.copy_keyword_value(KeywordKind::SameValueSchemas, value, depth)?;
                 copy.also_require(json!({ "anyOf": alternatives }));
@@ -110,7 +116,7 @@ impl<'a> Rewriter<'a> {
         }
     }
 
-    /// Turns a `pattern` into a reference such as `#/$defs/pattern-0`. `None` if the pattern cannot be used.
+    /// Turns a `pattern` into a reference such as `#/$defs/pattern-0`.
     fn copy_pattern(&mut self, source: &'a str, copy: &mut SchemaCopy) -> Option<()> {
         let next_number = self.pattern_numbers.len();
         let name = format!("pattern-{}", self.pattern_numbers.entry(source).or_insert(next_number));

@@ -3,10 +3,15 @@
 //!
 //! A *request* is one message from a client, and a *write* is one execution of the tool.
 //!
-//! For example, a client asks for an email, which is write 0. If it reads "sent", write 0 is among its `successes`, and
-//! the same request again means a second email. If it times out, write 0 is among its `unknown_outcomes`. The guard
-//! must then answer the next request with the result, or with a *warning*: an error that says "write 0 may have taken
-//! effect".
+//! For example, a client asks for the email "Hello", which is write 0:
+//!
+//! | The client then | Write 0 is added to |
+//! |---|---|
+//! | reads "sent" | `successes` |
+//! | reads "no such contact" | `apparent_failures` |
+//! | times out | `unknown_outcomes` |
+//! | asks for "Hi", and gets the *warning* "Not sent, because write 0 may have taken effect" | `warned_about` |
+//! | asks for "Hello" again, and gets that warning | `warned_about` and `warned_about_on_repeat` |
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases. Both guards record their replies in one shared journal.
@@ -21,7 +26,7 @@ pub(super) struct Knowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: Writes,
     /// The writes whose result may look like a failure to the client. Usually that result is an ordinary error, such as
-    /// "no such folder". It can also be a success that came late, when the client may already have reported a timeout.
+    /// "no such contact". It can also be a success that came after the client had timed out.
     pub(super) apparent_failures: Writes,
     /// The writes that the client has a reason to retry, such as a timeout.
     pub(super) unknown_outcomes: Writes,
@@ -56,6 +61,9 @@ impl Observer {
             return false;
         }
 
+        // Within one directory, assume that it is the same client. The exception is a client that still has the write's
+        // environment, while the warning went to another environment:
+        //
         // | At the write | At the warning | Now    | Was this client warned?                                      |
         // | any          | `DB=a`         | `DB=a` | Presumably, as nothing has changed since the warning.        |
         // | `DB=a`       | `DB=a`         | `DB=b` | Perhaps, and it has since restarted with other variables.    |

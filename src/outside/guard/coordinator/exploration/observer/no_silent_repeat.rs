@@ -1,13 +1,13 @@
 //! The guard promises not to run a tool again unless the client has had the earlier result or a warning. The guard's
 //! model checker, a test with simulated clients, checks that promise whenever the tool is about to run.
 //!
-//! A *write* is one execution of the tool. For example, write 0 emails "Hello", and its client times out. There are two
-//! rules for the client's next request:
+//! A *write* is one execution of the tool. Suppose that write 0 emails "Hello". A *warning* is then the reply "Not
+//! sent, because write 0 may have taken effect". Two kinds of request need one:
 //!
-//! 1. "Hello" again is a *repeat*. It must not be sent without a *warning*: the reply "write 0 may have taken effect".
-//!    Often even a warning is not enough, because the client should get write 0's result instead.
-//! 2. After a timeout, any similar request is a *possible retry*, even if it is reworded as "Hi". It must not be sent
-//!    without a warning either.
+//! | Kind | The request | Is a warning enough? |
+//! |---|---|---|
+//! | *Repeat* | "Hello" again, before the client has read "sent" | Not if the client should get write 0's result |
+//! | *Possible retry* | "Hello" or a reworded "Hi", after write 0 has timed out | Normally yes |
 //!
 //! Each client has its own guard. The two guards may differ in their working *directory*, as for two projects, or in
 //! their *environment* variables, as for two databases.
@@ -53,9 +53,8 @@ impl Observer {
             return true;
         }
 
-        // A write from another environment is normally someone else's. But suppose that the write timed out or
-        // seemed to fail, and nobody waits for it any more. Its client may have restarted with other variables, and be
-        // retrying now.
+        // A write from another environment is at risk only if it went wrong, and nobody waits for it any more. Its
+        // client may then have restarted with other variables, and be retrying now.
         let went_wrong = known.unknown_outcomes.contains(write) || known.apparent_failures.contains(write);
         let is_awaited =
             self.requests.iter().any(|other| other.status == Status::Waiting && self.is_identical(write, other));
@@ -76,7 +75,8 @@ impl Observer {
         if self.must_wait_for_person(write) {
             return false;
         }
-        // The email failed with "no such contact", and another write, such as "add contact", has succeeded since.
+        // A failed write may be repeated at once if a later write may have fixed the cause, as "add contact" does for
+        // the error "no such contact".
         if known.apparent_failures.contains(write) && self.possibly_fixed.contains(write) {
             return true;
         }

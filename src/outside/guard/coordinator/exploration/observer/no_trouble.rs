@@ -3,7 +3,7 @@
 //!
 //! 1. No person is needed, unless there has been *trouble*. Trouble is a timeout, an ambiguous error, a crash, or a
 //!    person recording whether a call took effect.
-//! 2. A request is forwarded at once, unless there has been trouble, or the guard has one of the lesser excuses in
+//! 2. A request is forwarded at once, unless there has been trouble, or the guard has one of the four excuses in
 //!    [`Observer::must_forward_at_once`].
 //!
 //! Neither rule applies with `--strict`, which tells the guard to ask a person whenever it is in doubt.
@@ -63,7 +63,7 @@ impl Observer {
         if !is_repeat {
             return false;
         }
-        // Another write, such as "create folder", has succeeded since, so the client has a good reason to try again.
+        // The guard must not warn if a later write, such as "create folder", may have fixed the cause of the failure.
         if self.possibly_fixed.contains(write) {
             return false;
         }

@@ -46,7 +46,8 @@ impl Observer {
         }
         self.check_no_lost_write(index, answer)?;
         self.check_no_result_from_other_environment(index, answer)?;
-        // A warning can quote a result. A client that reads "sent" there, and still asks again, wants a second email.
+        // A result becomes stale once a warning quotes it. A client that reads "sent" in a warning, and still asks
+        // again, wants a second email.
         self.stale.extend(self.results_shown_in_warning(index, answer));
 
         let conveyed = self.knowledge_from_reply(index, answer)?;
@@ -56,8 +57,8 @@ impl Observer {
                 request.learned = conveyed;
                 request.status = Status::JustAnswered;
             }
-            // By default, a guard does not know the client's timeout, and cannot be sure that its reply is too late.
-            // The reply then counts as read. `--client-timeout` and `--strict` turn that trust off.
+            // A late reply counts as read if the guard does not know the client's timeout, and so cannot be sure that
+            // the reply is late. That is the default, without `--client-timeout` or `--strict`.
             Status::TimedOut if self.setup.trusts_late_replies => request.learn_from_late_reply(conveyed),
             // The reply counts as unread.
             _ => {}
@@ -119,7 +120,8 @@ impl Observer {
     fn leave_without_outcome(&mut self, index: usize) {
         let identical = self.writes_identical_to(index);
         let Request { known_when_made, learned, .. } = &mut self.requests[index];
-        // Any identical write may be this request's, except one that the client had already seen succeed.
+        // The client cannot tell which write was made for this request. So every identical write now has an unknown
+        // outcome, unless the client had seen that write succeed before it made the request.
         learned.unknown_outcomes = identical.filter(|write| !known_when_made.successes.contains(write));
 
         // If a result was on its way, the client drops it. Warnings are not erased: a guard that has sent its warning
@@ -152,8 +154,8 @@ impl Request {
         let mut unknown_outcomes = self.learned.unknown_outcomes;
         unknown_outcomes.extend(reply.unknown_outcomes);
 
-        // After a late "sent", the guard must warn before it sends the same email again, but may send a different email
-        // at once. The same rules hold after a failure, so the late "sent" is filed with the failures.
+        // A late success counts as an apparent failure, because the guard must treat the two alike. It must warn before
+        // it sends the same email again, but may send a different email at once.
         let mut apparent_failures = reply.apparent_failures;
         apparent_failures.extend(reply.successes);
 
