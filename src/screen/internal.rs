@@ -117,7 +117,7 @@ pub fn host_workshop(app: &mut App, server: impl WorkshopServer + 'static) {
 /// Moves a workshop that has just been opened to a checkpoint. Returns `false`, and changes nothing, if the checkpoint
 /// does not fit the lesson or the quizzes.
 pub fn resume_workshop(app: &mut App, checkpoint: &Checkpoint) -> bool {
-    app.resume_workshop(checkpoint).is_some()
+    app.resume_workshop(checkpoint)
 }
 
 /// Where a workshop is, such as `page 15 of the lesson`.

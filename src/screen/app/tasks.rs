@@ -1,10 +1,10 @@
 //! Starts and stops the background tasks of the screens.
 //!
-//! Three parts of the app run searches in the background:
-//!
-//! - The Search screen, which looks for faults that break a strategy. Its Map tab plots outcomes against two settings.
-//! - The Advice screen, which recommends how to retry.
-//! - A level of the game, which searches for its par, and grades what the player submits.
+//! | Screen | Its background task |
+//! |---|---|
+//! | Search | Looks for faults that break a strategy. On the Map tab, plots outcomes against two settings. |
+//! | Advice | Looks for a way to retry that it can recommend. |
+//! | A level of the game | Finds the level's par, or grades what the player submits. |
 
 use retryscope_core::internal::spec::HasSpec as _;
 
@@ -22,19 +22,19 @@ impl App {
             self.analysis.why = None;
         }
 
-        let is_advising = self.view() == View::Advice;
-        if let Some(advising) = &mut self.analysis.advising {
-            if is_advising {
-                advising.start_search_with(&self.spawner);
+        let is_advice_open = self.view() == View::Advice;
+        if let Some(advice_screen) = &mut self.analysis.advising {
+            if is_advice_open {
+                advice_screen.start_search_with(&self.spawner);
             } else {
-                advising.search_mut().leave();
+                advice_screen.search_mut().leave();
             }
         }
 
-        let is_searching = self.view() == View::Search;
+        let is_search_open = self.view() == View::Search;
         let appearance = self.appearance();
         let Self { evidence: search_screen, advice_and_map, place, spawner, .. } = self;
-        if is_searching {
+        if is_search_open {
             // The Map tab keeps its plot for as long as `current_run` equals `last_mapped_run`.
             let current_run = place.grid.current_spec();
             search_screen.start_tab_unless_cached(
@@ -59,8 +59,8 @@ impl App {
 
     /// The user can ask to save the advice while its search is still running. That save waits for the result.
     pub(super) fn save_advice_if_requested_and_ready(&mut self) {
-        let Some(advice) = &mut self.analysis.advising else { return };
-        let is_save_due = advice.take_save();
+        let Some(advice_screen) = &mut self.analysis.advising else { return };
+        let is_save_due = advice_screen.take_save();
         if is_save_due {
             self.save_request = Some(SaveRequest::Advice);
         }
@@ -90,27 +90,26 @@ impl App {
         }
     }
 
-    /// Records a grade. If the player has submitted a fix that still fails, this also shows the failing run, or
-    /// *counterexample*.
+    /// Records a grade. If the player has submitted a fix that still fails, this also shows the failing run.
     fn apply_grade(&mut self, graded: Graded) {
-        let Graded { grade, editor_has_counterexample, failure_outside_moves } = graded;
+        let Graded { grade, is_failing_run_in_editor, failing_run_outside_editor } = graded;
 
-        // The fix fails under one of the level's *moves*, the faults that the level offers, such as a lost response.
-        // `apply_finished_search` has already added that fault to the scenario in the editor.
-        if editor_has_counterexample {
+        // The fix fails under a fault that the level offers, such as a lost response. `apply_finished_search` has
+        // already added that fault to the scenario in the editor.
+        if is_failing_run_in_editor {
             self.show_run_from_editor();
         }
 
         // The fix fails under a fault that the level does not offer, such as a 503. This fault stays out of the editor,
         // where it would become a part of the player's next submission.
-        if let Some(counterexample) = failure_outside_moves
-            && self.replace_current_run(counterexample.spec()).is_ok()
+        if let Some(failing_run) = failing_run_outside_editor
+            && self.replace_current_run(failing_run.spec()).is_ok()
         {
             self.pause_at(self.trace().end());
-            self.analysis.challenges.failure = Some(counterexample);
+            self.analysis.challenges.failure = Some(failing_run);
         }
 
-        // Showing a counterexample clears the level's grade, so record the new grade last.
+        // Showing a failing run clears the level's grade, so record the new grade last.
         let has_new_progress = self.analysis.challenges.record_grade(Some(grade));
         if has_new_progress {
             self.save_request = Some(SaveRequest::Progress);
@@ -120,7 +119,7 @@ impl App {
     /// The tasks of Search, Map and Advice. Grading is polled separately, by `collect_grades`.
     pub(super) fn background_searches(&mut self) -> impl Iterator<Item = &mut dyn AnyTask> {
         let Self { evidence: search_screen, analysis, .. } = self;
-        let advising = analysis.advising.iter_mut().map(|advising| advising.search_mut() as &mut dyn AnyTask);
-        search_screen.tasks().into_iter().chain(advising)
+        let advice_task = analysis.advising.iter_mut().map(|screen| screen.search_mut() as &mut dyn AnyTask);
+        search_screen.tasks().into_iter().chain(advice_task)
     }
 }

@@ -30,8 +30,10 @@ use crate::theme::{Appearance, Glyph, StyleRole};
 pub(crate) const GENERATED_COLUMNS: u16 = 49;
 /// The columns of the rule and the markers.
 pub(crate) const MARKER_COLUMNS: usize = 4;
-/// The columns of the glyph and the spaces around a flaw's text.
+/// The columns that a flaw takes besides its text: a gap of two, three for `×` between spaces, and a final space.
 const FLAW_MARGINS: usize = 6;
+const RULE_COLUMNS: u16 = 1;
+const CAPTION_INDENT: u16 = 1;
 const RIGHT_MARGIN: u16 = 1;
 /// The least distance between a line of code and the listing's caption in the same row.
 const CAPTION_GAP: u16 = 2;
@@ -60,18 +62,19 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, co
     let caption_rows = usize::from(has_caption_row);
     let rows = caption_rows + shown.len();
     let top_margin = (usize::from(area.height) - rows) / 2;
-    let [rule, body] = split_at_column(Rect { height: capped_u16(rows), ..skip_rows(area, top_margin) }, 1);
+    let listing_area = Rect { height: capped_u16(rows), ..skip_rows(area, top_margin) };
+    let [rule, body] = split_at_column(listing_area, RULE_COLUMNS);
 
     pane::fill(frame, rule, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
     let line_widths = draw_lines(frame, skip_rows(body, caption_rows), appearance, code, &shown);
 
     let caption = Line::styled(caption(code, shown.len()), appearance.style(StyleRole::Dim));
     if has_caption_row {
-        let [_margin, caption_area] = split_at_column(body, 1);
+        let [_indent, caption_area] = split_at_column(body, CAPTION_INDENT);
         write(frame, caption_area, &caption);
     } else if shown.len() < code.lines.len() {
         // A caption such as "2 lines hidden" goes at the right end of the first row that has space for it.
-        let caption_start = body.width.saturating_sub(capped_u16(caption.width() + 1));
+        let caption_start = body.width.saturating_sub(capped_u16(caption.width() + usize::from(RIGHT_MARGIN)));
         if let Some(row) = line_widths.iter().position(|width| width + CAPTION_GAP <= caption_start) {
             let [_code, caption_area] = split_at_column(skip_rows(body, row), caption_start);
             write(frame, caption_area, &caption);

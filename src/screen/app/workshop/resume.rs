@@ -2,7 +2,7 @@
 //!
 //! If the program ends on page 15 of the lesson, the next start resumes on that page. The *join screen*, which shows
 //! the address for the phones, covers the page at first. It says that the workshop has resumed, and offers to start
-//! afresh. `places()` is the stack of open screens, with the lesson at depth 0.
+//! afresh.
 
 use std::time::Duration;
 
@@ -13,13 +13,15 @@ use crate::lesson::workshop::{Checkpoint, JoinNotice, Part, WorkshopQuiz};
 
 /// The talk timer is stored in these steps, so that it does not change the checkpoint every second.
 const TIMER_STEP_S: u64 = 10;
+/// The lesson is at the bottom of the stack of open screens.
+const LESSON_DEPTH: usize = 0;
 
 impl App {
     pub(super) fn checkpoint(&self) -> Checkpoint {
         // If the speaker has opened a prepared answer to an audience's question, resume on the page that they left.
         let mut lesson = self.lesson_ignoring_quiz().checkpoint();
-        for place in self.places() {
-            if let Origin::PreparedAnswer { return_page } = place.origin {
+        for open_screen in self.places() {
+            if let Origin::PreparedAnswer { return_page } = open_screen.origin {
                 lesson.page = return_page;
             }
         }
@@ -34,14 +36,15 @@ impl App {
         }
     }
 
-    /// Moves a workshop that has just been opened to a checkpoint, behind the join screen. Returns `None`, and changes
+    /// Moves a workshop that has just been opened to a checkpoint, behind the join screen. Returns `false`, and changes
     /// nothing, if the checkpoint does not fit the lesson or the quizzes.
-    pub(crate) fn resume_workshop(&mut self, checkpoint: &Checkpoint) -> Option<()> {
-        let lesson = self.lesson_or_quiz.clone().restored_from(&checkpoint.lesson)?;
+    pub(crate) fn resume_workshop(&mut self, checkpoint: &Checkpoint) -> bool {
+        let Some(lesson) = self.lesson_or_quiz.clone().restored_from(&checkpoint.lesson) else { return false };
         let mut quizzes = Vec::new();
         for (which, stored) in WorkshopQuiz::BOTH.into_iter().zip(&checkpoint.quizzes) {
             if let Some(stored) = stored {
-                quizzes.push(new_quiz(which).restored_from(stored)?);
+                let Some(quiz) = new_quiz(which).restored_from(stored) else { return false };
+                quizzes.push(quiz);
             }
         }
 
@@ -59,14 +62,14 @@ impl App {
             self.sync_phones();
         }
         if checkpoint.part != Part::Levels {
-            self.close_screens_above(0);
+            self.close_screens_above(LESSON_DEPTH);
             self.sync_phones();
         }
         if let Part::Quiz(which) = checkpoint.part {
             self.open_workshop_quiz(which);
             self.sync_phones();
         }
-        Some(())
+        true
     }
 
     /// Where the workshop is, such as `page 15 of the lesson`.
@@ -93,7 +96,7 @@ impl App {
 
     /// Discards the workshop that has resumed. The join screen stays open.
     pub(in crate::app) fn discard_workshop(&mut self) {
-        self.close_screens_above(0);
+        self.close_screens_above(LESSON_DEPTH);
         // The app hosts no seats until the levels are shown again.
         self.role = Role::Alone;
         self.lesson_or_quiz.restart();
@@ -102,7 +105,7 @@ impl App {
         self.talk.elapsed = Duration::ZERO;
         self.show_page_fully_played();
         if let Some(phones) = &mut self.analysis.phones {
-            // The open question closes first, so that no vote arrives after the others have been cleared.
+            // Close the vote now, so that no phone can vote after `start_afresh` below has cleared the votes.
             phones.close_vote(&mut self.lesson_or_quiz);
         }
 

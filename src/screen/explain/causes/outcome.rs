@@ -6,9 +6,13 @@
 //! 2. The harness resent its pinned key.
 //! 3. The service replayed its first response.
 //!
-//! Cause 1 is an *obstacle*: something that went wrong. Cause 3 is a *shortcut*: the agent got its result without a new
-//! effect. A lookup that finds the charge is a shortcut too. Other stories end with the agent giving up, or with a
-//! person deciding the outcome.
+//! | Kind of cause | Meaning | Example |
+//! |---|---|---|
+//! | *Obstacle* | Something went wrong. | Cause 1 |
+//! | Resent key | The harness sent the key from its record again. | Cause 2 |
+//! | *Shortcut* | The agent got its result without a new effect. | Cause 3, or a lookup that finds the charge |
+//! | *Decision* | A person settled an unknown outcome. | The person finds the charge in the ledger. |
+//! | Report | The agent ended without a known success. | The agent gave up and reported "failed". |
 //!
 //! A [`History`] is a run's `trace`, together with a `snapshot` of its state at the time on the clock.
 
@@ -47,7 +51,7 @@ impl<'a> History<'a> {
         }
 
         if kind == OutcomeKind::Right {
-            // Every agent is right, so choose the most telling story. If worker 1 charges normally and worker 2 gets a
+            // Every agent is right. Prefer an agent with a shortcut: if worker 1 charges normally and worker 2 gets a
             // replay, only worker 2's shortcut explains why there is one charge.
             return self.explain_success(self.last_agent_with_shortcut().unwrap_or(worst_agent));
         }
@@ -101,8 +105,8 @@ impl<'a> History<'a> {
         Explanation { headline, detail, causes: latest_causes(causes) }
     }
 
-    /// Every trace has a scenario, even a recording of a real client. The client may have charged three invoices,
-    /// although the scenario lists one operation. The other two operations are then *unlisted*.
+    /// Whether a real client performed more operations than the trace's scenario lists. For example, the client charged
+    /// three invoices, but the scenario of its recording lists one operation.
     fn has_unlisted_operations(self) -> bool {
         self.trace.has_more_tasks()
     }
@@ -185,28 +189,28 @@ impl<'a> History<'a> {
         let effect = self.trace.task_of(agent).effect();
         let noun = &effect.noun;
         let has_unlisted_operations = self.has_unlisted_operations();
-        let has_several_tasks = self.snapshot.charged_each().len() > 1 || has_unlisted_operations;
+        let has_several_operations = self.snapshot.charged_each().len() > 1 || has_unlisted_operations;
         // With unlisted operations, one agent has performed several, so "its operation" would be ambiguous.
-        let of_task = if has_unlisted_operations {
+        let of_operation = if has_unlisted_operations {
             " for one operation"
-        } else if has_several_tasks {
+        } else if has_several_operations {
             " for its operation"
         } else {
             ""
         };
 
         match kind {
-            OutcomeKind::Right if has_several_tasks => format!("There is one {noun} for each operation."),
+            OutcomeKind::Right if has_several_operations => format!("There is one {noun} for each operation."),
             OutcomeKind::Right if self.trace.agents().len() > 1 => {
                 format!("There is one {noun}, as the agents report.")
             }
             OutcomeKind::Right => format!("There is one {noun}, as the agent reports."),
             OutcomeKind::HonestUnknown => format!("{name} cannot know the outcome, so it asks a person."),
-            OutcomeKind::HonestFailure => format!("{name} reports \"failed\", and there is no {noun}{of_task}."),
+            OutcomeKind::HonestFailure => format!("{name} reports \"failed\", and there is no {noun}{of_operation}."),
             OutcomeKind::FalseFailure => {
-                format!("{name} reports \"failed\", but there is {}{of_task}.", effect.noun_with_article())
+                format!("{name} reports \"failed\", but there is {}{of_operation}.", effect.noun_with_article())
             }
-            OutcomeKind::FalseSuccess => format!("{name} reports \"completed\", but there is no {noun}{of_task}."),
+            OutcomeKind::FalseSuccess => format!("{name} reports \"completed\", but there is no {noun}{of_operation}."),
             // Only a fallback: the parent module explains a duplicate in the ledger.
             OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate => "A task took effect more than once.".to_owned(),
         }

@@ -71,17 +71,17 @@ impl LessonCheckpoint {
 
     /// Whether `questions` lists exactly as many questions as the speaker had asked.
     ///
-    /// Suppose that the speaker has asked the questions at beats 2 and 5, and revealed both answers. If nobody voted on
-    /// the first, [`QuestionBeats::of_rounds`] gives `[5]`, and beat 5 would be mistaken for the first question. This
-    /// check rejects that list, because it has one entry for two questions.
+    /// A list from [`QuestionBeats::of_rounds`] lacks any question on which nobody voted, and is then unusable. If the
+    /// questions are at beats 2 and 5 but the list is `[5]`, beat 5 would be mistaken for the first question.
     pub(crate) fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         let QuestionBeats(beats) = questions;
         let revealed_answers = self.revealed_questions();
 
-        // Each revealed answer stands for one asked question. One more was asked if the workshop was saved during a
-        // vote. The saved page then shows the last question in the list. For `[2, 5]` with one revealed answer, that is
-        // page 5 + 1 = 6.
+        // If the workshop was saved during a vote, the saved page shows the last question that was asked. That page's
+        // index is the question's beat, plus one for each earlier answer.
         let was_saved_during_vote = beats.last().is_some_and(|last_beat| self.page == last_beat + revealed_answers);
+
+        // Every asked question has had its answer revealed, except for a question whose vote is still open.
         let asked_questions = if was_saved_during_vote { revealed_answers + 1 } else { revealed_answers };
         beats.len() == asked_questions
     }

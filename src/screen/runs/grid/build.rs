@@ -6,6 +6,12 @@
 //! The presets wait 30 s, so they might look safer than "mine" for that reason alone. For a fair comparison, a grid can
 //! *share* three settings of the user's strategy with the presets: its timeout, whether the agent crashes, and whether
 //! the model rewords a retry. If the timeout is shared, all five columns wait 10 s.
+//!
+//! | Constructor | Shares the timeout | Shares the crash and the rewording |
+//! |---|---|---|
+//! | `with_unchanged_presets` | No | No |
+//! | `around` | Yes | No |
+//! | `with_presets_adapted_to`, `around_edited_spec` | Yes | Yes |
 
 use std::sync::{Arc, OnceLock};
 
@@ -55,13 +61,13 @@ impl GridBuilder {
 
     /// Builds the grid, and computes every cell's outcome.
     ///
-    /// `run_to_show` also supplies the task, contract and network of all cells. At first it is the user's own scenario,
-    /// but the user may choose another cell before the grid is rebuilt.
-    pub(super) fn build(self, run_to_show: &RunSpec) -> Grid {
+    /// The cell of `chosen_run` is the one that opens on screen. All other cells copy that run's task, contract and
+    /// network.
+    pub(super) fn build(self, chosen_run: &RunSpec) -> Grid {
         let Self { sets, own_specs, circumstances, preset_timeout } = self;
 
         let own_columns = [&own_specs.opened, &own_specs.edited].map(Column::of_spec);
-        let chosen_column = Column::of_spec(run_to_show);
+        let chosen_column = Column::of_spec(chosen_run);
         let columns = list_columns(&sets, &own_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
         let (strategies, column_keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
@@ -71,7 +77,7 @@ impl GridBuilder {
         let column = strategies.iter().position(|strategy| *strategy == chosen_column.strategy);
         let chosen_cell = Cell {
             strategy: column.expect("`list_columns` always includes the chosen column"),
-            fault: find_or_push(&mut faults, &run_to_show.base_scenario().fault),
+            fault: find_or_push(&mut faults, &chosen_run.base_scenario().fault),
         };
         let cell_count = strategies.len() * faults.len();
 
@@ -85,8 +91,8 @@ impl GridBuilder {
         let mut grid = Grid {
             // The released fields `base` and `own` hold `Scenario`s, which cannot say whether a key is hashed or
             // pinned. So the grid keeps the full specs beside them.
-            base: run_to_show.base_scenario().clone(),
-            cell_spec_template: template_for_cells(run_to_show),
+            base: chosen_run.base_scenario().clone(),
+            cell_spec_template: template_for_cells(chosen_run),
             own: [&own_specs.opened, &own_specs.edited].map(|spec| spec.base_scenario().clone()),
             own_with_keys: own_specs,
 
@@ -144,9 +150,8 @@ impl Grid {
     /// The grid around an edited scenario, which shares all three settings. The scenario as opened stays selectable.
     pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
         let mut builder = GridBuilder::new(edited).share_timeout(edited).share_crash_and_rewording(edited);
-        // The opened and the edited version normally get a column or a row each. But an edit in a challenge keeps the
-        // name of the strategy or fault, and the user could not tell the two versions apart. So if the names are equal,
-        // the edited version replaces the opened one.
+        // An edited strategy or fault replaces the opened one if both have the same name, as after an edit in a
+        // challenge. Otherwise the grid would have two columns or rows that the user could not tell apart.
         builder.own_specs.opened = self.own_specs().opened.with(|opened| {
             if opened.base_scenario.strategy.name == edited.base_scenario().strategy.name {
                 opened.set_policy(edited.policy());
@@ -169,9 +174,9 @@ impl Grid {
 
     /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
     pub(crate) fn with_contract_and_sets(&self, contract: Contract, sets: Sets) -> Self {
-        let run_to_show =
+        let chosen_run =
             self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
-        let grid = GridBuilder { sets, ..self.to_builder() }.build(&run_to_show);
+        let grid = GridBuilder { sets, ..self.to_builder() }.build(&chosen_run);
         let cursor = self.matching_cell_in(&grid, self.cursor());
         // If a recorded run is on screen, it stays there. The app copies the recording itself into the new grid.
         Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
@@ -179,13 +184,13 @@ impl Grid {
 
     /// Rebuilds this grid to share the chosen strategy's crash and rewording. `None` if the grid stays as it is.
     pub(crate) fn with_shared_crash_and_rewording(&self) -> Option<Self> {
-        let run_to_show = self.spec_without_circumstances(self.chosen);
+        let chosen_run = self.spec_without_circumstances(self.chosen);
         let is_already_shared = !self.circumstances.settings_to_share.is_empty();
-        let has_nothing_to_share = crash_and_rewording_of_strategy(run_to_show.base_scenario()).is_empty();
+        let has_nothing_to_share = crash_and_rewording_of_strategy(chosen_run.base_scenario()).is_empty();
         if self.has_recorded_run() || is_already_shared || has_nothing_to_share {
             return None;
         }
-        Some(self.to_builder().share_crash_and_rewording(&run_to_show).build(&run_to_show))
+        Some(self.to_builder().share_crash_and_rewording(&chosen_run).build(&chosen_run))
     }
 }
 

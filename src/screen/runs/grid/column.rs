@@ -18,13 +18,14 @@ pub(super) struct Column {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ColumnKey {
-    /// The key is pinned with the default options for each run.
+    /// The preset `pinned-key`. Each run works out its own material arguments.
     PinnedKeyPreset,
-    /// Every run of the column makes its key in this way.
+    /// Any other strategy, including one that pins its key with the user's own options.
     Source(KeySource),
 }
 
 impl Column {
+    /// The column of a user's run. It counts as `pinned-key` only if both the strategy and the key match that preset.
     pub(super) fn of_spec(spec: &RunSpec) -> Self {
         let Policy { strategy, key } = spec.policy();
         if is_pinned_key_preset_apart_from_timeout(&strategy) && has_default_pin_options(spec) {

@@ -1,7 +1,12 @@
 //! Builds the *spec* of a cell: the complete input of its run.
 //!
-//! A [`Grid`] has a column for each strategy, and a row for each fault. The cell "pinned key, lost-ack" is the grid's
-//! `base` scenario with that column's strategy and key, that row's fault, and the circumstances of the whole grid.
+//! A [`Grid`] has a column for each strategy, and a row for each fault. A cell's spec has three parts:
+//!
+//! | Part | Comes from |
+//! |---|---|
+//! | The scenario | The grid's `base` scenario, with the column's strategy and the row's fault |
+//! | How each agent makes its key | The column for the first agent, and `cell_spec_template` for any other agent |
+//! | The circumstances, such as a restart | The grid. They are the same for every cell. |
 //!
 //! A spec is never changed in place: `spec.with(|parts| …)` returns a changed copy.
 
@@ -12,17 +17,48 @@ use super::circumstances::Circumstances;
 use super::column::ColumnKey;
 use super::{Cell, Grid};
 
-/// The user's scenario, as opened and as last edited.
-#[derive(Clone, Debug)]
-pub(super) struct OwnSpecs {
-    pub(super) opened: RunSpec,
-    pub(super) edited: RunSpec,
-}
-
 impl Grid {
-    /// A cell's run, in the circumstances that are in force.
     pub(crate) fn spec(&self, cell: Cell) -> RunSpec {
         self.in_circumstances(&self.spec_without_circumstances(cell), cell, &self.circumstances)
+    }
+
+    pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
+        let strategy = &self.strategies[cell.strategy];
+
+        // A spec stores the keys outside its scenario, so the other agents keep their keys from the template.
+        self.cell_spec_template.with(|parts| {
+            parts.base_scenario = self.base_scenario_of(cell);
+            parts.circumstances.clear();
+
+            match self.column_keys.get(cell.strategy) {
+                // The built-in strategy `pinned-key` has no fixed list of material arguments. `pin_key` works out the
+                // list for this run.
+                Some(ColumnKey::PinnedKeyPreset) => parts.pin_key(),
+                // Every other column has one key source for all its runs, even if that source is a pinned key.
+                Some(ColumnKey::Source(source)) if agrees_with(source, strategy) => parts.set_key(source.clone()),
+                // `strategies` is public, so a user of the library can change or add a strategy after the grid was
+                // built. The column's key is then outdated or missing. Derive the key from the strategy instead.
+                Some(ColumnKey::Source(_)) | None => parts.set_key(Policy::of(strategy.clone()).key),
+            }
+        })
+    }
+
+    fn base_scenario_of(&self, cell: Cell) -> Scenario {
+        // `..self.base.clone()` would also copy the base's strategy, which may be large.
+        let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
+        Scenario {
+            strategy: self.strategies[cell.strategy].clone(),
+            fault: self.faults[cell.fault].clone(),
+            name: name.clone(),
+            task: task.clone(),
+            contract: contract.clone(),
+            network: *network,
+            horizon: *horizon,
+            seed: *seed,
+            others: others.clone(),
+            about: about.clone(),
+            expect: expect.clone(),
+        }
     }
 
     /// Adds `circumstances` to a spec that has the strategy of `cell`.
@@ -32,43 +68,10 @@ impl Grid {
         }
         spec.with(|parts| {
             circumstances.add_to(parts);
-            // The preset `pinned-key` does not treat an argument as material if the model rewords it. The circumstances
-            // may have added a rewording, so let `pin_key` recompute the list of material arguments.
+            // Work out the material arguments again, because a circumstance can change that list. For example, if the
+            // model now rewords an e-mail's subject, the subject is no longer material.
             if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedKeyPreset) {
                 parts.pin_key();
-            }
-        })
-    }
-
-    pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
-        let strategy = &self.strategies[cell.strategy];
-
-        // A column gives the strategy and the key of the first agent. A scenario can add other agents with keys of
-        // their own. Start from the spec that has those keys, and replace everything else.
-        self.cell_spec_template.with(|parts| {
-            // `..self.base.clone()` would also copy the base's strategy, which may be large.
-            let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
-            parts.base_scenario = Scenario {
-                strategy: strategy.clone(),
-                fault: self.faults[cell.fault].clone(),
-                name: name.clone(),
-                task: task.clone(),
-                contract: contract.clone(),
-                network: *network,
-                horizon: *horizon,
-                seed: *seed,
-                others: others.clone(),
-                about: about.clone(),
-                expect: expect.clone(),
-            };
-            parts.circumstances.clear();
-
-            match self.column_keys.get(cell.strategy) {
-                Some(ColumnKey::PinnedKeyPreset) => parts.pin_key(),
-                Some(ColumnKey::Source(source)) if agrees_with(source, strategy) => parts.set_key(source.clone()),
-                // `strategies` is public, so a user of the library can change or add a strategy after the grid was
-                // built. The column's key is then outdated or missing. Derive the key from the strategy instead.
-                Some(ColumnKey::Source(_)) | None => parts.set_key(Policy::of(strategy.clone()).key),
             }
         })
     }
@@ -85,9 +88,19 @@ impl Grid {
         let Scenario { fault, .. } = spec.base_scenario();
         self.cells().filter(|cell| self.faults[cell.fault] == *fault).find(|cell| self.spec(*cell) == *spec)
     }
+}
 
-    /// The specs of the user's scenario. They include any change that a user of the library has made to the public
-    /// field `own` since the specs were stored.
+/// The specs of the user's own scenario, as opened and as last edited.
+#[derive(Clone, Debug)]
+pub(super) struct OwnSpecs {
+    pub(super) opened: RunSpec,
+    pub(super) edited: RunSpec,
+}
+
+// The grid stores the user's scenario twice. The public field `own` is released, and can hold only `Scenario`s. The
+// private field `own_with_keys` holds the whole specs.
+impl Grid {
+    /// The whole specs. Their scenarios come from `own`, because a user of the library may have changed that field.
     pub(super) fn own_specs(&self) -> OwnSpecs {
         let [opened, edited] = &self.own;
         OwnSpecs {

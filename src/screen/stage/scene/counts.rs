@@ -3,8 +3,13 @@
 //! Each operation should have one effect. So `2 charges` is a duplicate in a run with one operation, but a run that
 //! charges two invoices correctly has `2 charges for 2 operations`.
 //!
-//! The scenario normally lists every operation. But the scenario of a real client always lists just one. If that client
-//! charges three invoices, the run has two *unlisted* operations.
+//! The scenario of a simulated run lists every operation. The scenario of a real client lists just one, and any further
+//! operation is *unlisted*. For a run that charges three invoices once each:
+//!
+//! | Run | Listed operations | Unlisted operations |
+//! |---|---|---|
+//! | Simulated | 3 | 0 |
+//! | Recorded from a real client | 1 | 2 |
 
 use retryscope_core::trace::Verdict;
 
@@ -48,8 +53,8 @@ impl Scene<'_> {
     ///
     /// If there are unlisted operations, `charges` includes their charges too.
     pub(crate) fn failing_verdict(&self, charges: u32) -> Option<Verdict> {
-        // Suppose that a real client charges two invoices, and fails to charge a third. `charges` is 2, which hides the
-        // missing charge. Once the run has ended, use the trace's verdict, which is that of the worst operation.
+        // A total over several operations can hide a missing charge: `charges` is 2 if a real client charges only two
+        // of three invoices. So a finished run is judged by the trace's verdict, which is that of the worst operation.
         if self.has_unlisted_operations() && self.snapshot.ended {
             return match self.trace.verdict() {
                 Verdict::Missing => self.failure_without_effect(),
@@ -62,7 +67,7 @@ impl Scene<'_> {
             0 => self.failure_without_effect(),
             // The same invoice was charged twice.
             2.. if self.snapshot.is_duplicate() => Some(Verdict::Duplicate),
-            // Each charge is for a different invoice.
+            // There is one charge, or each charge is for a different invoice.
             _ => None,
         }
     }

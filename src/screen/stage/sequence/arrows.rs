@@ -43,7 +43,7 @@ pub(super) struct VisibleLane<'a> {
     pub(super) x: u16,
     pub(super) last_row: usize,
     /// Whether it turns towards its receiver in its last row.
-    pub(super) has_turned: bool,
+    pub(super) has_left_lane: bool,
 }
 
 impl VisibleLane<'_> {
@@ -176,14 +176,14 @@ impl Stage<'_> {
                 continue;
             }
 
-            let has_turned = lane.landing_row.is_some_and(|landing_row| self.has_turned(message, landing_row));
+            let has_left_lane = lane.landing_row.is_some_and(|landing_row| self.has_left_lane(message, landing_row));
             let last_row = match lane.landing_row {
-                Some(landing_row) if has_turned => landing_row,
+                Some(landing_row) if has_left_lane => landing_row,
                 // The message is still in its lane, so the lane ends in the row that playback has reached. A new lane
                 // needs at least one row below its departure, for the `▼`.
                 _ => self.last_reached_row().max(lane.row_below_departure()),
             };
-            let visible = VisibleLane { lane, x: x_of(lane), last_row, has_turned };
+            let visible = VisibleLane { lane, x: x_of(lane), last_row, has_left_lane };
 
             // If there are too many lanes, several share a screen column. A lane that is covered needs no second line.
             let is_covered = visible_lanes.last().is_some_and(|previous| previous.covers(&visible, &in_view));
@@ -195,7 +195,7 @@ impl Stage<'_> {
     }
 
     /// Whether a message has left its lane and turned towards the receiver, in `landing_row`.
-    fn has_turned(&self, message: &Message, landing_row: usize) -> bool {
+    fn has_left_lane(&self, message: &Message, landing_row: usize) -> bool {
         let next_row_to_play = self.diagram.first_unfinished_row(self.scene.revealed_until());
         if landing_row < next_row_to_play {
             return true;
@@ -231,7 +231,7 @@ impl Stage<'_> {
             put(frame, (visible.x, row_area.y), appearance.branch(stroke), 1, style);
             return;
         }
-        let is_head = row_index == visible.last_row && !visible.has_turned;
+        let is_head = row_index == visible.last_row && !visible.has_left_lane;
         let symbol = if is_head { appearance.arrowhead(DOWN) } else { appearance.line_symbol(stroke, UP | DOWN) };
         put(frame, (visible.x, row_area.y), symbol, 1, style);
     }
@@ -253,7 +253,7 @@ impl Stage<'_> {
                 vec![format!("held for {age}"), "held".to_owned()]
             }
         } else if self.scene.is_game {
-            vec![if visible.has_turned { "was held" } else { "released" }.to_owned()]
+            vec![if visible.has_left_lane { "was held" } else { "released" }.to_owned()]
         } else if duration.is_zero() {
             return None;
         } else {

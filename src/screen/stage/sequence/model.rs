@@ -11,9 +11,11 @@
 //!
 //! A call's *wording* is the part that the model can change, here the description. A change has one of three sources:
 //!
-//! - A lesson page's *script* gives a text for each attempt, such as `memo: "May"` or the whole call `pay(acme)`.
-//! - The spec's *rewording* gives the text that the model writes from attempt 2 on.
-//! - A strategy's *drift* gives new values from a chosen attempt on. It can change any argument, even the amount.
+//! | Source | Is set by | Gives | For |
+//! |---|---|---|---|
+//! | *Script* | A lesson page | One argument, `memo: "May"`, or a whole call, `pay(acme)` | Each attempt |
+//! | *Rewording* | The circumstances | New text, such as "Bill for March" | Attempt 2 and later |
+//! | *Drift* | The strategy | New values for any arguments, even the amount | A chosen attempt and later |
 //!
 //! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn. For example,
 //! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`Rank`] are dropped.
@@ -83,8 +85,8 @@ impl Stage<'_> {
 
     /// The row of a call's wording, such as `description: "March invoice"`.
     ///
-    /// A shortened value must still show how the original call and the retry differ. Shortening therefore needs the
-    /// `compared_value`: for "March invoice" that is "Bill for March", and the other way round.
+    /// If a value must be shortened, the part that differs from the other call stays visible. `compared_value` is the
+    /// value in that other call: "Bill for March" in the original call's row, and "March invoice" in the retry's row.
     pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let is_changed = self.differs_from_original(agent, call);
         let role = wording_role(is_changed);

@@ -3,8 +3,8 @@
 //! `original` is the run as it was, and `changed` has the question's change. Each function returns the first
 //! sentence that is true of the runs, or `None`. After `None`, `reason::of_run` gives a general explanation.
 //!
-//! Checks such as `key_prevents_duplicate` confirm a cause by simulating the run once more. That is slow, so they come
-//! last in a condition.
+//! A sentence names a cause only if the result depends on that cause. Checks such as `key_prevents_duplicate` and
+//! `same_key_would_help` test this by simulating a variant of the run. They are slow, so they come last in a condition.
 
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::what_if::has_restart;
@@ -46,9 +46,9 @@ pub(super) fn restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String>
 fn duplicate_after_restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String> {
     // The original run has at least as many effects, so the restart alone cannot be blamed.
     if changed.effect_count() <= original.effect_count() {
-        let is_retried =
+        let retry_also_duplicates =
             original.is_duplicated_by_retry() && original.initiator_of_second_request() == Some(Initiator::Agent);
-        let other_cause = if is_retried { "its retry does the same" } else { "there is a duplicate too" };
+        let other_cause = if retry_also_duplicates { "its retry does the same" } else { "there is a duplicate too" };
         return Some(format!("The restarted agent sends request 1 again. Without the restart, {other_cause}."));
     }
 
@@ -112,12 +112,11 @@ fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> 
     // A pinned key depends on the operation ID, and a hashed key does not. If the second effect would disappear with a
     // hashed key, the ID is the reason why that effect exists.
     if changed.has_pinned_key() && changed.hash_would_suppress_effect_of(second_agent) {
-        // The service would have taken the equal hash for a retry.
+        // The simulation does not show why the effect would disappear. So mention the key only if the service stores
+        // keys, and could have taken an equal hash for a retry.
         if changed.trace.scenario().contract.stores_keys() {
             return because_of_id(&format!("it gets its own key and its own {noun}"));
         }
-        // The simulation shows only that the effect would disappear, and not why. A service that stores no keys cannot
-        // have recognised the hash, so this sentence makes no claim about keys.
         return because_of_id("the harness sends it");
     }
 

@@ -1,4 +1,4 @@
-//! Changes the answers of the Advice screen's questionnaire, singly or by picking a preset service.
+//! Changes the answers of the Advice screen's questionnaire, singly or by picking a preset contract for the service.
 //!
 //! The answers are stored as one run, `self.described_run`, and choosing an answer changes that run's settings. If the
 //! run would become invalid, the answer contradicts the others, and is refused.
@@ -17,8 +17,8 @@ impl AdviceState {
         let question = self.question();
         let count = question.answers.len();
         let current = answer_index_in(question, &self.described_run);
-        let first = current.map_or(0, |index| wrapping_step(index, count, direction));
-        let candidates = std::iter::successors(Some(first), |index| Some(wrapping_step(*index, count, direction)));
+        let next = current.map_or(0, |index| wrapping_step(index, count, direction));
+        let candidates = std::iter::successors(Some(next), |index| Some(wrapping_step(*index, count, direction)));
         self.choose_first_valid(candidates.take(count));
     }
 
@@ -27,13 +27,13 @@ impl AdviceState {
         self.choose_first_valid([index]);
     }
 
-    /// Selects the first of these answers that contradicts no other answer. If any had to be skipped, an error message
-    /// names the first that was skipped.
+    /// Selects the first of these answers that contradicts no other answer. An error message names the first
+    /// contradictory answer that was tried, if there was one.
     fn choose_first_valid(&mut self, indices: impl IntoIterator<Item = usize>) {
         let question = self.question();
         let mut refusal_message = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
-            let Ok(changed) = answered_spec(&self.described_run, &[answer]) else {
+            let Ok(answered) = answered_spec(&self.described_run, &[answer]) else {
                 // An answer's text says "charge". If the task sends an e-mail, the message must say "e-mail".
                 let answer_text = self.described_run.settings().task.effect().substitute_nouns(&answer.say);
                 refusal_message
@@ -41,7 +41,7 @@ impl AdviceState {
                 continue;
             };
             self.has_described_client |= self.asks_about_client();
-            self.set_answers(&changed);
+            self.set_answers(&answered);
             break;
         }
         self.refused = refusal_message;

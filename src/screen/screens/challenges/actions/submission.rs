@@ -32,11 +32,11 @@ pub(super) fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner
 pub(crate) struct Graded {
     pub(crate) grade: Grade,
     /// Whether the run that the player is editing now includes the moves of a counterexample.
-    pub(crate) editor_has_counterexample: bool,
+    pub(crate) is_failing_run_in_editor: bool,
     /// A fix without a counterexample may be tested further, with events that this challenge does not offer as moves,
     /// such as a 503. This is a run in which such a test fails. The app shows it, but leaves the player's run
     /// unchanged.
-    pub(crate) failure_outside_moves: Option<Failure>,
+    pub(crate) failing_run_outside_editor: Option<Failure>,
 }
 
 /// Applies the result of either search. Returns `None` if the par was found but the player has not won yet, because
@@ -50,7 +50,7 @@ pub(crate) fn apply_finished_search(
         // The player may have won before the par was known, so grade that game again.
         Finished::Par => {
             let winning_grade = challenges.current_game_grade().filter(is_solved)?;
-            Some(Graded { grade: winning_grade, editor_has_counterexample: false, failure_outside_moves: None })
+            Some(Graded { grade: winning_grade, is_failing_run_in_editor: false, failing_run_outside_editor: None })
         }
         Finished::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),
     }
@@ -66,7 +66,11 @@ fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Gr
     if is_solved(&grade) {
         show_win(challenges, edit);
     }
-    Graded { grade, editor_has_counterexample: failing_moves.is_some(), failure_outside_moves }
+    Graded {
+        grade,
+        is_failing_run_in_editor: failing_moves.is_some(),
+        failing_run_outside_editor: failure_outside_moves,
+    }
 }
 
 fn show_win(challenges: &mut Challenges, edit: &mut Edit) {

@@ -12,6 +12,8 @@
 //!      └ label_area ─┘    the part of the row to the right of the lanes
 //! ```
 //!
+//! The *tail* of a line is the end at which the message starts, and the *head* is the other end.
+//!
 //! An *outbound* message goes right, from the agent to the service. A *copy* is a request that the network duplicates.
 
 use ratatui::Frame;
@@ -50,7 +52,7 @@ struct Segment {
     head: &'static str,
     /// A lost message has its final head (`×`) from the start. Any other has an arrowhead while it travels.
     is_lost: bool,
-    /// How much of it is drawn, in thousandths.
+    /// How much of the line is drawn, in thousandths.
     progress: u64,
     role: StyleRole,
     stroke: Stroke,
@@ -131,8 +133,7 @@ impl Stage<'_> {
 
         match arrow {
             Arrow::Departure(_) => true,
-            // The message *turns* when it leaves its lane towards the receiver.
-            Arrow::Landing(_) => self.has_turned(message, index),
+            Arrow::Landing(_) => self.has_left_lane(message, index),
             // Playback reveals rows in steps, but animates arrows smoothly between those steps.
             Arrow::SingleRow(_) => {
                 // A request is drawn in the row of its departure, and appears with that row.
@@ -211,15 +212,18 @@ impl Stage<'_> {
         const HEAD: u16 = 1;
         const TAIL: u16 = 1;
 
-        let end_cells = if message.is_outbound() {
-            // The head `▶` takes the last cell of the area. The tail is normally left of the area, and takes none.
-            // But a copy can start inside the area. Its label must then also avoid the tail and the cells before it.
-            let starts_inside_area = segment.from >= label_area.x;
-            if starts_inside_area { (segment.from - label_area.x) + TAIL + HEAD } else { HEAD }
+        let end_cells = if message.is_outbound() && segment.from >= label_area.x {
+            // `│    └─ copy ─▶│`: the line starts inside the area. The cells before its tail are unusable too.
+            (segment.from - label_area.x) + TAIL + HEAD
+        } else if message.is_outbound() {
+            // `├──── req 2 ──▶│`: only the head is inside the area.
+            HEAD
+        } else if is_connection_refusal(message) {
+            // `│◀── refused ──│`: only the tail is inside the area, just short of the Ledger's border.
+            TAIL
         } else {
-            // The head `◀` is left of the area, and the tail `┤` is on the Ledger's border, so neither takes a cell.
-            // But a connection refusal starts just short of that border, in the last cell of the area.
-            if is_connection_refusal(message) { TAIL } else { 0 }
+            // `│◀── charged ──┤`: the head is left of the area, and the tail is on the Ledger's border.
+            0
         };
 
         // A lost message, a resend and a copy have long labels, which may cover the whole line.

@@ -155,24 +155,16 @@ impl Band {
 impl Cell {
     /// Updates the cell for a point that is about to be drawn in it.
     fn set_time_slope_and_colour(&mut self, line: &Line, point: &Point) {
-        // A strong line overrides whatever weak lines have set, so it ignores their dots.
-        let earlier_dots = if line.is_strong() { self.strong } else { self.dots & !self.strong };
-        let other_dots = earlier_dots & !dot_bit(point);
-        let dot_row = point.y % CELL_HEIGHT;
+        // A strong line overrides whatever weak lines have set, so only dots of the line's own strength count.
+        let dots_of_same_strength = if line.is_strong() { self.strong } else { self.dots & !self.strong };
+        let is_only_dot = dots_of_same_strength & !dot_bit(point) == 0;
 
-        // The point's dot is the only one that counts, so the cell takes everything from this point.
-        if other_dots == 0 {
-            self.at = point.at;
-            self.slope = line.ascii_symbol(dot_row);
-            self.role = Some(line.role);
-            return;
-        }
+        // A cell with several dots has the time of the earliest.
+        self.at = if is_only_dot { point.at } else { self.at.min(point.at) };
 
-        // Several dots share the cell. If they are at 3 s and 4 s, the cell keeps the earlier time.
-        self.at = self.at.min(point.at);
-        // The slope must belong to a line of the cell's colour, so a new colour brings a new slope.
-        if self.role != Some(line.role) {
-            self.slope = line.ascii_symbol(dot_row);
+        // The slope and the colour must come from the same line, so they change together.
+        if is_only_dot || self.role != Some(line.role) {
+            self.slope = line.ascii_symbol(point.y % CELL_HEIGHT);
             self.role = Some(line.role);
         }
     }
