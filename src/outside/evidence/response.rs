@@ -162,7 +162,7 @@ impl Response {
         Some(self.location? == other.location?)
     }
 
-    /// Like `same_object`, but false if a further id has changed.
+    /// Like `same_object`, but false if both responses have the same number of ids, and a further id has changed.
     pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
         self.same_object(other) == Some(true) && !self.differs_only_in_further_id(other)
     }

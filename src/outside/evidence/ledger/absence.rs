@@ -12,9 +12,13 @@
 //! lists the original and the retry as two tasks. Only one of the two needs an effect, so this file looks for the
 //! other task. A [`Link`] says what that task must have in common with the task that has no effect.
 //!
-//! Two requests are *similar* if they have the same route and payload, apart from a free-text field such as `note`.
-//! A task has a *name* if the user has chosen a field that identifies operations, such as `order_id`.
-//! Its *caller* is the sender, whom the lab knows only by the access token.
+//! Two links compare idempotency keys. Both also compare the tasks' *names*, if there are any: the values of a field
+//! that the user has chosen to identify operations, such as `order_id`.
+//!
+//! | Link                               | Caller (access token) | Payload                                           |
+//! |------------------------------------|-----------------------|---------------------------------------------------|
+//! | `SimilarRequestWithSameKeyAndName` | May differ            | *Similar*: equal apart from text such as a `note` |
+//! | `SameCallerAndKey`                 | Equal                 | May differ                                        |
 
 mod success;
 
@@ -64,8 +68,8 @@ impl Judge<'_> {
         if self.links.possible_original_took_effect(retry, Link::SimilarRequestWithSameKeyAndName) {
             return Some(self.explain_match_by_key(retry));
         }
-        // Under one key, the `item` has changed. "A book" may be followed by the retry "one book", or by a new order
-        // for "a lamp".
+        // The same key with another payload proves nothing. "A book" may be followed by the retry "one book", or by a
+        // new order for "a lamp".
         if self.links.possible_original_took_effect(retry, Link::SameCallerAndKey) {
             return Some(Absence::Unknown(Doubt::PossibleRetry));
         }

@@ -3,16 +3,19 @@
 //! a request at the service.
 //!
 //! Deliveries that overlap in time form a *batch*. The batch ends when the lab takes a count while no delivery is
-//! running. For example, a book has been ordered, and its retry now runs beside a first order for a lamp:
+//! running. An effect is credited at one of two moments:
 //!
-//! 1. The lamp's order succeeds, and the count has risen by one. The book has shown that `POST /orders` writes, and the
-//!    lamp has no effect yet, so the lamp is credited at once. That is a *guess*: the effect could be a second book.
+//! - When a delivery finishes, if that delivery is the likely cause. Otherwise, the delivery becomes a *candidate*.
+//! - When the batch ends. Each effect that is left goes to the candidate with the best [`Claim`]. A success of a task
+//!   without an effect ranks first. Lower down come an ambiguous error such as a 500, a repeat, and a rejection.
+//!
+//! For example, a book has been ordered, and its retry now runs beside a first order for a lamp:
+//!
+//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, so it is credited at once.
+//!    That is a *guess*: the effect could be a second book.
 //! 2. The book's retry succeeds, and the count has risen again. The book already has its effect, so the retry only
-//!    becomes a *candidate*.
-//! 3. The batch ends with one effect left over. That effect goes to the best candidate, here the book's retry.
-//!
-//! A delivery's [`Claim`] ranks how likely it is to have written. A success of a task without an effect ranks first.
-//! Lower down come an ambiguous error such as a 500, then a repeat, and then a rejection.
+//!    becomes a candidate.
+//! 3. The batch ends, and the remaining effect goes to the book's retry.
 //!
 //! A candidate that gets no effect is kept for later batches, because a service may write after it has responded.
 

@@ -22,7 +22,7 @@ impl Ledger {
         let Some(first_write) = self.task_results[task].first_delivery_with_effect else { return false };
         let first_write = &self.deliveries[first_write];
 
-        // This delivery has written the book. The service handled it only once, so its next effect is the lamp.
+        // The service handles a delivery only once, so two effects of one delivery are two items.
         if delivery.effects > 0 {
             return true;
         }
@@ -45,17 +45,19 @@ impl Ledger {
         first_write.response.outcome != Outcome::Success && self.has_more_items_than_effects(task)
     }
 
+    /// Whether the repeat's effect may really be an item of another task's bulk request.
+    ///
     /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
     /// each. But if the other task is a bulk request, both effects may be its items.
     fn may_be_item_of_other_task(&self, repeat: &Delivery) -> bool {
         // The lab does not record which the other task was. It assumes that a client's requests are alike, and looks at
         // the repeat's own payload instead.
         let client_sends_bulk_requests = self.is_bulk_request(repeat.task);
-        // An unlikely explanation is reason enough to ask for `--expect`. Once the user has given that option, such an
-        // explanation must not excuse a duplicate.
+        // Two of the cases below are unlikely. They apply only without `--expect`, when they merely make the lab ask
+        // for that option. With `--expect`, they could let a duplicate pass.
         let allows_unlikely_explanation = !self.has_expect_option();
 
-        // The repeat got a new order id, so it probably wrote. But a few services give even a replay a new id.
+        // Unlikely: the repeat got a new order id, and yet wrote nothing. A few services give even a replay a new id.
         if repeat.returned_object == ReturnedObject::DiffersFromEarlier {
             return allows_unlikely_explanation
                 && self.attribution.batch_has_several_tasks
@@ -65,10 +67,11 @@ impl Ledger {
         if !self.task_results[repeat.task].has_guessed_effect {
             return false;
         }
+        // The ordinary case: the lab had to guess, and this run shows signs of bulk requests.
         if client_sends_bulk_requests || self.any_request_had_several_effects() {
             return true;
         }
-        // If the service writes after it responds, the item may even come from a bulk request that has already ended.
+        // Unlikely: the item comes from a bulk request that has ended, because the service writes after it responds.
         allows_unlikely_explanation && self.attribution.service_writes_late && self.any_bulk_request_took_effect
     }
 

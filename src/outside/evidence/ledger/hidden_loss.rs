@@ -1,9 +1,10 @@
 //! A client orders a book and a lamp under `retryscope lab --expect 2`, and the service counts two orders. That looks
-//! like a pass, but two books and no lamp give the same count. This file looks for two ways in which such a loss can
-//! hide. Either one raises a doubt, which makes the verdict unknown.
+//! like a pass, but two books and no lamp give the same count. The loss of the lamp can hide in two ways:
 //!
-//! A *call* is one request of the client. With `--key order_id`, the user says that the field `order_id` identifies
-//! each operation. The value of that field is the task's *name*, which is separate from its idempotency key.
+//! - The lamp's task seems to have an effect, but that effect came late, and may be a second book.
+//! - The lamp's task has no effect, but was taken for a harmless retry of the book.
+//!
+//! Either suspicion raises a doubt, which makes the verdict unknown.
 
 use std::collections::{HashMap, HashSet};
 
@@ -21,13 +22,15 @@ impl Judge<'_> {
             return Some(Doubt::HiddenLoss);
         }
         if self.retry_may_hide_loss(credited_effects_may_be_duplicates) {
-            // The message of `IdenticalTasks` advises the user to pass `--key`. If the tasks have names already, that
-            // advice would not help.
+            // `IdenticalTasks` advises the user to give each task a *name*, by choosing a field such as `order_id`.
+            // If the tasks have names already, that advice would not help.
             return Some(if self.run_has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
         }
         None
     }
 
+    /// Whether an effect that came only after its task's success may really be another task's duplicate.
+    ///
     /// The lamp's request succeeds while the count stays at 1. The count later rises to 2, and the lab guesses that
     /// this effect is the lamp. But the service may have dropped the lamp, and ordered the book again.
     fn late_effect_may_hide_loss(&self) -> bool {
@@ -53,17 +56,19 @@ impl Judge<'_> {
         self.may_have_credited_repeat_to_other_task()
     }
 
+    /// Whether a task without an effect may be a lost order, while a retry has made up the total.
+    ///
     /// "A book" takes effect but times out. The client then sends "one book" and "a lamp", and only one of them takes
     /// effect. The lab does not understand the words, so it sees three tasks, of which one has no effect. If that task
     /// is the retry, all is well. If it is the lamp, the retry has ordered a second book.
     fn retry_may_hide_loss(&self, credited_effects_may_be_duplicates: bool) -> bool {
         // A repeat of the book may have caused an effect that the lab credited to another task. The lab then cannot
-        // rely on its record of which calls took effect, so any suspected loss is enough.
+        // rely on its record of which calls (requests) took effect, so any suspected loss is enough.
         if self.may_have_credited_repeat_to_other_task() {
             return self.suspected_losses().next().is_some();
         }
 
-        // From here on, that record is trusted. If its two effects cannot both be books, the lamp is not lost.
+        // Otherwise, the lab trusts its record. If the two effects cannot both be books, the lamp is not lost.
         if !credited_effects_may_be_duplicates {
             return false;
         }
@@ -103,11 +108,12 @@ impl Judge<'_> {
         // Start from the tasks that have no effect and may have needed one, unlike a login.
         self.possibly_lost_writes().filter(move |&task| {
             let identity = &tasks[task].identity;
-            // An idempotency key under which several tasks took effect identifies none of them.
-            let has_known_key = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
-            let has_known_name = names_with_effect.contains(&identity.name);
+            // A task is a retry if another task took effect under its idempotency key or its name. But a key under
+            // which several tasks took effect identifies none of them.
+            let key_took_effect = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
+            let name_took_effect = names_with_effect.contains(&identity.name);
             let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_response_of_other_task(task);
-            let is_clearly_retry = has_known_key || has_known_name || is_replayed;
+            let is_clearly_retry = key_took_effect || name_took_effect || is_replayed;
             !is_clearly_retry
         })
     }

@@ -101,9 +101,9 @@ impl Judge<'_> {
             return;
         }
 
-        // This task was tested with a fault. But is the task really a write? Suppose that the fault hit a login, while
-        // an order ran beside it without a fault. The lab had to guess which request raised the count, and may have
-        // credited the order's effect to the login.
+        // A run proves something only if a fault hit a write. This task counts as that write, unless its effect may
+        // belong to a task that no fault touched. For example, the fault hit a login while an order ran beside it, and
+        // the lab wrongly guessed that the login had raised the count.
         let effect_may_belong_to_unfaulted_task = has_guessed_effect && !self.unfaulted_possible_writers.is_empty();
         if !effect_may_belong_to_unfaulted_task {
             assessment.has_fault_hit_task_with_effect = true;

@@ -1,43 +1,53 @@
-//! Finds a failed task's retries that the lab has listed as separate tasks, in constant time per question.
+//! Finds a failed task's retries that the lab has listed as separate tasks. A task has *failed* if its client received
+//! no success.
 //!
-//! For example, an order *fails*: its client receives no success. The client resends it under the same key with a
-//! refreshed token. The caller looks different, so the lab lists the retry as a second task. But both tasks have the
-//! same fingerprint (a hash) for `Link::SimilarRequestWithSameKeyAndName`, so one lookup shows whether the retry took
-//! effect.
+//! Two tasks are *linked* if certain parts of their requests are equal. Those parts are hashed into a *fingerprint*, so
+//! that a linked task can be found in constant time.
 //!
-//! In this file, a *key* is always an idempotency key. A task may also have a *name*, which identifies its operation.
-//! The name comes from a field that the user has chosen, such as `order_id`, or else from the customer in the mock API.
+//! For example, an order fails, and the client resends it to a backup URL. The route differs, so the lab lists the
+//! retry as a second task. But both tasks have the same fingerprint for `Link::SameKeyAndPayloadOnAnyRoute`.
 
 use std::collections::{HashMap, HashSet};
 
 use super::Ledger;
 use crate::evidence::{Fingerprint, Identity};
 
-/// What two tasks must have in common to be linked. Each variant finds another kind of retry, and
-/// [`Link::fingerprint`] lists exactly what it compares.
+/// Which parts of two requests must be equal for their tasks to be linked. The parts are:
 ///
-/// Two requests are *similar* if they have the same route and payload, apart from *free text* such as a `note`.
+/// - The *caller*: the sender, as known by its credentials. A retry with new credentials can look like another caller.
+/// - The *route*, such as `PUT /orders/1`, and the idempotency *key*.
+/// - The *name*, which identifies the operation. It comes from a field that the user has chosen, such as `order_id`, or
+///   else from the customer in the mock API. A request need not have a name.
+/// - The *payload*, in one of three forms:
+///   - *stable* leaves out the fields that change in each attempt, such as `timestamp`.
+///   - *essential* is the stable form without free text, such as a `note`.
+///   - *outline* keeps free text, but leaves out `timestamp`, UUIDs and any value that is the current time.
+///
+/// A blank cell is not compared.
+///
+/// | Link                               | Caller | Route          | Key | Name              | Payload   |
+/// |------------------------------------|--------|----------------|-----|-------------------|-----------|
+/// | `AnyTask`                          |        |                |     |                   |           |
+/// | `AnyUnnamedTask`                   |        |                |     | none in the retry |           |
+/// | `SameName`                         |        |                |     | =                 |           |
+/// | `SimilarRequest`                   |        | =              |     |                   | essential |
+/// | `SameRouteAndPayload`              |        | =              |     |                   | stable    |
+/// | `SimilarRequestFromSameCaller`     | =      | =              |     |                   | essential |
+/// | `SameExceptUuids`                  | =      | =              |     |                   | outline   |
+/// | `SimilarRequestWithSameKeyAndName` |        | =              | =   | =, or both none   | essential |
+/// | `SameKeyAndPayloadOnAnyRoute`      | =      |                | =   |                   | stable    |
+/// | `SameCallerAndKey`                 | =      | =, without ids | =   | =, or both none   |           |
 #[derive(Clone, Copy, Hash)]
 pub(super) enum Link {
-    /// A retry that changed everything.
     AnyTask,
-    /// A retry that changed everything, and has no name.
     AnyUnnamedTask,
-    /// A retry that kept its `order_id`.
     SameName,
-    /// A retry with a new token and a new key. Its free text may be reworded.
     SimilarRequest,
-    /// A retry with a new token and a new key, whose free text is unchanged.
     SameRouteAndPayload,
-    /// A retry with the same token, whose free text may be reworded.
     SimilarRequestFromSameCaller,
-    /// A retry with a newly generated UUID in its payload.
     SameExceptUuids,
-    /// A retry with a refreshed token, under the same key.
     SimilarRequestWithSameKeyAndName,
-    /// A retry to a backup URL.
     SameKeyAndPayloadOnAnyRoute,
-    /// A retry under the same key with another payload, such as "one book" after "a book".
     SameCallerAndKey,
 }
 
@@ -61,24 +71,32 @@ impl Link {
         let shared = match self {
             Self::AnyTask | Self::AnyUnnamedTask => Fingerprint::of(()),
             Self::SameName => Fingerprint::of(name?),
-            // The essential payload leaves out free text, and fields that change in each attempt, such as `timestamp`.
             Self::SimilarRequest => identity.route_and_essential_payload(),
-            // The stable payload leaves out `timestamp` too, but keeps free text.
             Self::SameRouteAndPayload => Fingerprint::of((route, payload.stable)),
             Self::SimilarRequestFromSameCaller => Fingerprint::of((caller, identity.route_and_essential_payload())),
-            // This outline covers the route and the payload, apart from UUIDs and values that are the current time.
+            // The outline's hash includes the route.
             Self::SameExceptUuids => Fingerprint::of((caller, outline.without_uuids)),
+
+            // If a request has no key, these two links use the user's `order_id` in its place.
             Self::SimilarRequestWithSameKeyAndName => {
-                // If a request has no key, the user's `order_id` serves as its key.
-                let key = identity.deduplication_key()?;
-                // Orders 1 and 2 are two operations even under one key, so the names must be equal, or both absent.
-                Fingerprint::of((key, name, identity.route_and_essential_payload()))
+                // The name is compared too, because orders 1 and 2 are two operations even under one key.
+                Fingerprint::of((identity.deduplication_key()?, name, identity.route_and_essential_payload()))
             }
             Self::SameKeyAndPayloadOnAnyRoute => identity.caller_key_and_payload()?,
+
             // An endpoint is a route without its ids, so `PUT /orders/1` matches `PUT /orders/2`.
             Self::SameCallerAndKey => Fingerprint::of((caller, endpoint, name, key?)),
         };
         Some(Fingerprint::of((self, shared)))
+    }
+
+    /// The fingerprint of a task that may be a failed task's retry. Only `AnyUnnamedTask` treats the two tasks
+    /// differently: the failed task may have a name, but the retry must have none.
+    fn fingerprint_as_retry(self, retry: &Identity) -> Option<Fingerprint> {
+        match self {
+            Self::AnyUnnamedTask if retry.name.is_some() => None,
+            _ => self.fingerprint(retry),
+        }
     }
 
     fn all_fingerprints(identity: &Identity) -> impl Iterator<Item = Fingerprint> {
@@ -141,12 +159,7 @@ impl<'a> Links<'a> {
         }
 
         for link in Link::ALL {
-            // `AnyUnnamedTask` requires the later task to have no name. Its fingerprint is the same for every task, so
-            // the name has to be checked here.
-            if matches!(link, Link::AnyUnnamedTask) && identity.name.is_some() {
-                continue;
-            }
-            if let Some(fingerprint) = link.fingerprint(identity)
+            if let Some(fingerprint) = link.fingerprint_as_retry(identity)
                 && self.failed.contains(&fingerprint)
             {
                 self.last_task_with_effect.insert(fingerprint, task);
@@ -177,7 +190,7 @@ impl<'a> Links<'a> {
 
     /// Whether a later task took effect that could be this failed task's retry, however much that retry has changed.
     pub(super) fn possible_retry_took_effect(&self, task: usize) -> bool {
-        // A retry can change its payload, its credentials and even its route. So without a name to compare, any later
+        // A retry can change its payload, its caller and even its route. So without a name to compare, any later
         // task may be the retry.
         if self.ledger.identity(task).name.is_none() {
             return self.later_match_took_effect(task, Link::AnyTask);

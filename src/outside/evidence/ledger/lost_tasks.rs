@@ -5,9 +5,11 @@
 //! task only if they look alike. If "a book" is retried as "one book", the retry becomes a task of its own, and has no
 //! effect if the service deduplicates it. Three modules tell such a retry from the lost lamp, by ever weaker evidence:
 //!
-//! - `matches`: the task has the key and payload of a task that took effect, for example.
-//! - `rewordings`: its payload differs, but it comes right after a failure.
-//! - `weak_signs`: it comes some time after a failure, for example, and the client runs several operations at once.
+//! | Module       | A typical sign of a retry                                    | The task is then  |
+//! |--------------|--------------------------------------------------------------|-------------------|
+//! | `matches`    | The key and payload of a task that took effect               | Not lost          |
+//! | `rewordings` | Another payload, but sent right after a failure              | Probably not lost |
+//! | `weak_signs` | Sent later, by a client that runs several operations at once | In doubt          |
 //!
 //! A fourth module, `duplicate`, checks whether the book can have been ordered twice at all.
 
@@ -57,7 +59,7 @@ impl Judge<'_> {
             }
         }
 
-        if self.duplicate_may_hide_other_users_loss() {
+        if self.duplicate_may_hide_other_callers_loss() {
             return TotalCheck::Doubtful(CANNOT_TELL_OPERATIONS_APART);
         }
 
@@ -97,27 +99,27 @@ impl Judge<'_> {
             .any(|other| other != task && ledger.identity(other).route_and_essential_payload() == request)
     }
 
-    /// Whether one user's order may be lost, while another user's equal order took effect twice.
+    /// Whether one caller's order may be lost, while another caller's equal order took effect twice.
     ///
     /// For example, Ann and Bob each want one book, so two effects are expected. Ann's order is lost, and Bob's is
-    /// duplicated. The lab cannot prove that, because it knows a user (a *caller*) only by an access token. "Bob" could
+    /// duplicated. The lab cannot prove that, because it knows a caller only by an access token. "Bob" could
     /// be Ann with a new token, who retries her order and then buys a second book.
-    fn duplicate_may_hide_other_users_loss(&self) -> bool {
+    fn duplicate_may_hide_other_callers_loss(&self) -> bool {
         // Look for Bob's two books.
         if !self.equal_requests_took_effect() {
             return false;
         }
 
-        // Look for Ann's lost order. A `Link` says what a later task must share with that order to match it.
+        // Look for Ann's lost order: it failed, and a similar request then took effect, but not clearly as her retry.
         let each_effect_has_own_key = self.each_effect_has_own_key();
         let mut failed_tasks = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_tasks.any(|failed_task| {
             let similar_request_took_effect = self.links.later_match_took_effect(failed_task, Link::SimilarRequest);
-            similar_request_took_effect && !self.was_retried_by_same_user(failed_task, each_effect_has_own_key)
+            similar_request_took_effect && !self.was_retried_by_same_caller(failed_task, each_effect_has_own_key)
         })
     }
 
-    fn was_retried_by_same_user(&self, failed_task: usize, each_effect_has_own_key: bool) -> bool {
+    fn was_retried_by_same_caller(&self, failed_task: usize, each_effect_has_own_key: bool) -> bool {
         if self.links.later_match_took_effect(failed_task, Link::SimilarRequestFromSameCaller) {
             return true;
         }

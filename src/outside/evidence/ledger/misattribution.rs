@@ -49,11 +49,11 @@ impl Judge<'_> {
         })
     }
 
+    /// Whether the repeat has the idempotency key of its task's first request, and the task took effect under that key.
     fn is_protected_by_key(&self, repeat: &Delivery) -> bool {
-        // The lab relies only on an idempotency key that the client has kept from its first request, say k1.
         let has_kept_key = self.ledger.tasks.calls[repeat.call].reuses_first_calls_key;
-        // The service must know k1, too. If the first request was lost, and a retry with k2 ordered the book, a repeat
-        // with k1 would order another book.
+        // Keeping the key is not enough, because the service may never have seen it. If the first request with key k1
+        // was lost, and a retry with k2 ordered the book, a repeat with k1 would order another book.
         has_kept_key && self.ledger.has_effect_under_same_key(repeat.call)
     }
 

@@ -4,9 +4,11 @@
 //! response, and orders "one book". That is two tasks, with one effect each. But if the second request was a retry, it
 //! is a duplicate.
 //!
-//! A client retries only after a *failure*, which means that it received no clear success. So the search starts from
-//! each task like "a book", which failed but took effect. One case needs no failure: a job that is started twice sends
-//! its order twice.
+//! Two tasks are suspected of being one operation in two cases:
+//!
+//! - `PossibleRetry`: a task like "a book" took effect but *failed*, which means that its client received no clear
+//!   success. The client had a reason to retry, and another task may be that retry.
+//! - `PossibleRepeat`: two tasks look like the same order from a job that was started twice. Neither need have failed.
 
 mod failover;
 
@@ -43,17 +45,17 @@ impl Judge<'_> {
             return true;
         }
 
-        // Or the failed task may itself be the retry:
-        //
-        // 1. The original times out.
-        // 2. A reworded retry times out too. This is `failed_task`.
-        // 3. The original is resent and succeeds. It no longer counts as failed, so no search starts from it.
+        // Or the failed task may itself be a retry. That is ruled out if it names its operation, as by an `order_id`,
+        // because the lab would have grouped it with the original of the same name.
         let task = &self.ledger.tasks.all[failed_task];
         if task.identity.name.is_some() {
-            // A retry that names its operation, as by an `order_id`, would have joined the original's task.
             return false;
         }
-        // The sign of step 2 is that the task began while another task was waiting for a retry.
+        // An unnamed task may be a retry if it began while another task was waiting for a retry. For example:
+        //
+        // 1. "A book" times out.
+        // 2. "One book" times out too. This is `failed_task`.
+        // 3. "A book" is resent and succeeds. It no longer counts as failed, so only "one book" reaches this function.
         task.began_after_unresolved_failure
     }
 
@@ -84,8 +86,8 @@ impl Judge<'_> {
         client_accepted_it && count_confirms_it
     }
 
-    /// If a billing job is started twice, it sends `{"amount": 20, "run_id": UUID}` again with a new UUID, key and
-    /// time. So look for two requests whose hashes are equal without those parts.
+    /// Whether two requests took effect that are equal apart from their keys, times and run IDs. For example, a billing
+    /// job that is started twice sends `{"amount": 20, "run_id": UUID}` again with a new UUID.
     fn may_have_run_job_twice(&self) -> bool {
         let mut seen = HashSet::new();
         let mut identities = self.tasks_with_effect().map(|task| self.ledger.identity(task));

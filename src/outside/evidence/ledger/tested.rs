@@ -1,9 +1,12 @@
 //! `retryscope lab` has injected a fault into a run. The run proves nothing about an operation that the fault missed,
 //! so the report lists such tasks as *untested*. This file decides which tasks belong on that list.
 //!
-//! It is not enough to ask which task the fault touched, because the lab groups requests into tasks by their looks. If
-//! a fault hits "a book", the retry "one book" becomes a second task, which no fault touched. The operation was tested
-//! all the same.
+//! A task is tested if the fault touched it, or if it is the retry of a task that the fault touched. A retry can be a
+//! task of its own, because the lab groups requests only if they look alike. Two kinds of retry are recognised:
+//!
+//! - The client resends the faulted request almost unchanged.
+//! - The client rewords the faulted request, as "one book" after "a book", in the very next task. This sign is weaker,
+//!   and counts only if the lab knows how many effects the client intends, as from `--expect 1`.
 
 use super::judge::Judge;
 use super::links::Link;
@@ -14,8 +17,7 @@ impl Judge<'_> {
             return false;
         }
 
-        // No fault touched this task, which may be a reworded retry or a second order. To tell those apart, the lab
-        // must know how many effects the client intends, as from `--expect 1`. Without that number, list the task.
+        // Without the intended number of effects, the lab cannot tell a reworded retry from a second order.
         if !self.knows_intended_effect_count() {
             return true;
         }
@@ -26,8 +28,7 @@ impl Judge<'_> {
             return false;
         }
 
-        // A task with an effect is untested, unless it looks like the retry of the attempt that the fault hit.
-        !self.follows_faulted_attempt(task)
+        !self.rewords_faulted_request(task)
     }
 
     /// Whether this task resends the request of a task that was hit by a fault, and failed. The two requests must be
@@ -45,7 +46,7 @@ impl Judge<'_> {
     }
 
     /// Whether this task seems to retry the previous task, which was hit by a fault and failed without an effect.
-    fn follows_faulted_attempt(&self, task: usize) -> bool {
+    fn rewords_faulted_request(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let Some(previous) = task.checked_sub(1) else { return false };
         let failed_without_effect = ledger.failed_for_client(previous) && !ledger.has_effect(previous);

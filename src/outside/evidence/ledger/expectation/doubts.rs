@@ -17,11 +17,11 @@ use crate::evidence::{Assessment, Doubt, Outcome, Remark};
 
 impl Judge<'_> {
     pub(super) fn revise_doubts_and_remarks(&self, intended: usize, assessment: &mut Assessment) {
-        // `Attribution` says that orders for a book and a lamp overlapped, so their two effects could be two books.
         let was_attribution_in_doubt = assessment.doubts.contains(&Doubt::Attribution);
         assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
 
-        // With `--expect 2`, those two effects can pass. Tell the user how little was checked.
+        // With `--expect`, the right total can pass even if the lab is unsure which task caused each effect. The two
+        // effects of a book and a lamp could then be two books, so tell the user that only the total was checked.
         let is_total_right = self.ledger.total_effects == intended;
         if was_attribution_in_doubt && is_total_right && self.ledger.has_expect_option() {
             assessment.remarks.insert(Remark::OnlyTotalChecked);
@@ -97,8 +97,9 @@ impl Judge<'_> {
         may_have_stale_key.then_some(Doubt::StaleKey)
     }
 
-    /// The lab remembers the requests that took effect in its earlier runs against this service. If the client sends
-    /// such a request again, the service may still know the key, and only replay its response.
+    /// Whether a task succeeded without an effect, and the same request took effect in an earlier run.
+    ///
+    /// The service may still know the key from that run (a *stale* key), and only have replayed its response.
     fn may_be_replayed_from_earlier_run(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let succeeded_without_effect = ledger.task_results[task].first_success.is_some() && !ledger.has_effect(task);

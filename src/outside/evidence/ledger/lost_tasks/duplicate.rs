@@ -22,11 +22,12 @@ impl Judge<'_> {
             return false;
         }
 
-        // The lab does not understand the words, so after a timeout it suspects even "a lamp" of being the retry.
-        // It drops all suspicion if it finds the real retry, and that retry had no effect:
+        // An *original* is a task that took effect, although its client saw a failure. The suspicion is dropped if
+        // every original has a retry that the service deduplicated. Below, "a lamp" was suspected of being the retry,
+        // because the lab does not understand the words. Finding the real retry clears "a lamp".
         //
         //   Task         The client saw   Effect
-        //   "a book"     A timeout        Yes      <- the *original*: it failed for its client, but took effect
+        //   "a book"     A timeout        Yes      <- the original
         //   "one book"   A success        No       <- its deduplicated retry
         //   "a lamp"     A success        Yes
         let mut originals = self.failed_tasks_with_effect().peekable();

@@ -18,14 +18,17 @@ use crate::evidence::ledger::links::Link;
 impl Judge<'_> {
     /// Takes tasks without an effect, and returns those that still seem lost.
     pub(super) fn without_rewordings(&self, mut tasks: Vec<usize>) -> Vec<usize> {
-        // Suppose instead that both effects came from "a book". That leaves no effect for the lamp, so no task is
-        // excused as a rewording.
+        // The more alike two requests with an effect are, the likelier it is that both ordered the book, and that the
+        // lamp is lost. So fewer tasks are excused as rewordings:
+        //
+        //   Two requests with an effect have   Tasks that can be excused
+        //   The same words                     None
+        //   Nearly the same words              Only those that reuse an earlier task's key
+        //   Different words                    All
         if self.same_words_took_effect_twice() {
             return tasks;
         }
 
-        // If both effects came from nearly the same words, the lamp is probably lost. Only a task that reuses an
-        // earlier key can then still be excused.
         let requires_reused_key = self.nearly_same_words_took_effect_twice();
         let has_constant_key = self.has_constant_key();
         tasks.retain(|&task| {
@@ -43,7 +46,8 @@ impl Judge<'_> {
             return true;
         }
 
-        // "One book" has the key of the failed "a book". That suggests a retry, even if "one book" is rejected.
+        // In the remaining cases, the task is the retry, like "one book". The first sign is that it has the key of a
+        // failed task that took effect. This sign holds even if the service rejected the retry.
         if self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
             if !has_constant_key {
                 return true;

@@ -51,16 +51,18 @@ impl Judge<'_> {
     }
 
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        // "One book" has the key of "book", for which the client never received a success.
+        // The key belongs to a task that took effect, and whose client never received a success.
         if self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
             return true;
         }
-        // Or "book" had timed out when "one book" reused its key, but an identical retry of "book" succeeded later.
-        // "Book" then no longer counts as failed, so the check above misses it.
+        // It is also enough that the previous request with this key had failed at the time. For example, "book" times
+        // out, "one book" reuses its key, and only then is "book" resent with success.
         self.ledger.tasks.all[task].reuses_key_of_failed_call
     }
 
-    /// A retry can be rejected for its key. Suppose that a client uses one key for everything, and that the service
+    /// Whether the task was rejected, and an earlier task had used its key.
+    ///
+    /// A harmless retry can end that way. Suppose that a client uses one key for everything, and that the service
     /// stores a key only when it reports a success:
     ///
     /// 1. "book" takes effect, but gets an error. The service does not store the key.

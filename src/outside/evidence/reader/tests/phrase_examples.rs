@@ -93,13 +93,11 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::NotRun => read_logged(example, Flagged) == Rule::NotRun && flagged.kind() == Kind::OrdinaryError,
 
         // --- Was the payment sent before a connection failed? ---
-        // "[Connection refused]": the payment was not sent.
-        List::ConnectTimeout | List::NotConnected => flagged == Rule::RelayedNotSent,
-        // "Could not [reach] the bank: connection refused": the payment was not sent.
-        List::MainRequestVerb => flagged == Rule::RelayedNotSent,
-        // "[Could not] send the receipt: connection refused" and "Connection refused [after charging] the card".
-        // These phrases show that the connection was for a step after the payment. `RelayedNotSent` would be wrong, so
-        // the reader falls back to saying only that something was refused.
+        // If the failed connection was for the payment itself, the payment was not sent: "[Connection refused]", or
+        // "Could not [reach] the bank: connection refused".
+        List::ConnectTimeout | List::NotConnected | List::MainRequestVerb => flagged == Rule::RelayedNotSent,
+        // If the connection was for a later step, the payment may have been made: "[Could not] send the receipt:
+        // connection refused", or "Connection refused [after charging] the card".
         List::FailedTo | List::Sequence => flagged == Rule::ApparentRefusal,
 
         // --- Phrases that cancel another match ---
@@ -107,8 +105,8 @@ fn has_expected_reading(list: List, example: &str) -> bool {
         List::Denial | List::Setting => unflagged.kind() == Kind::Success,
         // "Missing required argument: timeout" is not a timeout, and "line 502" is not a status.
         List::Input | List::Position => flagged.kind() == Kind::OrdinaryError,
-        // "Order placed, the address is wrong" is a `PartialFailure`, because one step has finished. In "Order not
-        // placed, the address is wrong", the "not" cancels that.
+        // A negated step has not finished. "Order placed, the address is wrong" is a `PartialFailure`, but "Order [not]
+        // placed, the address is wrong" is not.
         List::Negation => flagged != Rule::PartialFailure && !flagged.is_ambiguous(),
         // "Invalid" normally marks a refusal. But "invalid response" is a failure after the request was handled.
         List::LateFailure => flagged == Rule::OtherError,
