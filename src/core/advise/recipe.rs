@@ -26,21 +26,21 @@ use crate::recipe::fix::{self, Changes};
 use crate::search::fix::{Fix as CheckedPolicy, SweepResult};
 use crate::search::safety::sweep;
 
-pub(super) struct RecipeCheck {
+pub(super) struct RecipeTrial {
     pub(super) remedy: Remedy,
     /// The changed client, if it is not enough on its own. It is still the policy to use against today's service.
     pub(super) stopgap: Option<CheckedPolicy>,
 }
 
-pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeCheck {
+pub(super) fn try_out(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeTrial {
     // 1. Only the client changes.
     let client_only = run_safety_check(&fixed_client(spec), stop, progress);
     let changes = Changes::to_pass_safety_check(spec);
     if changes.service().is_empty() {
         return if rules_out_harm(&client_only) && completes_without_faults(&client_only) {
-            RecipeCheck { remedy: Remedy::Policy(client_only), stopgap: None }
+            RecipeTrial { remedy: Remedy::Policy(client_only), stopgap: None }
         } else {
-            RecipeCheck { remedy: Remedy::None, stopgap: Some(client_only) }
+            RecipeTrial { remedy: Remedy::None, stopgap: Some(client_only) }
         };
     }
 
@@ -53,7 +53,7 @@ pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> 
     } else {
         Remedy::None
     };
-    RecipeCheck { remedy, stopgap: Some(client_only) }
+    RecipeTrial { remedy, stopgap: Some(client_only) }
 }
 
 fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> CheckedPolicy {

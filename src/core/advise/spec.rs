@@ -4,13 +4,13 @@
 //! response. That run is the counterexample. [`SpecAdvice::with_fix`] then pins the client's key and searches again.
 //! The changed client is the recommended policy.
 //!
-//! The results go into the released [`Advice`]:
+//! Three runs are derived from the user's scenario file:
 //!
-//! - `now`: the outcomes of the current policy.
-//! - `mend`: the changes that make the policy safe. Some of them may be changes to the service.
-//! - `meanwhile`: the best that the client can do until the service has changed.
-//!
-//! An `Advice` has no room for a pinned key or a circumstance, so [`SpecAdvice`] keeps the whole spec beside it.
+//! | Function | The run | Used for |
+//! |---|---|---|
+//! | [`faultless`] | The file without its fault | Examples, and estimating the size of the search |
+//! | `ready_for_fault_injection` | The same, with time for two requests to overlap | The search |
+//! | `with_stated_fault` | The searched run, with the file's fault put back | Testing that fault too |
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -27,10 +27,16 @@ use crate::search::fix::{SweepResult, is_wrong};
 use crate::search::safety::assumed::{Assumptions, DUPLICATE_OR_FALSE_REPORT};
 use crate::search::safety::{ExtraRuns, Failure, sweep};
 
+/// The released [`Remedy`] has no variant for "not worked out yet". So even an unsafe policy has `Unneeded`, until
+/// [`SpecAdvice::with_fix`] replaces it.
+const NO_FIX_TRIED: Remedy = Remedy::Unneeded;
+
 /// The verdict on a run's client and service, and how to fix them.
 #[derive(Clone, Debug)]
 pub struct SpecAdvice {
     spec: RunSpec,
+    /// The outcomes of the current policy (`now`), and its fix (`mend`). This released type cannot hold a pinned key or
+    /// a circumstance, so `spec` is kept beside it.
     results: Advice,
     /// Besides fault plans, the safety check tries some extra runs, such as an agent crash. `results` does not keep
     /// those runs, so they are simulated again when a report first needs them.
@@ -79,8 +85,7 @@ impl SpecAdvice {
         add_failure_under_stated_fault(&mut outcomes, &with_stated_fault(spec));
 
         let scenario = without_fault(&spec.to_scenario());
-        // `Remedy::Unneeded` is a placeholder here. If the policy is unsafe, `with_fix` replaces it.
-        Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: Remedy::Unneeded, meanwhile: None })
+        Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: NO_FIX_TRIED, meanwhile: None })
     }
 
     /// Judges the policy, and looks for a fix if it is unsafe. If `stop` is raised, the result is incomplete.
@@ -91,9 +96,10 @@ impl SpecAdvice {
     /// If the policy was judged unsafe, works out a fix and tests it. It adds each simulated run to `progress`.
     pub fn with_fix(mut self, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         if !self.results.is_safe() && !stop.load(Ordering::Relaxed) {
-            let checked = recipe::check(&self.spec, stop, progress);
-            self.results.mend = checked.remedy;
-            self.results.meanwhile = checked.stopgap;
+            let trial = recipe::try_out(&self.spec, stop, progress);
+            self.results.mend = trial.remedy;
+            // If the service has to change too, the stopgap is the best that the client can do until then.
+            self.results.meanwhile = trial.stopgap;
         }
         self
     }
@@ -142,13 +148,13 @@ impl SpecAdvice {
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
     pub fn assumptions(&self) -> Assumptions {
-        let check_criteria = &DUPLICATE_OR_FALSE_REPORT;
+        let forbidden = &DUPLICATE_OR_FALSE_REPORT;
         let extra_runs = self.extra_runs();
 
-        // A policy can fail the check without doing harm, if the service rejects all its requests. The search does
-        // not record that case as a failure.
-        let shown_failure = self.failure().or_else(|| extra_runs.failure_if_always_rejected(check_criteria));
-        extra_runs.judge_assumptions(&with_stated_fault(&self.spec), check_criteria, shown_failure.as_ref())
+        // A policy can fail the safety check without doing harm, if the service rejects all its requests. The search
+        // does not record that case as a failure.
+        let shown_failure = self.failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
+        extra_runs.judge_assumptions(&with_stated_fault(&self.spec), forbidden, shown_failure.as_ref())
     }
 
     /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
@@ -169,7 +175,7 @@ impl SpecAdvice {
         self.extra_runs.get_or_init(|| ExtraRuns::of(&self.searched_spec(), &self.bounds()))
     }
 
-    /// The run to save and to check in CI: the fixed client, or else the current policy.
+    /// The run to save for CI: the fixed client, or else the current policy.
     pub fn recommended(&self) -> RunSpec {
         let policy = if self.has_tried_fix() { recipe::fixed_client(&self.spec) } else { self.searched_spec() };
         if self.results.is_recommendation_safe() {
@@ -179,11 +185,11 @@ impl SpecAdvice {
         // Fixing the client is not always enough. If the service ignores keys, a redelivered request still charges
         // twice. A search with `explore` would then always fail in CI.
         //
-        // `retryscope check` is still useful, because it simulates only the fault in the saved file. So save a lost
-        // response, if the client survives that fault. CI passes today, and fails if someone adds an unsafe retry.
+        // CI can still simulate the one fault in the saved file. So save a lost response, if the client survives that
+        // fault. CI passes today, and fails if someone adds an unsafe retry.
         let with_fault = policy.with_fault(lost_response());
-        let passes_check = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
-        if passes_check { with_fault } else { policy }
+        let survives_fault = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
+        if survives_fault { with_fault } else { policy }
     }
 
     /// The `Scenario` that comes closest to [`Self::recommended`], without that run's fault.
@@ -212,7 +218,7 @@ fn lost_response() -> Fault {
 }
 
 /// Adds the run under the scenario file's own fault, if it goes wrong. A file may state three faults while the search
-/// tries two, and a policy that fails `retryscope check` must not be called safe.
+/// tries two, and a policy that fails in its own file must not be called safe.
 ///
 /// The user sees one failure as the example. It is the first of these that exists:
 ///
@@ -224,9 +230,9 @@ fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec)
     if file_plan.is_empty() {
         return;
     }
-    if let Some((example_plan, _)) = results.shown_failure()
-        && !needs_service_change(file_run.settings(), example_plan)
-    {
+    let client_can_prevent_shown_failure =
+        results.shown_failure().is_some_and(|(plan, _)| !needs_service_change(file_run.settings(), plan));
+    if client_can_prevent_shown_failure {
         return;
     }
 

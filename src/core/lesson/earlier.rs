@@ -12,8 +12,8 @@ use crate::model::spec::{KeySource, Policy, RunSpec};
 use crate::model::{Scenario, Text};
 
 pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
-    // A real rewording needs arguments, and a caption is only text. But another page of the lesson may really send the
-    // reworded arguments, through its strategy's `drift` field. Collect the rewordings from such pages.
+    // A caption does not say which argument is reworded, so the upgrade borrows a rewording from another page. That
+    // page's strategy has a `drift`, which lists the new arguments of a retry: `{"description": "Bill for March"}`.
     let scenarios = beats.iter().filter_map(|beat| old_format_scenario(beat.run.as_ref()?));
     let mut rewordings: Vec<Rewording> = scenarios.filter_map(rewording_in).collect();
     rewordings.dedup();
@@ -39,7 +39,8 @@ fn old_format_scenario(run: &RunSpec) -> Option<&Scenario> {
 fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     let Some(scenario) = old_format_scenario(run) else { return };
 
-    // A `drift` would change the arguments of a retry.
+    // An imitation always resends the same request. Its page also presents the key as pinned: either a caption shows
+    // the model's retry, or the strategy is a preset such as `pinned-intent-key`.
     let resends_same_request = *run.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
     let has_retry_caption = captions.len() > 1;
     let imitates_pinned_key =
@@ -48,6 +49,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
         return;
     }
 
+    // If the captions show a reworded retry, borrow a rewording whose first call matches this task.
     let captions_differ = captions.iter().any(|caption| *caption != captions[0]);
     let rewording = if captions_differ {
         rewordings.iter().find(|rewording| rewording.starts_from_args_of(&scenario.task)).cloned()
@@ -57,6 +59,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     let upgraded =
         run.with(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_pinned_key();
 
+    // The page must still show the run that its author saw.
     if upgraded.check().is_ok()
         && let (Ok(before), Ok(after)) = (run.simulate(), upgraded.simulate())
         && before.events() == after.events()

@@ -149,7 +149,7 @@ fn enumerate_runs(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool
         simulator: Simulator::default(),
         sweep: Sweep::default(),
         sums: Odds::default(),
-        events: Vec::new(),
+        last_run: Vec::new(),
         problem: None,
         stop,
     };
@@ -235,8 +235,7 @@ struct Tree<'a> {
     /// Splits the lengths of a delay into ranges with one order of events each.
     sweep: Sweep,
     sums: Odds<Sum>,
-    /// The last run.
-    events: Vec<Event>,
+    last_run: Vec<Event>,
     problem: Option<TooManyEvents>,
     stop: &'a AtomicBool,
 }
@@ -264,9 +263,9 @@ impl Tree<'_> {
             // This adds the pause or the late message to the plan, or updates its length if it is there already.
             delay.write_mean_into(plan);
         }
-        self.events.clear();
+        self.last_run.clear();
         let seed = self.participants.scenario.seed;
-        if let Err(problem) = self.simulator.run_under(self.participants, plan, seed, &mut self.events) {
+        if let Err(problem) = self.simulator.run_under(self.participants, plan, seed, &mut self.last_run) {
             self.problem = Some(problem);
             return;
         }
@@ -277,7 +276,7 @@ impl Tree<'_> {
             // Shortcut 1: choices remain, but the branch is too unlikely to follow, so prune it.
             Some(_) => self.add_leaf(Branch { is_exact: false, ..branch }, probability),
             None => {
-                // Shortcut 2: if the run has two pauses and the plan has one, the simulator has drawn the second.
+                // Shortcut 2: the simulator has drawn a length for every pause that the plan does not list.
                 let has_drawn_pause = self.simulator.jittered_pauses().len() > plan.pauses.len();
                 self.add_leaf(Branch { is_exact: branch.is_exact && !has_drawn_pause, ..branch }, probability);
             }
@@ -287,7 +286,7 @@ impl Tree<'_> {
     fn visit_each_option(&mut self, plan: &mut FaultPlan, branch: Branch, choice: Choice) {
         match choice {
             Choice::LengthOf(pause) => {
-                let source = DelaySource::FirstPause { pause, starts_at: self.events[pause.event_index as usize].at };
+                let source = DelaySource::FirstPause { pause, starts_at: self.last_run[pause.event_index as usize].at };
                 let delay = RandomDelay::new(source, pause.shortest, pause.longest);
                 self.visit(plan, Branch { delay: Some(delay), ..branch });
                 // In that visit, `simulate_and_descend` added the pause to the plan. Other branches must not see it.
@@ -302,7 +301,7 @@ impl Tree<'_> {
         if !leaf.is_exact {
             self.sums.error.add(probability);
         }
-        self.sums.add_run(&self.events, self.participants, probability);
+        self.sums.add_run(&self.last_run, self.participants, probability);
     }
 
     /// The earliest choice in the last run that `branch` has not made yet.
@@ -311,8 +310,8 @@ impl Tree<'_> {
         let pause = if branch.delay.is_none() { self.simulator.jittered_pauses().first().copied() } else { None };
 
         // Choices are made in time order, so an undecided message comes first only if it is sent before the pause.
-        let events_before_pause = pause.map_or(self.events.len(), |pause| pause.event_index as usize);
-        let mut sent = self.events.iter().take(events_before_pause).filter_map(Target::sent_in);
+        let events_before_pause = pause.map_or(self.last_run.len(), |pause| pause.event_index as usize);
+        let mut sent = self.last_run.iter().take(events_before_pause).filter_map(Target::sent_in);
         match sent.find(|&target| !branch.has_decided(target) && can_have_fault(target, self.chances)) {
             Some(target) => Some(Choice::FaultOf(target)),
             None => pause.map(Choice::LengthOf),
@@ -329,13 +328,13 @@ impl Tree<'_> {
         let earlier_call_faults = plan.calls.len();
         let earlier_lookup_faults = plan.lookups.len();
 
-        let chance_of_any_fault: f64 = target.possible_faults(chances).map(|(_, probability)| probability).sum();
+        let chance_of_any_fault: f64 = possible_faults(target, chances).map(|(_, probability)| probability).sum();
         let no_fault = (1.0 - chance_of_any_fault).max(0.0);
         if no_fault > 0.0 {
             self.visit(plan, branch.scaled(no_fault));
         }
 
-        for (kind, probability) in target.possible_faults(chances) {
+        for (kind, probability) in possible_faults(target, chances) {
             self.visit_with_fault(plan, branch.scaled(probability), target, kind);
             // Remove that fault again.
             plan.calls.truncate(earlier_call_faults);
@@ -402,10 +401,15 @@ impl Tree<'_> {
     }
 }
 
+/// The faults whose probability for `target` is above zero, each with its probability.
+fn possible_faults(target: Target, chances: &Chances) -> impl Iterator<Item = (FaultKind, f64)> {
+    chances.likely(target.is_lookup())
+}
+
 fn can_have_fault(target: Target, chances: &Chances) -> bool {
     // With a limit of 4, faults can hit calls 1 to 4 and lookups 1 to 4.
     let is_within_limit = target.number() <= chances.calls;
-    is_within_limit && target.possible_faults(chances).next().is_some()
+    is_within_limit && possible_faults(target, chances).next().is_some()
 }
 
 /// A sum that keeps its rounding error, so that tiny weights are not lost (Neumaier 1974).

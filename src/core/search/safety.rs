@@ -35,7 +35,7 @@ pub use super::extra::Trigger;
 use super::extra::exhaustion::{self, describe_abridged};
 use super::extra::ordinary::{self, OrdinaryCoverage};
 use super::extra::{crash, priority};
-use super::fix::is_wrong;
+use super::fix::is_wrong as is_duplicate_or_false_report;
 use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{FaultPlan, Scenario, Time};
 use crate::sim::TooManyEvents;
@@ -222,13 +222,11 @@ impl ExtraRuns {
     }
 
     pub(super) fn simulate_all(spec: &RunSpec, bounds: &Bounds) -> Self {
-        Self::crashes_and_exhaustion(spec, bounds)
-            .with_ordinary_events(spec, bounds)
-            .with_tests_of_assumptions(spec, bounds)
+        Self::crashes_and_exhaustion(spec, bounds).with_ordinary_events(spec, bounds).with_witnesses(spec, bounds)
     }
 
     /// Adds the policy's assumptions, and runs their witnesses.
-    fn with_tests_of_assumptions(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
+    fn with_witnesses(mut self, spec: &RunSpec, bounds: &Bounds) -> Self {
         self.assumptions = assumption::of(spec);
         for (index, assumption) in self.assumptions.iter().enumerate() {
             for witness in assumption.witnesses() {
@@ -301,7 +299,8 @@ fn worst_of<'a>(runs: impl Iterator<Item = &'a ExtraRun>) -> Option<OutcomeKind>
 /// The failure of the first agent whose outcome is a forbidden duplicate or false report.
 fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Failure> {
     let JudgedRun { trace, outcomes } = run;
-    let mut wrong = trace.agents().zip(outcomes.iter().copied()).filter(|(_, kind)| is_wrong(*kind));
+    let mut wrong =
+        trace.agents().zip(outcomes.iter().copied()).filter(|(_, kind)| is_duplicate_or_false_report(*kind));
     wrong.find_map(|(agent, kind)| {
         let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
         let forbidden = forbid.iter().copied().find(|forbidden_outcome| forbidden_outcome.is(verdict, kind))?;

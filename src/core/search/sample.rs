@@ -139,7 +139,7 @@ fn draw_plan(plan: &mut FaultPlan, chances: &Chances, max_faulty_calls: u32, see
             // A random number from 0 to 1 picks the fault, if any. What is left of that roll picks the delay.
             let random_bits = draw::bits(seed, stream, u64::from(number));
             let roll = draw::share(random_bits);
-            let weighted_faults = target.possible_faults(chances);
+            let weighted_faults = chances.likely(target.is_lookup());
             let Some((kind, delay_roll)) = pick_weighted(weighted_faults, roll) else { continue };
             // Only a fault that makes a message late uses this.
             let late_delivery = match &chances.lateness {

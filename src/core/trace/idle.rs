@@ -23,8 +23,7 @@ impl IdlePeriods {
     pub fn between(instants: impl IntoIterator<Item = Time>) -> Self {
         let mut idle = Self::default();
         for at in instants {
-            // Each instant ends one idle period, and starts the next.
-            idle.until(at);
+            idle.record_activity(at);
         }
         idle
     }
@@ -44,6 +43,11 @@ impl IdlePeriods {
 
     /// Records activity at `at`. Ignored unless it is later than [`IdlePeriods::last`].
     pub fn until(&mut self, at: Time) {
+        self.record_activity(at);
+    }
+
+    /// Ends the current idle period, and starts the next.
+    fn record_activity(&mut self, at: Time) {
         if at <= self.last {
             return;
         }

@@ -80,7 +80,8 @@ fn words(text: &str) -> Filling {
 
 fn vocabulary(task: &Task) -> Placeholders {
     let effect = task.effect();
-    // A service "sends an e-mail", but it does not "charge a charge", so it "creates" or "makes" one.
+    // Most effects use their own verb, as in "sends an e-mail". But "charges a charge" reads badly, so a charge gets
+    // whichever verb suits the sentence.
     let create = if effect.is_charge() { "create".to_owned() } else { effect.infinitive() };
     let creates = if effect.is_charge() { "creates" } else { &*effect.verb };
     let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
@@ -92,8 +93,11 @@ fn vocabulary(task: &Task) -> Placeholders {
         ("noun", words(&short_word(&effect.noun))),
         ("nouns", words(&short_word(&effect.plural))),
         ("a noun", words(&effect.noun_with_article())),
+        // As in: The service creates a second charge.
         ("creates", words(&fit(creates, WORD_COLUMNS, "…"))),
+        // As in: The service sees two keys, so it makes two charges.
         ("makes", words(&fit(makes, WORD_COLUMNS, "…"))),
+        // As in: Create a second charge
         ("Create", words(&capital(&fit(&create, WORD_COLUMNS, "…")))),
         // As in: No e-mail was sent.
         ("made", words(&short_word(effect.made()))),
@@ -196,15 +200,17 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
     let first = format!("\"{}\"", excerpt(&rewording.first, &rewording.retry, WORDING_COLUMNS));
     let retry = format!("\"{}\"", excerpt(&rewording.retry, &rewording.first, WORDING_COLUMNS));
 
-    // If a speaker's own task lacks the reworded argument, the talk adds it and says so.
-    let is_added = **task != Task::default() && !task.args.map().contains_key(&rewording.name);
-    let what_it_rewords = if is_added {
+    // If the task has no text to reword, the talk adds an argument. It mentions that only for a speaker's own task,
+    // because the default payment is not "your tool".
+    let is_argument_added = !task.args.map().contains_key(&rewording.name);
+    let is_speakers_task = **task != Task::default();
+    let what_it_rewords = if is_argument_added && is_speakers_task {
         format!("The talk adds a \"{name}\" to your tool to show this.")
     } else {
         format!("It may reword any free text, such as the \"{name}\".")
     };
     vec![
-        // Like `{{task}}`, with the same ID. If the task has no text to reword, this copy has an added description.
+        // Like `{{task}}`, but it includes any added argument.
         ("task with free text", Filling::Task(task_with_free_text.clone())),
         ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
         ("reworded args", Filling::Args(reworded_args)),
@@ -229,12 +235,13 @@ fn pinned_key(subject: &Subject<'_>) -> Placeholders {
     let material = subject.material_names();
     let preset = &Policy::recipe().strategy;
 
-    // The argument that the model rewords must not be material. By default, that is the longest free text, which the
-    // preset already excludes. If the speaker chose another argument, the strategy needs its own `material` list.
-    let rewords_default_argument = subject.rewording.name == Wordings::free_text_argument(subject.task);
-    let strategy = if rewords_default_argument {
+    // The pinned key must accept the talk's reworded call as a retry. The preset lets a retry reword one argument: the
+    // task's longest free text, such as an e-mail's body. It treats every other argument as material.
+    let preset_allows_rewording = subject.rewording.name == Wordings::free_text_argument(subject.task);
+    let strategy = if preset_allows_rewording {
         json!(preset.name)
     } else {
+        // The speaker rewords another argument, such as the e-mail's title. `material` leaves that argument out.
         json!({
             "name": preset.name, "key": "pinned", "material": material,
             "onRefused": preset.on_refused, "onExhausted": preset.on_exhausted,
@@ -283,6 +290,7 @@ fn short_id(id: &Name) -> String {
 /// Both charges have the same arguments. But if a speaker's task has its ID in an argument, as in
 /// `"order": "order-7"`, the arguments of its two operations differ. Two sentences depend on which case applies.
 fn operations(subject: &Subject<'_>) -> Placeholders {
+    let Subject { task_with_free_text: first_task, second_task, .. } = subject;
     let job = if *subject.task == Task::default() { "invoice" } else { "operation" };
 
     // The talk shows that a reworded retry changes a hashed key. `why_not_hash_less` is the presenter's answer to the
@@ -302,15 +310,14 @@ fn operations(subject: &Subject<'_>) -> Placeholders {
         ("job", words(job)),
         ("two operations", words(&two_operations)),
         ("why not hash less", words(why_not_hash_less)),
-        ("operation ID", words(&short_id(&subject.task_with_free_text.id))),
-        ("second ID", words(&short_id(&subject.second_task.id))),
-        // The lesson's other name for `{{task with free text}}`.
-        ("operation", Filling::Task(subject.task_with_free_text.clone())),
-        ("second operation", Filling::Task(subject.second_task.clone())),
+        ("operation ID", words(&short_id(&first_task.id))),
+        ("second ID", words(&short_id(&second_task.id))),
+        ("operation", Filling::Task(first_task.clone())),
+        ("second operation", Filling::Task(second_task.clone())),
     ]
 }
 
-/// The task with another value for an argument that matters, such as the amount.
+/// The words and arguments for a retry that changes a material argument, such as the amount.
 ///
 /// The words complete sentences such as "If the {{material field}} changes, ask a person."
 fn material_change(subject: &Subject<'_>) -> Placeholders {
@@ -350,7 +357,8 @@ fn field_in_words(name: &str) -> String {
     }
 }
 
-/// The placeholders in a lesson file that a user copied from an earlier release. It is always about the default task.
+/// The placeholders in a lesson file that a user copied from an earlier release. Such a copy is always about the
+/// default task.
 pub(super) fn of_earlier_releases() -> Placeholders {
     vec![
         // This step is written out, because it names the ID of the default task.

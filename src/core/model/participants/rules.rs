@@ -19,8 +19,8 @@ pub(crate) struct RunRules<'a> {
     args: Vec<(TaskId, Args)>,
     /// Whether any agent sends the *intent key*, a hash of the operation ID and the call, without pinning it.
     ///
-    /// The simulator normally uses the intent key as the value of a pinned key too. If this flag is set, pinned keys
-    /// get another value. Otherwise two agents would share a key by accident, which would hide their duplicate.
+    /// Such an agent must not share its key with an agent that pins one, because that would hide their duplicate. A
+    /// simulated pinned key normally equals the intent key, so it gets another value if this flag is set.
     pub(crate) has_unpinned_intent_key: bool,
     /// Every response is lost.
     pub(crate) loses_responses: bool,
@@ -38,7 +38,7 @@ pub(crate) struct RunRules<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgentRules<'a> {
     pub(crate) key: &'a KeySource,
-    /// The crash of the circumstance `agent-restarts`, if the strategy's `crash` field is taken by another crash.
+    /// A strategy has room for only one crash. If the circumstance `agent-restarts` adds a second, it is stored here.
     pub(crate) additional_restart: Option<&'a Crash>,
     args: AttemptArgs,
 }

@@ -2,6 +2,15 @@
 //!
 //! Several of them compute the *intent key*, which is made of the operation ID, the tool and a hash of the arguments:
 //! `task-42:create_charge:d92921d3b53e`.
+//!
+//! Four kinds of key are easy to confuse, because each stays the same if a retry repeats its call exactly:
+//!
+//! | [`KeySource`] | A reworded retry sends | Another operation with equal arguments gets |
+//! |---|---|---|
+//! | `Pinned` | The saved key and the saved arguments | Its own key |
+//! | `Hashed` | A new key | The same key |
+//! | `HashedWithId` | A new key | Its own key |
+//! | `PerIntent` | Unspecified, unless the strategy says more | Its own key |
 
 use serde::{Deserialize, Serialize};
 

@@ -40,8 +40,8 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
     };
     changes.extend(timeout_change);
 
-    // After an "unknown", a person may look in the ledger while a request is still in flight, find nothing, and have
-    // the operation run again. So the person has to wait for the changed client's slowest request.
+    // A person who settles an "unknown" must wait for the changed client's slowest request. Otherwise the person may
+    // find nothing in the ledger while that request is in flight, and have the operation run again.
     let person_checks_ledger = spec.person_waits().is_some();
     if person_checks_ledger {
         let changed_spec = with_changes(spec, &changes);
@@ -54,9 +54,8 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
 pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe_for_this_run(spec);
 
-    // A scenario can make the client's retry change the amount, say from $49 to $99. Tell that client to keep its
-    // arguments, because a pinned key is not enough. If the first call cannot connect, nothing was charged, so the
-    // record lets the operation start afresh with new arguments. The customer would then pay $99.
+    // A retry must keep its material arguments, even with a pinned key. Suppose that a call for $49 cannot connect, and
+    // the retry asks for $99. Nothing was charged, so the record accepts the new amount, and the customer pays $99.
     changes.extend(without_no_ops(spec, vec![ClientChange::KeepArguments]));
 
     // So far, the person's wait covers the delays of this run. It has to cover the delays that `explore` tries.

@@ -33,8 +33,8 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
-    // No estimate is needed if the search is affordable even with the longest possible run. A late message arrives in a
-    // gap between two events, and at worst both ends of every gap are critical.
+    // Try the worst case first, because it needs no simulation. A run has at most `EVENTS_MAX` events. Each event gives
+    // up to two critical delays: the late message arrives just before it, or just after it.
     let most_critical_delays = 2 * u64::from(EVENTS_MAX);
     plans_at_most(participants, bounds, most_critical_delays) <= Bounds::PLANS_MAX
         || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
@@ -66,8 +66,8 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     // A run that exceeds the event limit fails, but its events up to that limit still give its length.
     Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
 
-    // As a rule of thumb, there is one critical delay for every four events. If that is too low, the other estimates
-    // raise the result.
+    // As a rule of thumb, there is one critical delay for every four events. A low guess is acceptable, because
+    // `estimate_from_first_call` goes on to count them.
     let critical_delays = (events.len() as u64 / 4).max(1);
     plans_at_most(participants, bounds, critical_delays)
 }
@@ -115,12 +115,13 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     let mut highest: u64 = 0;
     every_plan_while(participants, &first_fault, |_, _, events| {
         let event_count = events.len() as u64;
-        // The critical delays of this run are never counted, so make a cautious guess: one for every event.
+        // No later estimate corrects this guess, so it is higher than the rule of thumb: one delay for every event.
         let critical_delays = event_count;
-        // `first_fault` covers only call 1 and backoff 1, so scale up to the other calls and backoffs.
+        // This run has its first fault on call 1, but the real search can put that fault on any call. The real search
+        // also varies more pauses than the first. Multiply by both.
         let plans = plans_at_most(participants, &other_faults, critical_delays)
             .saturating_mul(bounds.calls.into())
-            .saturating_mul(factor_for_later_backoffs(participants.scenario, bounds, events));
+            .saturating_mul(factor_for_later_pauses(participants.scenario, bounds, events));
         let weighted_by_run_length = plans.saturating_mul(event_count) / EVENTS_PER_TYPICAL_RUN;
         highest = highest.max(weighted_by_run_length);
         ControlFlow::Continue(())
@@ -128,15 +129,15 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
-/// The rule of thumb for jitter: after the first backoff, each backoff that the search varies doubles the plans.
-fn factor_for_later_backoffs(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
+/// The rule of thumb for jitter: after the first pause, each pause that the search varies doubles the plans.
+fn factor_for_later_pauses(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
     if !scenario.has_jitter() {
         return 1;
     }
-    let backoffs =
+    let pauses =
         events.iter().filter(|event| matches!(event.what, EventKind::Paused { .. } | EventKind::Resending { .. }));
-    let searched_backoffs = bounds.pauses.min(u32::try_from(backoffs.count()).unwrap_or(u32::MAX));
-    2_u64.saturating_pow(searched_backoffs.saturating_sub(1))
+    let searched_pauses = bounds.pauses.min(u32::try_from(pauses.count()).unwrap_or(u32::MAX));
+    2_u64.saturating_pow(searched_pauses.saturating_sub(1))
 }
 
 /// [`Bounds::at_most`] for the calls and lookups that these agents can make.

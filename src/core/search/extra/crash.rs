@@ -68,14 +68,14 @@ fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     // Each agent crashes alone.
     let mut cases: Vec<_> = spec.agents().map(|agent| (agent, CrashScope::OneAgent)).collect();
 
-    // The circumstance `agent-restarts` can add a restart for all agents that share the first agent's strategy.
-    // Suppose that two workers share it, both restart at 60 s, and worker 2 charges at 1 s:
+    // Agents that restart together must also crash together. The circumstance `agent-restarts` can restart all agents
+    // that share a strategy, and an agent with its own copy misses that restart.
+    //
+    // Suppose that two workers restart at 60 s, and that worker 2 charges at 1 s:
     //
     //   Scope            Worker 2 has          Worker 2 goes down at
     //   OneAgent         its own copy          1 s
     //   SharedStrategy   the shared strategy   1 s and 60 s
-    //
-    // Only the second row tests the crash together with the restart, so add that case.
     let restarted_agents: Vec<AgentId> = spec.agents().filter(|agent| has_additional_restart(spec, *agent)).collect();
     let restart_is_shared = restarted_agents.len() > 1;
     if restart_is_shared {

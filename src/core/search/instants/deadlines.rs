@@ -86,8 +86,8 @@ pub(super) fn collect_times(
                     }
                 }
             }
-            // A pause can outlast its backoff: the backoff ends at 31 s, but the client waits until its lookup is due
-            // at 60 s. The event states only 60 s, so compute the end of the backoff.
+            // The event states only when the whole wait ends, so add the end of the backoff. The two can differ: the
+            // backoff ends at 31 s, but the client waits on until its lookup is due at 60 s.
             EventKind::Paused { .. } => {
                 add_time(at + strategy.backoff.pause(attempts.saturating_sub(1), shortest_jitter));
             }
@@ -135,7 +135,7 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
 ///
 /// 1. The harness stops waiting for the result of an earlier attempt.
 /// 2. After that wait, the harness has had time to resend the request.
-/// 3. The key's lifetime ends, so the harness may no longer resend it.
+/// 3. The key's lifetime ends, so the harness must stop resending it.
 ///
 /// `start` is a time at which an agent starts, restarts or makes an attempt. Not every such time sets every deadline,
 /// but a needless time is harmless.

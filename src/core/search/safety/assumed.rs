@@ -1,14 +1,18 @@
 //! `explore` has checked a retry policy. Which of the policy's assumptions should the report blame?
 //!
-//! For example, a hashed key assumes that every retry has the same arguments. The check tests that with a *witness*: a
-//! run in which the assumption is false, here because the retry is reworded. That run charges twice, so the report
-//! blames the assumption: "It wrongly assumes that …".
+//! An *assumption* is a condition for the policy's safety. A *witness* is a run that makes one assumption false. The
+//! check runs the witnesses, except for far-fetched ones, and each assumption ends up in one of two groups:
 //!
-//! The check does not run a far-fetched witness, such as a retry that arrives a day late. An assumption without a
-//! harmful run is not blamed, but *relied on*. The verdict states it: "Safe, if every retry arrives within 24 h."
+//! | Assumption | Its witness | Group | The report says |
+//! |---|---|---|---|
+//! | A hashed key never changes. | A reworded retry charges twice. | *Blamed* | "It wrongly assumes that …" |
+//! | Every retry arrives within 24 h. | Far-fetched, so not run | *Relied on* | "Safe, if …" |
+//!
+//! One assumption is special. `RequestsAccepted` is listed only if it is already known to be false: the service rejects
+//! every request, as when a required key is missing. Such a client does no harm, but it never works.
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
-//! `forbid` lists the outcomes that fail the check, such as a duplicate.
+//! `forbid` lists the outcomes that fail the check, such as a duplicate. A [`Failure`] is a run that fails the check.
 
 use std::collections::BTreeSet;
 
@@ -41,7 +45,7 @@ pub fn harm_of(failure: &Failure) -> &'static str {
 /// The assumptions of a policy, grouped by what its check has found.
 #[derive(Clone, Debug, Default)]
 pub struct Assumptions {
-    /// Those that the report blames, beginning with the cause of the shown failure. Empty if the check passes.
+    /// Those that the report blames, beginning with the cause of its counterexample. Empty if the check passes.
     pub failed: Vec<FailedAssumption>,
     /// All others. The policy is safe only while they hold.
     pub relied_on: Vec<Assumption>,
@@ -52,7 +56,7 @@ pub struct Assumptions {
 pub struct FailedAssumption {
     /// The assumption.
     pub assumption: Assumption,
-    /// The run that shows the harm.
+    /// An example of the harm.
     pub failure: Failure,
 }
 
@@ -62,16 +66,16 @@ impl Assumptions {
         wrongly_assumed(self.failed.iter().map(|failed| &failed.assumption))
     }
 
-    /// A sentence that recommends `pinned-key`, if the policy reuses its key but does not save the first arguments.
-    /// Such a policy is safe only while no retry changes them.
+    /// A sentence that recommends `pinned-key`, after the verdict "Safe, if …". An unsafe policy gets a fix instead.
+    ///
+    /// The sentence is for the key `per-intent`. That key can pass the check, but relies on unchanged arguments.
     pub fn alternative(&self) -> Option<String> {
         self.relied_on.iter().any(Assumption::is_fixed_by_pinned_key).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
     }
 
-    /// Whether the service rejects every request even without a fault, as when a required key is missing.
+    /// Whether the service rejects every request, even without a fault.
     pub fn never_works(&self) -> bool {
-        // Only a policy whose requests are all rejected has the assumption `RequestsAccepted`. Search both lists,
-        // because a check that forbids only duplicates does not blame that assumption.
+        // Search both groups, because a check that forbids only duplicates does not blame this assumption.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
     }
@@ -80,8 +84,11 @@ impl Assumptions {
 impl ExtraRuns {
     /// Divides the policy's assumptions into those that are blamed and those that are relied on.
     ///
-    /// `shown_failure` is the harmful run that the report shows. If there is none, the check has passed, and nothing is
-    /// blamed. `file_spec` is the user's scenario file, with the fault that the file states.
+    /// An assumption is blamed if it explains a failure. Failures come from three sources, in the report's order:
+    ///
+    /// 1. `shown_failure`, the report's counterexample. If it is `None`, the check has passed, and nothing is blamed.
+    /// 2. `file_spec`, the user's scenario file, when run with the fault that the file names.
+    /// 3. The assumption's own witnesses.
     pub(crate) fn judge_assumptions(
         &self,
         file_spec: &RunSpec,
@@ -92,31 +99,33 @@ impl ExtraRuns {
             return Assumptions { failed: Vec::new(), relied_on: self.assumptions.clone() };
         };
 
-        // The user's file may go wrong under its own fault too, and for other reasons than the shown failure.
-        let file_failure = failure_under_stated_fault(file_spec, forbid);
+        let shown_causes = self.causes_of(shown_failure);
+        let file_failure = failure_of_file(file_spec, forbid);
         let file_causes = file_failure.as_ref().map(|failure| self.causes_of(failure)).unwrap_or_default();
 
-        // Each blamed assumption comes with one run as evidence. The best evidence is the user's own file. The next
-        // best is a witness, which was built for this one assumption.
-        let best_evidence = |index: usize| {
-            if let Some(file_failure) = &file_failure
-                && file_causes.iter().any(|cause| cause.index == index)
-            {
-                return file_failure.clone();
-            }
-            self.failing_witness(index, forbid).unwrap_or_else(|| shown_failure.clone())
-        };
-
-        // First blame the assumptions that explain the shown failure, and then those that explain the file's failure.
+        // Sources 1 and 2. An assumption that explains both failures is listed once.
         let mut judged = Assumptions::default();
         let mut blamed_indices = BTreeSet::new();
-        for Cause { index, assumption } in self.causes_of(shown_failure).iter().chain(&file_causes) {
-            if blamed_indices.insert(*index) {
-                judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure: best_evidence(*index) });
+        for Cause { index, assumption } in shown_causes.iter().chain(&file_causes) {
+            if !blamed_indices.insert(*index) {
+                continue;
             }
+
+            // Choose the run that illustrates this assumption best.
+            let explains_file_failure = file_causes.iter().any(|cause| cause.index == *index);
+            let example = if explains_file_failure && let Some(file_failure) = &file_failure {
+                // The user asked about this very run.
+                file_failure.clone()
+            } else if let Some(witness) = self.failing_witness(*index, forbid) {
+                // A witness was built for this one assumption, whereas the shown failure may break several.
+                witness
+            } else {
+                shown_failure.clone()
+            };
+            judged.failed.push(FailedAssumption { assumption: assumption.clone(), failure: example });
         }
 
-        // Any other assumption is blamed only if one of its witnesses does harm.
+        // Source 3. Each remaining assumption is blamed only if one of its witnesses fails.
         for (index, assumption) in self.assumptions.iter().cloned().enumerate() {
             if blamed_indices.contains(&index) {
                 continue;
@@ -135,29 +144,29 @@ impl ExtraRuns {
         cause::causes_of_harm(&run, failure.counterexample.kind, &self.assumptions)
     }
 
-    /// A witness that fails for the same reason as the run under the file's fault.
+    /// A witness that fails for the same reason as the user's file does with the fault that it names.
     pub(in crate::search) fn witness_for_stated_fault(
         &self,
         file_spec: &RunSpec,
         forbid: &[Forbid],
     ) -> Option<Failure> {
-        let causes = self.causes_of(&failure_under_stated_fault(file_spec, forbid)?);
+        let causes = self.causes_of(&failure_of_file(file_spec, forbid)?);
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
     /// A failure if the service rejects every request of this client.
     ///
-    /// The search finds no duplicate for such a client, because nothing ever takes effect. That must not count as safe.
+    /// The client fails only the full check, which forbids both duplicates and false successes. A user who forbids less
+    /// is asking about specific outcomes, and not whether the client works.
     pub(crate) fn failure_if_always_rejected(&self, forbid: &[Forbid]) -> Option<Failure> {
-        // By default, a check forbids duplicates and false successes. A user who forbids less is asking about specific
-        // outcomes, and not whether the client is safe in general.
-        if !Forbid::USUAL.iter().all(|usual| forbid.contains(usual)) {
+        let is_full_check = Forbid::USUAL.iter().all(|usual| forbid.contains(usual));
+        if !is_full_check {
             return None;
         }
         let assumption = self.assumptions.iter().find(|one| one.kind == AssumptionKind::RequestsAccepted)?;
-        let run = assumption.breaking_run()?.simulate().ok()?;
-        let counterexample = Counterexample::of_run(&run, Forbid::Missing, run.worst());
-        Some(Failure::new(Trigger::Witness, counterexample, run.spec()))
+        let witness = assumption.breaking_run()?.simulate().ok()?;
+        let counterexample = Counterexample::of_run(&witness, Forbid::Missing, witness.worst());
+        Some(Failure::new(Trigger::Witness, counterexample, witness.spec()))
     }
 
     /// The first witness of the assumption with this index that fails the check.
@@ -174,8 +183,8 @@ impl ExtraRuns {
     }
 }
 
-/// The run of the file as it is, if that has a fault and ends in a forbidden outcome.
-fn failure_under_stated_fault(file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
+/// Runs the user's file with the fault that it names. `None` if the file names no fault, or if the run passes.
+fn failure_of_file(file_spec: &RunSpec, forbid: &[Forbid]) -> Option<Failure> {
     if file_spec.base_scenario().fault.plan.is_empty() {
         return None;
     }

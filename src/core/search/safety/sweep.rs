@@ -21,13 +21,13 @@ use crate::trace::OutcomeKind;
 
 /// Checks for a duplicate or any false report. Each simulated plan is added to `progress`.
 pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress: &AtomicU64) -> SweepResult {
-    // The search polls this once for each plan.
-    let should_stop = || {
+    // The search calls this once for each plan.
+    let count_plan_and_poll_stop = || {
         progress.fetch_add(1, Ordering::Relaxed);
         stop.load(Ordering::Relaxed)
     };
-    // Of several failures, the user is shown the one with the lowest rank. A failure that the client can prevent ranks
-    // lowest. After that, the more harmful failure ranks lower.
+    // Of several failures, the user is shown the one with the lowest rank. The ranking prefers a failure that the
+    // client can prevent, and then the more harmful failure.
     let rank_failure = |plan: &FaultPlan, outcome| Rank::of(spec.settings(), plan, outcome);
     let continue_after_failures = fix::Until::End;
 
@@ -36,7 +36,7 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
         bounds,
         is_duplicate_or_false_report,
         continue_after_failures,
-        should_stop,
+        count_plan_and_poll_stop,
         rank_failure,
     );
     if !stop.load(Ordering::Relaxed) {

@@ -43,7 +43,7 @@ pub(crate) fn passing_safety_check(
 
 /// Round 2: the agent crashes, every attempt fails (*exhaustion*), or one of the variant's assumptions is false.
 fn simulate_extra_runs(variant: &RunSpec, bounds: &Bounds) -> ExtraRuns {
-    let mut extra = ExtraRuns::crashes_and_exhaustion(variant, bounds).with_tests_of_assumptions(variant, bounds);
+    let mut extra = ExtraRuns::crashes_and_exhaustion(variant, bounds).with_witnesses(variant, bounds);
 
     // A run's `trigger` is its category. The main tests of assumptions, such as a reworded retry, each have their own
     // category, and `Trigger::Witness` is the catch-all for the rest. It includes tests that no variant can influence,

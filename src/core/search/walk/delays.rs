@@ -81,9 +81,10 @@ impl Walk<'_> {
             None => last_report.at + horizon,
         };
 
-        // After an "unknown", a person may wait 2 h, find no charge, and have the operation run again. That rerun ends
-        // in a new last report. A limit that counts from the last report would thus outlast any wait, and no wait could
-        // pass the check. So with a person, no message is more than one horizon late.
+        // If a person takes part, a message is at most one horizon late, counted from the start of its delay.
+        //
+        // The last report is no fair limit then. After an "unknown", the person may wait 2 h and have the operation run
+        // again, which moves the last report by 2 h too. However long the person waited, a request could arrive later.
         if self.participants.can_person_decide() {
             return Some(latest.min(start_of_delay + horizon));
         }

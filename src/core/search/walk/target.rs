@@ -3,7 +3,6 @@
 use crate::model::fault::{Call, FaultPlan, MessageDelivery};
 use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
-use crate::search::chances::Chances;
 use crate::trace::{Event, EventKind, Message, MessageId, Payload};
 
 /// A call or a lookup with its number. Calls and lookups are numbered separately, from 1 in sending order.
@@ -46,11 +45,6 @@ impl Target {
 
     pub(in crate::search) const fn is_lookup(self) -> bool {
         matches!(self, Self::Lookup(_))
-    }
-
-    /// The faults whose probability for this target is above zero, each with its probability.
-    pub(in crate::search) fn possible_faults(self, chances: &Chances) -> impl Iterator<Item = (FaultKind, f64)> {
-        chances.likely(self.is_lookup())
     }
 
     pub(super) fn has_fault_in(self, plan: &FaultPlan) -> bool {

@@ -25,14 +25,13 @@ pub(super) fn treat_rewording_as_retry(parts: &mut Parts) {
     if let Some(rewording) = parts.rewording() {
         wording_arguments.extend(rewording.retry_arguments().keys().cloned());
     }
-    // A material change normally makes the harness ask a person. But after a failure that proves that nothing was
-    // charged, the harness sends the changed call under a new key. An SDK that resends can make that proof false:
+
+    // A client whose SDK resends requests needs this fix even if the scenario states no rewording. The harness gives a
+    // material change a new key if it believes that nothing was charged, and the SDK can mislead it:
     //
     // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
     // 2. The harness sees only "cannot connect", and concludes that nothing was charged.
     // 3. The model rewords a material description. The call gets a new key, and charges again.
-    //
-    // So a client with such an SDK needs this fix even if the scenario states no rewording.
     let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
     if has_sdk {
         wording_arguments.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
@@ -60,7 +59,7 @@ pub(super) fn keep_arguments(parts: &mut Parts) {
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
         if drift.args.is_empty() {
-            // There is nothing to fix. Any edit to the spec, even removing this drift, would show the user this advice.
+            // A fix is proposed whenever it edits the spec. This drift changes no argument, so leave it in place.
             continue;
         }
         drift.args.retain(|name, new_value| !tasks.iter().any(|task| changes_operation(task, name, new_value)));

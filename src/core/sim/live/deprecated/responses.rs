@@ -48,7 +48,7 @@ impl Live {
         let effects = match counted_effects {
             Some(count) => Effects::Known(count),
             None if caller_counts_effects => Effects::CountFailed,
-            None => self.infer_effects(call, outcome),
+            None => self.infer_effects_or_mark_unknown(call, outcome),
         };
 
         if let Effects::Known(count) = effects {
@@ -68,7 +68,7 @@ impl Live {
         if caller_counts_effects && let Some(reason) = self.reason_for_late_effect(call, effects, outcome) {
             self.heuristics.add_candidate(Candidate { request, call, reason });
         }
-        // If the count grows while no request is suspected, the request that was answered last gets the effect.
+        // If the count grows while there is no candidate, the request that was answered last gets the effect.
         self.heuristics.set_fallback(request, call);
 
         let charge = self.charge_for_response(call, effects, outcome);
@@ -77,7 +77,7 @@ impl Live {
     }
 
     /// The number of new effects, judged by the response alone. If that is in doubt, the verdict becomes unknown.
-    fn infer_effects(&mut self, call: u32, outcome: UpstreamOutcome) -> Effects {
+    fn infer_effects_or_mark_unknown(&mut self, call: u32, outcome: UpstreamOutcome) -> Effects {
         let doubt = if !outcome.is_success() {
             // A known limit: `Replayed` also ends up here, although that request has not failed. `served` still counts
             // the earlier effect that the replay proves, but the verdict is unknown.
