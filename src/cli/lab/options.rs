@@ -389,11 +389,12 @@ impl LabOptions {
         Ok(options)
     }
 
-    /// Tells the lab whether the user typed `--contract keyed`, although that is also the default.
+    /// Whether the user typed `--contract keyed`, or only got that contract by default.
     ///
-    /// The mock of `--any-path` normally accepts the `--key` field as an idempotency key. It makes an exception if the
-    /// field is named like a business ID, such as `order_id`. Every retry repeats its order's ID, so even a client that
-    /// sends no key would pass. Typing `--contract keyed` makes the mock accept such a field too.
+    /// The difference matters to the mock of `--any-path`, if `--key` names a business ID such as `order_id`:
+    ///
+    /// - `Keyed`: the mock accepts the ID as an idempotency key.
+    /// - `Omitted`: it does not. Every retry repeats its order's ID, so even a client that sends no key would pass.
     fn contract_choice(&self) -> ContractChoice {
         match &self.contract {
             None if self.scenario.is_none() => ContractChoice::Omitted,

@@ -69,8 +69,8 @@ impl<'a> Part<'a> {
         let content_start = [blank_line_end(b"\n\r\n"), blank_line_end(b"\n\n")].into_iter().flatten().min()?;
         let (head, content) = piece.split_at(content_start);
 
-        // The line ending before the next delimiter is not content. If the sender uses bare line feeds, as the first
-        // delimiter's line shows, a carriage return before that line feed is content: `tea\r\n` holds `tea\r`.
+        // Remove the line ending before the next delimiter. The first delimiter's line shows which ending the sender
+        // uses. `tea\r\n` becomes `tea` if the sender uses `\r\n`, and `tea\r` if the sender uses `\n`.
         let delimiter_line = piece.split_inclusive(|byte| *byte == b'\n').next()?;
         let has_crlf = delimiter_line.ends_with(b"\r\n") && content.ends_with(b"\r\n");
         let line_ending: &[u8] = if has_crlf { b"\r\n" } else { b"\n" };

@@ -25,7 +25,7 @@ use crate::evidence::{Fingerprint, fields};
 /// Bounds the memory that one response takes.
 const FIELDS_MAX: usize = 5_000;
 const NAME_CHARS_MAX: usize = 64;
-/// How many separate operations the probe needs to find the distinguishing fields. With only two operations, a clock
+/// How many separate orders the probe needs to find the distinguishing fields. With only two orders, a clock
 /// that happened to tick between them would look like an order number.
 pub(super) const OPERATIONS_TO_LEARN_FROM: usize = 3;
 
@@ -95,7 +95,7 @@ impl Fields {
     }
 }
 
-/// Whether two responses describe the same result.
+/// Whether two responses describe the same order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Relation {
     Same,
@@ -106,11 +106,11 @@ pub(super) enum Relation {
 /// The roles of the fields in one service's responses.
 #[derive(Debug, Default)]
 pub(super) struct Comparison {
-    /// The paths of the fields that change with each operation, and stay the same on a retry.
+    /// The paths of the fields that change with each order, and stay the same on a retry.
     distinguishing: BTreeSet<String>,
     /// The paths of the fields that change on a retry.
     changed_by_retry: BTreeSet<String>,
-    /// Whether the object id differs between separate operations.
+    /// Whether the object id differs between separate orders.
     has_unique_object_ids: bool,
     /// Whether the object id identifies only the response, so that a new id does not show a new order.
     object_id_is_per_response: bool,
@@ -128,7 +128,7 @@ impl Comparison {
             }
         }
 
-        // Any other field is distinguishing if every new operation changes it.
+        // Any other field is distinguishing if every new order changes it.
         let mut distinguishing = BTreeSet::new();
         if separate.len() >= OPERATIONS_TO_LEARN_FROM {
             for path in separate[0].fields.paths() {
@@ -143,14 +143,14 @@ impl Comparison {
             separate.len() > 1 && neighbours(separate).all(|(one, next)| one.has_different_object_id(next));
         let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.has_different_object_id(next));
 
-        // Suppose that a retry keeps `order_number` 7, but its object id changes from `/receipts/a` to `/receipts/b`.
-        // The order is the same, so that id names only the response. This reasoning needs a distinguishing field.
-        // Without one, the new object id may well belong to a second order.
+        // An object id names only the response if a retry changes the id, but keeps a distinguishing field. For
+        // example, `/receipts/a` becomes `/receipts/b`, while `order_number` stays 7. Without a distinguishing field,
+        // the new object id may well belong to a second order.
         let object_id_is_per_response = retry_changes_object_id && !distinguishing.is_empty();
         Self { distinguishing, changed_by_retry, has_unique_object_ids, object_id_is_per_response }
     }
 
-    /// Whether each operation gets an object id of its own.
+    /// Whether each order gets an object id of its own.
     pub(super) const fn has_unique_object_ids(&self) -> bool {
         self.has_unique_object_ids
     }
@@ -159,7 +159,7 @@ impl Comparison {
         self.has_unique_object_ids || !self.distinguishing.is_empty()
     }
 
-    /// Whether two responses describe the same result.
+    /// Whether two responses describe the same order.
     pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
         // `{"id": 7}` and `{"id": 8}` are two orders. The exception is a service that nests the order, as in
         // `{"id": "msg_2", "order": {"id": 7}}`, because its top-level `id` may name only the message.

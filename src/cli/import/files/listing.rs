@@ -37,7 +37,8 @@ pub(super) struct Listing {
 impl Listing {
     pub(super) fn add_argument(&mut self, path: &Path) {
         if path.as_os_str() == "-" || !path.is_dir() {
-            self.add_file(path).is_argument = true;
+            let file = self.add_file(path);
+            file.is_argument = true;
             return;
         }
 
@@ -90,10 +91,13 @@ impl Listing {
     }
 }
 
-/// An entry that cannot be inspected counts too, so that reading it reports the error. A broken link does not.
+/// A log that the user has no permission to inspect is still listed, so that the attempt to read it reports an error.
 fn is_file_or_inaccessible(path: &Path) -> bool {
-    // `exists` is also false if permission is denied.
-    path.is_file() || (!path.exists() && !path.is_symlink())
+    if path.is_file() {
+        return true;
+    }
+    // The path was just found in its directory. If it seems not to exist, it is either inaccessible or a broken link.
+    !path.exists() && !path.is_symlink()
 }
 
 fn starts_like_json(path: &Path) -> bool {

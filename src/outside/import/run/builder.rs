@@ -14,7 +14,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use retryscope_core::model::{AgentId, ArgsId, Scenario, TaskId, Text, Time, key};
+use retryscope_core::model::key::canonical as canonical_json;
+use retryscope_core::model::{AgentId, ArgsId, Scenario, TaskId, Text, Time};
 use retryscope_core::trace::observed::Observed;
 use retryscope_core::trace::{
     ChargeId, Delivery as MessageFate, Event, EventKind, Key, Message, MessageId, Payload, Recorder as _, Response,
@@ -23,7 +24,7 @@ use retryscope_core::trace::{
 
 use super::{ONE_WAY_MIN_NS, ROUND_TRIP_MIN_NS, ReceivedResponse, received_response, refusal, scenario_args};
 use crate::import::input::time::MILLISECOND_NS;
-use crate::import::task::{self, Call, Outcome, Task};
+use crate::import::task::{Call, Delivery, Key as LoggedKey, Outcome, Task};
 
 /// `source` names the file, and `scenario` is the one that explains the task.
 pub(in crate::import) fn trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
@@ -106,13 +107,43 @@ fn saturating_u32(index: usize) -> u32 {
     u32::try_from(index).unwrap_or(u32::MAX)
 }
 
-fn no_later_than(at: u64, limit: Option<u64>) -> u64 {
-    at.min(limit.unwrap_or(at))
+/// The times of one delivery, corrected so that the service works between the client's sending and receiving.
+///
+/// The two sides have separate clocks. In this example, the service's clock is ahead:
+///
+/// | | Client sends | Request arrives | Effect | Service responds | Client receives |
+/// |---|---|---|---|---|---|
+/// | Logged | 0 | 40 | 60 | 70 | 50 |
+/// | Corrected | 0 | 40 | 50 | 50 | 50 |
+struct CorrectedTimes {
+    arrived_at: u64,
+    responded_at: Option<u64>,
+    effect_times: Vec<u64>,
+}
+
+impl CorrectedTimes {
+    fn new(logged: &Delivery, client_sent_at: u64, client_received_at: Option<u64>) -> Self {
+        let arrived_at = clamp(logged.arrived_at, client_sent_at + ONE_WAY_MIN_NS, client_received_at);
+        let responded_at =
+            logged.responded_at.or(client_received_at).map(|at| clamp(at, arrived_at, client_received_at));
+
+        let effect_times = logged.effect_times.iter().map(|&logged_effect_at| match logged.responded_at {
+            // The service responded first and acted later, so the response does not limit this effect's time.
+            Some(logged_response_at) if logged_response_at < logged_effect_at => logged_effect_at.max(arrived_at),
+            _ => clamp(logged_effect_at, arrived_at, responded_at),
+        });
+        Self { arrived_at, responded_at, effect_times: effect_times.collect() }
+    }
+}
+
+/// Moves a time between two limits. If the limits conflict, `earliest` wins.
+fn clamp(at: u64, earliest: u64, latest: Option<u64>) -> u64 {
+    at.min(latest.unwrap_or(u64::MAX)).max(earliest)
 }
 
 impl<'a> TraceBuilder<'a> {
     fn new(task: &'a Task, scenario: Scenario) -> Self {
-        let mut known_args = BTreeMap::from([(key::canonical(&scenario.task.args.to_value()), ArgsId::default())]);
+        let mut known_args = BTreeMap::from([(canonical_json(&scenario.task.args.to_value()), ArgsId::default())]);
         let mut known_keys = BTreeMap::new();
         let mut trace = Trace::new(Arc::new(scenario));
 
@@ -125,17 +156,17 @@ impl<'a> TraceBuilder<'a> {
             }
             let mut assign_id = |key: &str| Key::Given(trace.learn_key(Text::new(key)));
             let key = match &call.key {
-                task::Key::Absent => None,
+                LoggedKey::Absent => None,
                 // Two keys that the log hides may differ, so each gets an id of its own.
-                task::Key::Unknown => Some(assign_id("[not known]")),
-                task::Key::Known(key) => Some(*known_keys.entry(key).or_insert_with(|| assign_id(key))),
+                LoggedKey::Unknown => Some(assign_id("[not known]")),
+                LoggedKey::Known(key) => Some(*known_keys.entry(key).or_insert_with(|| assign_id(key))),
             };
             let args = scenario_args(call.argument_map());
             // A call without logged arguments is shown with those of the task, which have the default id.
             let args = if args.map().is_empty() {
                 ArgsId::default()
             } else {
-                *known_args.entry(key::canonical(&args.to_value())).or_insert_with(|| trace.learn_args(args))
+                *known_args.entry(canonical_json(&args.to_value())).or_insert_with(|| trace.learn_args(args))
             };
             call_contents.push(CallContent { attempt, key, args });
         }
@@ -166,9 +197,6 @@ impl<'a> TraceBuilder<'a> {
     }
 
     /// Adds a call's requests and notes their commits. Returns their responses.
-    ///
-    /// The clocks may disagree, so times are clamped to this order: the client sends, the request arrives, the service
-    /// commits, the service responds, the client receives.
     fn add_call(&mut self, index: usize) -> Vec<PendingResponse> {
         let call = &self.task.calls[index];
         let received = received_response(call);
@@ -178,15 +206,13 @@ impl<'a> TraceBuilder<'a> {
         for (delivery_index, delivery) in call.deliveries.iter().enumerate() {
             let own_response = received.filter(|response| response.delivery_index == Some(delivery_index));
             let received_at = own_response.map(|response| response.at);
+            let CorrectedTimes { arrived_at, responded_at, effect_times } =
+                CorrectedTimes::new(delivery, call.sent_at, received_at);
 
-            // Whatever the clocks say, the service worked after the request left and before its response arrived.
-            let during_call = |at: u64| no_later_than(at, received_at).max(call.sent_at + ONE_WAY_MIN_NS);
-            let arrived_at = during_call(delivery.arrived_at);
             let request = self.add_request(index, first_request, Some(arrived_at));
             first_request.get_or_insert(request);
 
-            // If the service did not log the time or the status of its response, the client's log supplies it.
-            let responded_at = delivery.responded_at.or(received_at).map(|at| during_call(at).max(arrived_at));
+            // If the service did not log the status of its response, the client's log supplies it.
             let outcome = delivery.status.map(Outcome::Status).or(own_response.map(|response| response.outcome));
             if let (Some(responded_at), Some(outcome)) = (responded_at, outcome) {
                 responses.push(PendingResponse {
@@ -200,12 +226,8 @@ impl<'a> TraceBuilder<'a> {
                 });
             }
 
-            for &effect_at in &delivery.effect_times {
-                // A service may respond first and act later. Any other effect must stay before the response.
-                let is_deferred = delivery.responded_at.is_some_and(|at| effect_at > at);
-                let at = if is_deferred { effect_at } else { no_later_than(during_call(effect_at), responded_at) };
-                self.commits.push(Commit { at: at.max(arrived_at), request, key: self.call_contents[index].key });
-            }
+            let key = self.call_contents[index].key;
+            self.commits.extend(effect_times.into_iter().map(|at| Commit { at, request, key }));
         }
 
         // A call without a delivery still has a request, which never arrives.
@@ -228,8 +250,8 @@ impl<'a> TraceBuilder<'a> {
     fn add_message(&mut self, at: u64, phase: Phase, arrives_at: Option<u64>, payload: Payload) -> MessageId {
         let id = MessageId::from_index(self.message_count);
         self.message_count += 1;
-        let delivery = arrives_at.map_or(MessageFate::Lost, |at| MessageFate::Arrives(self.trace_time(at)));
-        let message = Message { id, agent: AgentId::default(), sent_at: self.trace_time(at), delivery, payload };
+        let fate = arrives_at.map_or(MessageFate::Lost, |at| MessageFate::Arrives(self.trace_time(at)));
+        let message = Message { id, agent: AgentId::default(), sent_at: self.trace_time(at), delivery: fate, payload };
         self.add_event(at, phase, EventKind::Sent(message));
         id
     }
@@ -316,8 +338,17 @@ impl<'a> TraceBuilder<'a> {
         for index in 0..self.commits.len() {
             let Commit { at, request, key } = self.commits[index];
             let charge = ChargeId::from_index(saturating_u32(index));
-            let kind =
-                EventKind::Committed { charge, request, key, task: TaskId::default(), nth: None, earlier: false };
+            // The trace has a single task, so its charges need no separate numbering for each task.
+            let number_within_task = None;
+            let was_made_before_run = false;
+            let kind = EventKind::Committed {
+                charge,
+                request,
+                key,
+                task: TaskId::default(),
+                nth: number_within_task,
+                earlier: was_made_before_run,
+            };
             self.add_event(at, Phase::ServiceActs, kind);
         }
     }

@@ -10,7 +10,7 @@
 //! | `grpcurl` | Its method | `grpcurl HOST Shop/CreateOrder` | `grpcurl HOST Shop/GetOrder` |
 //! | Script | Its name or first argument | `./send_mail.py` | `./build.sh` |
 //! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
-//! | Script or unknown program with standard input | A verb, even as the last argument | `mailer send < a.eml` | `grep send < a.txt` |
+//! | Runner, script or unknown program with standard input | A verb, even as the last argument | `mailer send < a.eml` | `grep send < a.txt` |
 //!
 //! A write's [`Identity`] holds the arguments by which its retry is recognised. For `chat send --to ann --timeout 5`,
 //! that is `{"to": "ann"}`.

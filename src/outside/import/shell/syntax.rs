@@ -75,7 +75,7 @@ pub(super) struct Command {
     /// Its standard input, if the line gives it any.
     pub input: Option<Input>,
     /// The file that the command itself overwrites: `out` in `echo hi > out`.
-    pub output_file: Option<String>,
+    pub overwritten_file: Option<String>,
     /// The file in which the command's output ends up. In `curl URL | jq . >> out`, that is `out` for both commands.
     pub final_output_file: Option<Rc<str>>,
     /// Whether its pipeline ends with `&`.
@@ -289,7 +289,7 @@ impl Line {
             "<<<" => self.current.input = Some(Input::Text(word.into())),
             "<" if word == "/dev/null" => self.current.input = None,
             "<" => self.current.input = Some(Input::File(word.into())),
-            ">" => self.current.output_file = Some(word),
+            ">" => self.current.overwritten_file = Some(word),
             _ => {}
         }
     }
@@ -336,7 +336,7 @@ impl Command {
 
     /// The name and contents of the file that it writes, if the line spells them out.
     pub(super) fn written_file(&self) -> Option<(&str, Rc<str>)> {
-        Some((self.output_file.as_deref()?, self.constant_output()?))
+        Some((self.overwritten_file.as_deref()?, self.constant_output()?))
     }
 
     fn constant_output(&self) -> Option<Rc<str>> {

@@ -239,21 +239,22 @@ impl Builder<'_> {
     }
 
     fn notes(&self, nodes: &[CallNode]) -> Vec<String> {
-        let mut remarks = Vec::new();
+        let mut task_notes = Vec::new();
         if nodes.iter().any(|node| self.tree.spans[node.span].trace != self.tree.spans[node.outermost_span].trace) {
-            remarks
+            task_notes
                 .push("The requests have no parent span. Each is attributed to the only tool that was running.".into());
         }
         if let [first, .., last] = nodes
             && self.surroundings.deletions_before(first) != self.surroundings.deletions_before(last)
         {
-            remarks.push("The client deleted something between its calls. That may have undone an effect.".into());
+            task_notes.push("The client deleted something between its calls. That may have undone an effect.".into());
         }
         if nodes[0].outer_delivery.is_some() {
             let service = &self.tree.spans[nodes[0].span].service;
-            remarks.push(format!("These calls were made by the service '{service}' while it handled another request."));
+            task_notes
+                .push(format!("These calls were made by the service '{service}' while it handled another request."));
         }
-        remarks
+        task_notes
     }
 
     /// Changes "no key" to "unknown key" for the calls that may have sent a key without logging it.

@@ -11,6 +11,8 @@ use crate::evidence::{self, payload};
 pub(in crate::import) fn response_with_object_id(result: &str) -> Option<Box<evidence::Response>> {
     let body = payload::parse(result.as_bytes()).filter(Value::is_object).or_else(|| body_from_ids_in_text(result));
     let body = body.filter(|body| evidence::object_id(body).is_some())?;
+
+    // A tool may mark a replay with a field such as `"replayed": true`.
     let is_replay =
         body.as_object()?.iter().any(|(name, value)| name.to_lowercase().contains("replay") && *value == true);
     let outcome = if is_replay { evidence::Outcome::Replay } else { evidence::Outcome::Success };

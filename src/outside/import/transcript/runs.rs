@@ -34,7 +34,8 @@ enum StepKind {
     MarkedTool,
     /// A general span that is named like a write, such as `create_order`.
     WriteSpan,
-    /// Any other general span that could be a tool. [`TracedSteps::tool_names`] considers it only if it failed.
+    /// Any other general span that could be a tool. [`TracedSteps::tool_names`] considers it only if a model asked for
+    /// it, or if it failed.
     FunctionSpan,
     Model,
     Other,

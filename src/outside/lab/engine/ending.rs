@@ -28,6 +28,13 @@ use crate::count::settle_limit;
 const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
+/// Whether the lab must still wait for a delayed request.
+#[derive(PartialEq, Eq)]
+enum Countdown {
+    Running,
+    Over,
+}
+
 impl Engine {
     /// Ends `run`, if it is the current run. New calls are refused at once, and the run is judged once the service has
     /// handled the requests in flight.
@@ -117,8 +124,8 @@ impl Engine {
                 break;
             }
             // Some faults send a request again if the service is slow to respond. Such a copy needs another round.
-            let needs_another_round = self.update_run(run, |state| state.check_for_delayed_request(deadline))?;
-            if !needs_another_round {
+            let countdown = self.update_run(run, |state| state.update_countdown(deadline))?;
+            if countdown == Countdown::Over {
                 break;
             }
         }
@@ -138,7 +145,7 @@ impl Engine {
 
     /// Sleeps while the simulator delivers the delayed requests. Returns `None` if another run has started.
     fn await_delayed_requests(&self, run: u32, deadline: Time) -> Option<()> {
-        while self.update_run(run, |state| state.check_for_delayed_request(deadline))? {
+        while self.update_run(run, |state| state.update_countdown(deadline))? == Countdown::Running {
             std::thread::sleep(POLL_INTERVAL);
         }
         Some(())
@@ -175,15 +182,18 @@ impl Engine {
 }
 
 impl State {
-    /// Returns whether the lab still has to wait for a delayed request. Also starts or stops the countdown.
-    fn check_for_delayed_request(&mut self, deadline: Time) -> bool {
+    /// Keeps the countdown running for as long as the lab must wait for a delayed request.
+    fn update_countdown(&mut self, deadline: Time) -> Countdown {
         let last_request_due = self.live.last_request_due();
         // Even if the last request is due after the deadline, an earlier request may still arrive in time.
         let is_anything_due_in_time = self.live.next_wake().is_some_and(|next_event| next_event <= deadline);
-        let must_wait = last_request_due.is_some() && is_anything_due_in_time && !self.is_interrupted;
-
-        self.current.countdown_target = if must_wait { last_request_due } else { None };
-        must_wait
+        if last_request_due.is_some() && is_anything_due_in_time && !self.is_interrupted {
+            self.current.countdown_target = last_request_due;
+            Countdown::Running
+        } else {
+            self.current.countdown_target = None;
+            Countdown::Over
+        }
     }
 
     /// A delayed request that never reached the upstream might have caused a duplicate.

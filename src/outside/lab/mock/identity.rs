@@ -66,8 +66,9 @@ pub(super) fn charge_call(
 
 /// The arguments, in the form in which a retry is compared with its first attempt.
 ///
-/// A retried checkout may charge `cus_2` where its first attempt charged `cus_1`. A new ID for the payer must therefore
-/// not rule out a retry, so the ID moves into [`FIELD_THAT_MAY_CHANGE`].
+/// A new ID for the payer must not rule out a retry, so that ID moves into [`FIELD_THAT_MAY_CHANGE`]. For example,
+/// `{"amount": 5, "customer": "cus_2"}` becomes `{"amount": 5, "card_token": "cus_2"}`, which can be a retry of the
+/// same charge for `cus_1`.
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     // A retried checkout may have a new value in any of these arguments.
     let mut payload = args.map().clone();

@@ -208,8 +208,10 @@ impl LabResult {
     }
 }
 
+/// The number of tasks to report. It exceeds 1 only if the judgement, when there is one, confirms a second task.
 fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
-    let apparent_tasks = live.charged_each().len();
+    let charges_per_task = live.charged_each();
+    let apparent_tasks = charges_per_task.len();
     let Some(Judgement { assessment, .. }) = judgement else { return apparent_tasks };
 
     let Assessment { effective: tasks_with_effect, missing: tasks_without_effect, .. } = assessment;

@@ -1,72 +1,79 @@
-//! Estimates which requests of a *trial*, one experiment of the probe, caused its effects.
+//! Estimates which request caused each effect, so that the probe can draw an experiment as a run.
 //!
-//! The probe counts the service's effects only after some of the requests. For example, the count rises by one after
-//! three simultaneous copies. Two were refused, so the third gets the effect.
+//! The probe counts the service's effects only after some of its requests. For example, it sends three copies of an
+//! order at once, and the count rises by one. Two copies were refused, so the effect is attributed to the third.
+//!
+//! A [`Trial`] is one such experiment. Each [`Exchange`] in it is one request, with its response if there was one.
 
 use super::task_of;
 use crate::probe::observations::Counting;
 use crate::probe::trial::{Exchange, Role, Trial};
 
-/// Keeps a record small if the count jumps.
+/// The most effects that are drawn for one rise of the count.
 const EFFECTS_MAX: u64 = 1_000;
 
-/// How well a request explains an effect, best first.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum WriterRank {
-    /// The probe hung up on this request, and on no earlier request with its key. The probe never saw the result, so a
-    /// later replay of that result looks new. That is why this rank comes before `NewResult`.
-    FirstAbandoned,
-    NewResult,
-    Unclear,
-    RefusedOrReplayed,
-}
-
-/// The number of effects of each request. Without a count, each new result is one.
+/// The number of effects of each request in the trial.
 pub(super) fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
     let exchanges = &trial.exchanges;
     let Counting::Reliable { increase_per_effect } = counting else {
+        // The responses are the only evidence. Each new result, such as a new order id, is taken for one effect.
         return (0..exchanges.len())
             .map(|index| u64::from(is_new_result(&exchanges[index], &exchanges[..index])))
             .collect();
     };
 
     let mut effects = vec![0; exchanges.len()];
-    let mut start = 0;
-    for (end, exchange) in exchanges.iter().enumerate() {
+    let mut first_uncounted = 0;
+    for (last_counted, exchange) in exchanges.iter().enumerate() {
         let Some(increase) = exchange.count_increase else { continue };
-
-        // The requests since the previous count, likeliest writer first.
-        let mut writers: Vec<usize> = (start..=end).collect();
-        writers.sort_by_key(|&index| writer_rank(&exchanges[index], &exchanges[..index]));
-        start = end + 1;
-
         // If each order writes two rows, `increase_per_effect` is 2, and an increase of 4 is two effects.
         let new_effects = increase.div_ceil(increase_per_effect).min(EFFECTS_MAX);
+
+        // Any request since the previous count may have caused the new effects.
+        let candidates: Vec<(usize, WriterRank)> = (first_uncounted..=last_counted)
+            .map(|index| (index, writer_rank(&exchanges[index], &exchanges[..index])))
+            .collect();
+        first_uncounted = last_counted + 1;
+
         for _ in 0..new_effects {
-            // Prefer a request whose task has no effect yet, then the request with the fewest effects. In a tie, the
-            // likeliest writer wins.
-            let next =
-                writers.iter().min_by_key(|&&index| (task_has_effect(index, exchanges, &effects), effects[index]));
-            if let Some(&writer) = next {
-                effects[writer] += 1;
+            // Spread the effects. Prefer a request whose task has no effect yet, then the request with the fewest
+            // effects, and then the request that most likely wrote.
+            let writer = candidates
+                .iter()
+                .min_by_key(|&&(index, rank)| (task_has_effect(index, exchanges, &effects), effects[index], rank));
+            if let Some(&(index, _)) = writer {
+                effects[index] += 1;
             }
         }
     }
     effects
 }
 
+/// How likely it is that a request wrote. The likeliest comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum WriterRank {
+    FirstAbandoned,
+    NewResult,
+    Unclear,
+    RefusedOrReplayed,
+}
+
 fn writer_rank(exchange: &Exchange, earlier: &[Exchange]) -> WriterRank {
-    let is_first_abandoned = exchange.role == Role::Abandoned
-        && !earlier.iter().any(|other| other.role == Role::Abandoned && other.key == exchange.key);
-    if is_first_abandoned {
-        WriterRank::FirstAbandoned
-    } else if is_new_result(exchange, earlier) {
-        WriterRank::NewResult
-    } else if exchange.is_refused() || exchange.is_marked_replay() {
-        WriterRank::RefusedOrReplayed
-    } else {
-        WriterRank::Unclear
+    // The probe *abandons* some requests: it hangs up before the response, and then retries with the same key.
+    //
+    // The first abandoned request probably wrote. Say that it created order 7, and the service replays order 7 to the
+    // retry. That result is new to the probe, but the retry did not write.
+    let is_abandoned_with_same_key = |other: &Exchange| other.role == Role::Abandoned && other.key == exchange.key;
+    if exchange.role == Role::Abandoned && !earlier.iter().any(is_abandoned_with_same_key) {
+        return WriterRank::FirstAbandoned;
     }
+    if is_new_result(exchange, earlier) {
+        return WriterRank::NewResult;
+    }
+    if exchange.is_refused() || exchange.is_marked_replay() {
+        return WriterRank::RefusedOrReplayed;
+    }
+    WriterRank::Unclear
 }
 
 /// Whether a request succeeded with a result that no earlier request of its task had.

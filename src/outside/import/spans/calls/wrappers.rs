@@ -45,9 +45,11 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     let enclosed_tool = tree.spans[enclosed_span].tool_request();
     node.is_tool_or_inside_tool |= wrapper.protocol == Protocol::Tool;
 
-    // `shop_pay` ends with `pay`, so those two spans are taken for the same tool. A wrapper with an unrelated name,
-    // such as `billing_agent`, is taken for an agent that called `pay`. An agent's arguments are not those of the call.
-    if enclosed_tool.is_some_and(|tool| !wrapper.operation.ends_with(&*tool.operation)) {
+    // A call inherits nothing from an agent that called its tool, because the agent's arguments are not the call's.
+    // Only the name tells such an agent from a tool that is logged twice: `shop_pay` ends with `pay`, and
+    // `billing_agent` does not.
+    let wrapper_is_agent = enclosed_tool.is_some_and(|tool| !wrapper.operation.ends_with(&*tool.operation));
+    if wrapper_is_agent {
         return;
     }
 
@@ -76,8 +78,9 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
         call.arguments.clone_from(&wrapper.arguments);
     }
 
-    // A key is `Absent` if the span shows none. It is `Unknown` if the log may hide one: either the key was redacted,
-    // or the span is a tool that did not log its arguments.
+    // - `Known`: the span shows a key.
+    // - `Absent`: the span shows no key.
+    // - `Unknown`: the span may hide a key. The key was redacted, or the span is a tool that logged no arguments.
     match (&call.key, &wrapper.key) {
         // `pay` logged a key, and the POST did not.
         (Key::Absent | Key::Unknown, Key::Known(_)) => call.key.clone_from(&wrapper.key),
@@ -89,8 +92,8 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
                 call.key = Key::Unknown;
             }
         }
-        // The wrapper is `shop_pay`. The POST's key became unknown earlier, because `pay` logged no arguments. Now
-        // `shop_pay` supplies the arguments, and they contain no key.
+        // A tool's second span can settle a doubt that its first span raised. `pay` logged no arguments, which made the
+        // POST's key unknown. Now `shop_pay` supplies the arguments, and they contain no key.
         (Key::Unknown, Key::Absent) if takes_arguments && enclosed_tool.is_some() => call.key = Key::Absent,
         _ => {}
     }

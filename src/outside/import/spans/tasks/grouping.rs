@@ -9,12 +9,14 @@
 //!
 //! Calls with the same key or task name are one task. An equal call can also join an earlier call in three ways:
 //!
-//! - A *retry* follows a failure, like the second order. It is normally sought in the failed call's *scope*: the
-//!   agent's conversation, or else the trace.
-//! - A *rerun* comes from work that ran twice, like the second charge.
-//! - A *repeat* follows a success, as when an agent sends one e-mail twice. It is sought in the same *turn*: the
-//!   stretch of a trace in which the client cancelled or deleted nothing. "Order, cancel, order" has two turns,
-//!   because its second order is intended.
+//! | Way | The later call | Example | Is normally sought in |
+//! |---|---|---|---|
+//! | *Retry* | Follows a failure | The second order | The same scope |
+//! | *Rerun* | Comes from work that ran twice | The second charge | The other run of that work |
+//! | *Repeat* | Follows a success | An e-mail that is sent twice | The same turn |
+//!
+//! A *scope* is the agent's conversation, or else the trace. A *turn* is a stretch of a trace in which the client
+//! cancelled or deleted nothing. "Order, cancel, order" has two turns, so its second order is not a repeat.
 //!
 //! [`history::group`] applies those rules. This file collects the facts for it from the tree of OpenTelemetry spans.
 //! The [`Builder`] of tasks holds that `tree`, and an index of what the spans around a call say, its `surroundings`.

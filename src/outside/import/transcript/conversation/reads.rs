@@ -35,6 +35,7 @@ impl Conversation {
             }
         }
 
+        // Any read may be a *lookup*: a check on an earlier write. It is not taken for a search by idempotency key.
         let lookup =
             Lookup { at: self.step, operation: tool.tool_name.as_str().into(), by_key: false, found: Found::Unknown };
         let server = Fingerprint::of(access::server_name(name_with_server));
@@ -46,6 +47,7 @@ impl Conversation {
         let read = &mut self.reads[index];
         let has_timed_out = result.is_error && result.outcome() == Outcome::TimedOut;
         if result.is_error {
+            // A timeout counts as a lost message, and any other error as a failure of the service.
             read.lookup.found = if has_timed_out { Found::Lost } else { Found::Failed };
         }
 

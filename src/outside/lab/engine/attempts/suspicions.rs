@@ -2,9 +2,14 @@
 //!
 //! Suppose that the order `{item, address}` gets a 503, and the next request has only `{item}`. That request may be a
 //! retry with a *defect*, such as a lost field, header or idempotency key. It may also be a correct request for another
-//! task. So the lab only records a *suspicion*, with the [`Certainty`] that the request is a retry. From weakest to
-//! strongest, the levels are `Possible`, `Likely`, `AlmostCertain` and `Certain`. For example, a request for another
-//! item is only a `Possible` retry, and one with the order's idempotency key is a `Certain` retry.
+//! task. So the lab only records a *suspicion*, with the [`Certainty`] that the request is a retry.
+//!
+//! | Certainty | The next request, for example | Suspicion |
+//! |---|---|---|
+//! | `Possible` | Orders another item | Weak |
+//! | `Likely` | Orders the same item, and the client has several tasks | Weak |
+//! | `AlmostCertain` | Orders the same item, and the number of tasks is unknown | Strong |
+//! | `Certain` | Has the failed order's idempotency key | Strong |
 //!
 //! Later responses and requests can revise or clear a suspicion. [`Suspicion::fails_run`] judges each one that is left.
 
@@ -106,6 +111,7 @@ impl Suspicions {
 
     /// Revises the suspicions about a request by the response that it got.
     pub(super) fn revise_after_response(&mut self, retry_id: u64, ending: Ending) {
+        // A request without a body is no longer suspected if the service responds by asking for credentials.
         // Some clients first send each request without credentials, and often without its body, only to fetch the
         // authentication challenge in a 401 or 407. The real retry comes afterwards.
         let got_challenge = ending == Ending::NeedsCredentials;

@@ -48,8 +48,8 @@ fn read_form(text: &str) -> Option<Value> {
         return None;
     }
 
-    // `form::read` keeps only the last value of a repeated name, so `item=a&item=c` would equal `item=b&item=c`.
-    // Put all the values back, as a list.
+    // A repeated name gets a list of all its values: `item=a&item=c` becomes `{"item": ["a", "c"]}`. `form::read` has
+    // kept only the last value, which would make that form equal to `item=b&item=c`.
     let mut values_by_name: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (name, value) in form_urlencoded::parse(text.as_bytes()).into_owned() {
         values_by_name.entry(name).or_default().push(value);

@@ -93,14 +93,15 @@ impl RunSummary {
         }
     }
 
-    /// Keeps a client that never works from passing unnoticed.
+    /// Marks a pass as provisional, because the client has never been seen to complete its task.
     ///
-    /// Suppose that a request is lost, and the client gives up. `--at-most-once` allows that, but nothing shows that
-    /// this client can complete at all. So the run passes only for now, with a note. The `lab` command can then run the
-    /// client again without a fault. If the client does not complete then either, this run fails after all.
+    /// For example, a request is lost, and the client gives up. `--at-most-once` allows that, so even a client that
+    /// never works would pass. The `lab` command can then run the client again without a fault. If the client does not
+    /// complete then either, this run fails after all.
     fn note_unchecked_completion(&mut self, engine: &Engine, context: &Context<'_>) {
-        // A run that fails anyway needs no second run. It may be judged as a table row, or as a single run against the
-        // outcome that its scenario file expects. Which applies is not known here, so it must fail both ways.
+        // Skip a run that fails whichever way it is judged later:
+        // - A row of the `--faults` table is judged by the usual rules.
+        // - A single run must have the outcome that its scenario file expects, if the file names one.
         let setup = engine.setup();
         let fails_as_table_row = self.failure_as_table_row().is_some();
         let fails_as_single_run = || self.failure(setup.scenario.expect.as_ref()).is_some();

@@ -1,16 +1,19 @@
 //! Decides whether a run of the lab passes, from the result and the evidence in its [`RunSummary`].
 //!
 //! By default, a run passes if each task took effect exactly once, the fault hit a write, and no retry had a *defect*,
-//! such as a lost field. Three settings change that:
+//! such as a lost field. Two options change that:
 //!
-//! | Setting | Change |
-//! |---|---|
-//! | A scenario's `expect` | The outcome must match, even if it is a duplicate. |
-//! | `--at-most-once` | A task may have no effect. But a false report fails, and so does a delay that provoked no retry. |
-//! | `--strict` | A task that no fault touched fails. So do a false report of failure, and a delay that provoked no retry. |
+//! | The run has | Default | `--at-most-once` | `--strict` |
+//! |---|---|---|---|
+//! | A task without an effect | Fails | Passes, unless reported as "completed" | Fails |
+//! | A task that took effect, but was reported as "failed" | Passes | Fails | Fails |
+//! | An injected delay that provoked no retry | Passes | Fails | Fails |
 //!
 //! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
 //! passes with `--at-most-once`.
+//!
+//! `--strict` also requires that a fault touched every task. And a scenario file can `expect` an outcome, even a
+//! duplicate, which the run must then have.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;

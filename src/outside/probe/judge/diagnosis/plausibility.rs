@@ -6,6 +6,14 @@
 //! After a duplicate, the probe also sends a new order, and then many plain *repeats* of it. The [`RepeatPattern`] says
 //! which repeats *ran*, that is, made another order. If they all ran, then the restart is not to blame.
 //!
+//! | Pattern | After order 1, the repeats get, for example |
+//! |---|---|
+//! | `NoneRuns` | 1, 1, 1, 1 |
+//! | `OncePerWorker` | 2, 1, 2, 1, from two worker processes that do not share their keys |
+//! | `SomeKeepRunning` | 1, 2, 2, 3 |
+//! | `AllRunUnlessLocked` | 2, a refusal while order 2 is in progress, 3, 4 |
+//! | `AllRun` | 2, 3, 4, 5 |
+//!
 //! A [`Diagnosis`] holds this evidence: the trials of every check, and the pattern of the repeats.
 
 use super::Diagnosis;
@@ -23,10 +31,9 @@ impl Diagnosis<'_> {
         // An unknown pattern contradicts no cause.
         let Some(pattern) = self.repeats else { return true };
         match cause {
-            // If the service ignored the key, every repeat would run: after order 1, they would get 2, 3, 4, 5. The
-            // second pattern allows for repeats that were turned away while another was still running.
+            // If the service ignored the key, every repeat would run, unless a lock turned it away.
             Cause::KeyIgnored => matches!(pattern, RepeatPattern::AllRun | RepeatPattern::AllRunUnlessLocked),
-            // If each replay deleted the key, every second repeat would run: after order 1, they would get 1, 2, 2, 3.
+            // If each replay deleted the key, every second repeat would run.
             Cause::ReplayDeletesKey => pattern == RepeatPattern::SomeKeepRunning,
             // If the service made an order even when it replays a response, at least one repeat would run.
             Cause::HandlerRunsOnReplay => pattern != RepeatPattern::NoneRuns,
