@@ -88,7 +88,7 @@ struct BodyFingerprints {
     wording: Fingerprint,
     /// Every id that could be that of the returned object.
     candidate_ids: Fingerprint,
-    candidate_id_count: usize,
+    has_several_ids: bool,
     /// The names of its fields.
     shape: Option<Fingerprint>,
 }
@@ -162,18 +162,19 @@ impl Response {
         Some(self.location? == other.location?)
     }
 
-    /// Like `same_object`, but false if both responses have the same number of ids, and a further id has changed.
+    /// Like `same_object`, but false if both responses have further ids, and those differ.
     pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
         self.same_object(other) == Some(true) && !self.differs_only_in_further_id(other)
     }
 
     /// True for `{"authorId": 7, "commentId": 1}` and `{"authorId": 7, "commentId": 2}`, which share their first id,
-    /// yet may be two objects. An added id raises no such doubt: an order may gain a `paymentId` once it is paid.
+    /// yet may be two objects. False if either has only one id: `{"orderId": 7}` may gain a `paymentId` later.
     pub(super) fn differs_only_in_further_id(&self, other: &Self) -> bool {
         let (Some(body), Some(other_body)) = (self.body, other.body) else { return false };
         let has_same_first_id = self.id.is_some() && self.id == other.id;
         has_same_first_id
-            && body.candidate_id_count == other_body.candidate_id_count
+            && body.has_several_ids
+            && other_body.has_several_ids
             && body.candidate_ids != other_body.candidate_ids
     }
 
@@ -246,7 +247,7 @@ impl BodyFingerprints {
             numbers: Fingerprint::of(()),
             wording: Fingerprint::of(()),
             candidate_ids: Fingerprint::of(&ids),
-            candidate_id_count: ids.len(),
+            has_several_ids: ids.len() > 1,
             shape: None,
         };
         body.add(value);
@@ -384,6 +385,7 @@ mod tests {
         for (first, second, is_surely_same) in [
             // The id that changes could be that of the returned object.
             (r#"{"authorId":7,"commentId":1}"#, r#"{"authorId":7,"commentId":2}"#, false),
+            (r#"{"authorId":7,"commentId":1}"#, r#"{"authorId":7,"commentId":2,"parentId":1}"#, false),
             (r#"{"cartId":7,"request":{"id":"a1"}}"#, r#"{"cartId":7,"request":{"id":"a2"}}"#, false),
             (r#"{"cartId":7,"meta":{"reqId":1}}"#, r#"{"cartId":7,"meta":{"reqId":2}}"#, false),
             (
@@ -391,7 +393,7 @@ mod tests {
                 r#"{"cartId":7,"ResponseMetadata":{"HostId":2}}"#,
                 false,
             ),
-            // An id is only left out or added.
+            // One response has no further id that could have changed.
             (r#"{"projectId":7,"task":{"id":3}}"#, r#"{"projectId":7}"#, true),
             (r#"{"orderId":7}"#, r#"{"orderId":7,"paymentId":3}"#, true),
             // A `requestId` never identifies the object.
