@@ -82,11 +82,11 @@ fn is_clearly_query(text: &str) -> bool {
 /// True for the columns `*`, `distinct *`, `orders.*, id` and `count(*)`, but not for "a *plan*".
 fn selects_star(columns: &str) -> bool {
     let first = columns.split_whitespace().find(|term| *term != "distinct").unwrap_or_default().trim_end_matches(',');
-    first == "*" || first.ends_with(".*") || columns.contains("(*)")
+    first == "*" || (first.ends_with(".*") && !is_emphasised(first)) || columns.contains("(*)")
 }
 
 /// True for `orders where id = 1`, but not for "the list where seats = 2" or "Ann if total = 5". The signs `<` and `>`
-/// prove nothing, because chat messages use them for mentions and links.
+/// prove nothing, because chat messages use them for mentions and links. Nor does an `=` in a URL.
 fn is_table_with_equality(text: &str) -> bool {
     const DETERMINERS: &str = "a an the this that these those my your our their any some each one";
 
@@ -97,7 +97,7 @@ fn is_table_with_equality(text: &str) -> bool {
     }
 
     let mut condition = terms.skip_while(|term| !matches!(*term, "where" | "on"));
-    condition.any(|term| term.contains('='))
+    condition.any(|term| term.contains('=') && !term.contains("://"))
 }
 
 /// Whether a word starts Markdown emphasis, as `*plan*` does. The star in `select *from orders` is SQL instead.

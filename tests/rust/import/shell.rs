@@ -379,6 +379,8 @@ fn a_posted_sentence_is_no_query() {
         ("Select seats=2 from the list", 1),
         ("Select two gifts from Ann if total = 5", 1),
         ("Select a reviewer from engineering on Monday <@U123>", 1),
+        ("Select a reviewer from engineering on Monday <https://x.test/?pr=1>", 1),
+        ("Select *one.* Pick from the list", 1),
         ("select * from orders ord", 0),
         ("select distinct * from orders ord", 0),
         ("select ord.* from orders ord", 0),
