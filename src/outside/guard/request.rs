@@ -85,7 +85,7 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The guard generates a spare key, in case the client has sent none. `new_write::inherit_key` also switches to
+        // The guard generates a spare key, in case the client has sent none. `new_write::choose_key` also switches to
         // the spare key once two calls under the client's key have had no effect.
         let spare_key = self.tool.key.as_ref().map(generate_key);
 

@@ -2,25 +2,21 @@
 //! gets that decision, and records it in the journal of calls. All of [`next_step`] runs in one transaction, so no
 //! other guard can act in between.
 //!
-//! For example, call 7, `create(a)`, is still running when its client times out and requests `create(a)` again:
+//! For example, call 7 is `create(a)`. Its client times out, and requests `create(a)` again:
 //!
-//! 1. [`Case::decide`] chooses to *join* call 7, so the request is not sent. The request gets a [`Binding`], which
-//!    links a request to the call whose response it awaits.
-//! 2. The coordinator keeps asking for the next step, which is to wait while call 7 runs.
-//! 3. Call 7 ends, and *shares* its response with the request.
+//! | Call 7 | [`Decision`] | [`Step`] for the new request |
+//! |---|---|---|
+//! | had no effect | `Forward` | `Send` it as a new write |
+//! | is still running | `Join` | `Join` call 7, `Wait` until it ends, and `Reply` with its response |
+//! | has succeeded | `Replay` | `Reply` with the stored response |
+//! | has succeeded, but `delete(a)` followed | `Withhold` | `Reply` with a warning that this may be a repeat |
+//! | has an unknown outcome | `Refuse` | `Reply` that a person must check call 7 |
+//! | has an unknown outcome, with `--trust-keys` | `Resend` | `Send` it under call 7's key |
 //!
-//! The option `--trust-keys` says that the server honours idempotency keys. In step 1, the request then *resends* call
-//! 7 under its first key, instead of only waiting.
+//! The option `--trust-keys` says that the server honours idempotency keys.
 //!
-//! Now suppose that `delete(a)` came between the two `create(a)`. The request still joins or resends call 7, to find
-//! out how that call ends. But "created" may no longer be true, so the binding says [`Sharing::Denied`]. In step 3, the
-//! request does not get the response, and needs a *second decision*.
-//!
-//! There are two ways to turn a request down:
-//!
-//! - A *withheld* request gets a warning that it may repeat an earlier call. Normally the client gets through if it
-//!   tries again. This is the usual result of a second decision.
-//! - A *refused* request is told that a person must first check whether the earlier call took effect.
+//! A request that waits for a call has a [`Binding`], which names that call. If the call ends without a response that
+//! the request can use, the guard decides on the request again.
 
 mod new_write;
 mod obstacles;
@@ -51,10 +47,12 @@ pub(super) fn next_step<M>(
     settings: Settings,
     now: Timestamp,
 ) -> Result<Step> {
-    if let Some(binding) = request.binding
-        && let Some(step) = step_from_awaited_call(journal, binding, now)?
-    {
-        return Ok(step);
+    if let Some(binding) = request.binding {
+        match check_awaited_call(journal, binding, now)? {
+            AwaitedCall::StillRunning => return Ok(Step::Wait),
+            AwaitedCall::Answered(answer, client_learns) => return Ok(Step::Reply(answer, client_learns)),
+            AwaitedCall::NoUsableResponse => {} // Decide again, below.
+        }
     }
 
     let step = Admission { journal, request, settings, now }.decide_and_save()?;
@@ -68,31 +66,44 @@ pub(super) fn next_step<M>(
     Ok(step)
 }
 
-/// The step for a request that already waits for a call. Returns `None` if that call is over but cannot answer the
-/// request, which then needs a second decision.
-fn step_from_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> Result<Option<Step>> {
+/// What has become of the call that a request waits for.
+enum AwaitedCall {
+    StillRunning,
+    Answered(Answer, ClientLearns),
+    NoUsableResponse,
+}
+
+fn check_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> Result<AwaitedCall> {
     let Some(record) = journal.find(&Target::Call(binding.send_id.call))? else {
-        return Ok(Some(Step::Reply(Answer::EndedElsewhereAndDeleted, ClientLearns::NothingToRecord)));
+        return Ok(AwaitedCall::Answered(Answer::EndedElsewhereAndDeleted, ClientLearns::NothingToRecord));
     };
+    // Wait only while the guard that sent the call is alive. A guard that dies leaves its call marked as `Running`.
     if record.state == State::Running && journal.is_alive(record.sending_process) {
-        return Ok(Some(Step::Wait));
+        return Ok(AwaitedCall::StillRunning);
     }
 
+    // The request may be barred from sharing the call's response. For example, if `delete(a)` came between the two
+    // `create(a)`, the response "created" may no longer be true.
     if binding.sharing == Sharing::Denied {
-        return Ok(None);
+        return Ok(AwaitedCall::NoUsableResponse);
     }
-    // If a call had no effect, the next identical write reuses its record, with a new start time. The stored response
-    // then belongs to that write.
-    if record.started_at != binding.sent_at {
-        return Ok(None);
+    // If a call had no effect, the next identical write reuses its record, and sets a new start time. The binding
+    // still holds the old time.
+    let belongs_to_later_write = record.started_at != binding.sent_at;
+    if belongs_to_later_write {
+        return Ok(AwaitedCall::NoUsableResponse);
     }
-    // The response is the handle of a background job that was cancelled or has expired, so it is of no use.
+    // The response is only the handle of a background task, and that task was cancelled or has expired.
     if record.has_dead_background_task(now) {
-        return Ok(None);
+        return Ok(AwaitedCall::NoUsableResponse);
     }
+    let Some(response) = journal.payload(record.id)?.response else {
+        // No response was stored, for example because the server or the sending guard died first.
+        return Ok(AwaitedCall::NoUsableResponse);
+    };
 
-    let Some(response) = journal.payload(record.id)?.response else { return Ok(None) };
-    Ok(Some(Step::Reply(Answer::Joined(binding.call_label(), response), binding.what_client_learns(record.state))))
+    let answer = Answer::Joined(binding.call_label(), response);
+    Ok(AwaitedCall::Answered(answer, binding.what_client_learns(record.state)))
 }
 
 /// A request that needs a decision. There is one method to carry out each kind of [`Decision`].
@@ -111,16 +122,15 @@ impl<M> Admission<'_, M> {
         let find = |id| find_call(&earlier_calls, id);
         match self.case().decide(&earlier_calls) {
             Decision::Wait => Ok(Step::Wait),
-            // Send a new write. Usually both fields are `None`.
+            // A new write usually has neither field. Each field names an identical earlier call to inherit from.
             Decision::Forward { call_without_effect, previous_poll } => {
-                // If an identical call had no effect, the new write takes over that call's key and record.
+                // A call that had no effect passes on its key and record.
                 let call_without_effect = call_without_effect.map(find).transpose()?;
-                // If an identical call returned "Still running", the model is polling. The new write remembers any
-                // warning about that call, so that the model is not warned at every poll.
+                // A model polls a slow tool by repeating its call, and the first repeat gets a warning. Each poll
+                // passes on the fact that the model was warned, so that the next poll needs no warning.
                 let previous_poll = previous_poll.map(find).transpose()?;
                 self.record_new_write(call_without_effect, previous_poll)
             }
-            // These three treat the request as a retry: send call `id` again, wait for it, or return its stored result.
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing),
             Decision::Replay(id) => self.replay(find(id)?),
@@ -133,8 +143,8 @@ impl<M> Admission<'_, M> {
     fn case(&self) -> Case<'_> {
         let call = &self.request.incoming;
         let mut safety = self.settings.safety;
-        // A request that has resent call 7 can come back here for its second decision. With `--trust-keys` still on,
-        // that decision could be to resend call 7 again, and so on without end.
+        // If a request has resent call 7 and cannot use the response, the guard decides again. With `--trust-keys`
+        // still on, the guard could choose another resend, and so on without end.
         let has_already_resent = self.request.has_role(Role::FormerSender);
         if has_already_resent {
             safety.trust_keys = false;
