@@ -56,6 +56,14 @@ pub(in crate::import) struct End {
 }
 
 /// How a call ended for its client. gRPC codes, and a tool's successes and rejections, are mapped to an HTTP status.
+///
+/// Three kinds of error message count as no effect at first. Other calls of the task can cast doubt on that:
+///
+/// | Outcome | Example | The importer revises it to `AmbiguousError` |
+/// |---|---|---|
+/// | `REJECTED` | "rate limit exceeded" | Never |
+/// | `Declined` | "template not found" | If the same call then succeeds, so its arguments were not at fault |
+/// | `Failed` | "something went wrong" | If the agent repeats the call instead of correcting it |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::import) enum Outcome {
     Status(u16),
@@ -64,11 +72,9 @@ pub(in crate::import) enum Outcome {
     Reset,
     /// No connection was made.
     NotSent,
-    /// An error message that is worded like a refusal, such as "template not found". It counts as no effect. If the
-    /// same call then succeeds, its arguments were not the reason, so the importer revises this to `AmbiguousError`.
+    /// An error message that is worded like a refusal.
     Declined,
-    /// An error message without a known cause, such as "something went wrong". It counts as no effect. If the agent
-    /// repeats the call instead of correcting it, the importer revises this to `AmbiguousError`.
+    /// An error message without a known cause.
     Failed,
     /// An error without a status that may have followed an effect.
     AmbiguousError,
@@ -80,11 +86,13 @@ pub(in crate::import) enum Outcome {
 impl Outcome {
     /// A success, with an invented status: the log need not contain a 200.
     pub(in crate::import) const SUCCESS: Self = Self::Status(200);
-    /// A refusal with no effect, such as a rate limit, with an invented status. Unlike `Declined`, it is never revised.
+    /// A definite refusal, also with an invented status.
     pub(in crate::import) const REJECTED: Self = Self::Status(400);
 
-    /// The HTTP status, or `None` if there was no response. An error message gets the nearest status, because a
-    /// replayed run can show a response only by its status.
+    /// The HTTP status, or `None` if there was no response.
+    ///
+    /// An error message gets an invented status, because the stage can show a response only by its status. That status
+    /// does not say whether there was an effect: `Failed` and `AmbiguousError` both get 500. See `is_ambiguous`.
     pub(in crate::import) const fn status(self) -> Option<u16> {
         match self {
             Self::Status(status) => Some(status),
@@ -113,7 +121,8 @@ pub(in crate::import) const fn is_success(status: u16) -> bool {
     matches!(status, 200..=299 | 303)
 }
 
-/// 301 and 302 prove no success. But a successful form post often gets one, so they do not count as failures either.
+/// Like `is_success`, but also accepts the redirects 300 to 302. A redirect proves no success, but a successful form
+/// post often gets one.
 const fn is_success_or_redirect(status: u16) -> bool {
     matches!(status, 200..=303)
 }
@@ -244,7 +253,7 @@ impl Call {
         self.status().is_some_and(is_success)
     }
 
-    /// What the client learned about the call's effect.
+    /// What the client learned about the call's effect. If the log has no outcome, the view is `Ambiguous`.
     pub(in crate::import) fn client_view(&self) -> evidence::Response {
         if let Some(response) = &self.response {
             return **response;
@@ -261,48 +270,52 @@ impl Call {
         evidence::Response::new(outcome)
     }
 
-    /// Whether its client cannot know if it took effect.
+    /// Whether the log shows that the client could not know if the call took effect.
+    ///
+    /// Unlike `client_view`, this does not count a call that only the service logged. Its client may well have received
+    /// a response.
     pub(in crate::import) fn is_ambiguous(&self) -> bool {
         match self.outcome() {
             Some(outcome) => outcome.is_ambiguous(),
-            // The client got no result, unless the log simply lacks the client's side.
+            // A client that logged the call, but no outcome, got no result.
             None => self.is_logged_by_client,
         }
     }
 
     /// The facts by which calls are grouped into tasks. `route` is a hash of the method and path, or of the tool.
     ///
-    /// A `Call` does not know who sent it (`client`), in which trace or conversation (`scope`), or after which user
-    /// message (`turn`). These are set to `route` as a placeholder, so that they are equal for all calls of that route.
-    /// A caller that knows the real values replaces them.
+    /// Facts that a `Call` does not hold get defaults. A caller that knows the real values replaces them.
     pub(in crate::import) fn grouping_facts(&self, route: Fingerprint) -> LoggedCall<'_> {
         let last_delivery = self.deliveries.last();
-        let (ended_at, succeeded) = match (self.end, last_delivery) {
+        let (ended_at, had_no_reason_to_retry) = match (self.end, last_delivery) {
             // Only the service's side was logged.
             (None, Some(delivery)) if !self.is_logged_by_client => {
                 (delivery.responded_at, delivery.status.is_some_and(is_success_or_redirect))
             }
             _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
         };
-        let placeholder = route;
+
+        // Assume that all calls of this route come from one client, in one conversation or trace (`scope`), after one
+        // user message (`turn`). That takes a hash that all these calls share, and `route` is such a hash.
+        let shared_hash = route;
         LoggedCall {
             route,
             route_without_ids: None,
             host: None,
-            client: Some(placeholder),
+            client: Some(shared_hash),
             server: None,
             name: None,
             rerun: None,
             key: self.key.text().map(Fingerprint::of),
             arguments: self.arguments.as_deref(),
-            scope: placeholder,
-            turn: Some(placeholder),
+            scope: shared_hash,
+            turn: Some(shared_hash),
             // By default, a repeat may come at any later time, and a retry is expected in the same scope.
             repeat_window: u64::MAX,
             origin: Origin::RetriesInSameScope,
             sent_at: self.sent_at,
             ended_at: ended_at.unwrap_or(self.sent_at),
-            succeeded,
+            succeeded: had_no_reason_to_retry,
         }
     }
 }

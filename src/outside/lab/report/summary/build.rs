@@ -1,7 +1,14 @@
-//! A run of the lab has ended, and the user needs to know why it passed or failed.
+//! Builds the summary that tells the user why a run of the lab passed or failed.
 //!
 //! For example, the run's result says "2 charges", and the engine's [`Judgement`] has the evidence: the retry had a new
 //! key. This file combines the two in a [`RunSummary`], and adds the advice to pin the key.
+//!
+//! The summary is built without knowing in which of two ways the run will be judged:
+//!
+//! - As a *single run*, it must have the outcome that its scenario file expects, if the file names one.
+//! - As a *table row*, it is judged without that expectation. `--faults` prints such a table, with one run per fault.
+//!
+//! So if the file expects a duplicate, the run with 2 charges passes as a single run, but fails as a table row.
 
 use retryscope_core::model::Text;
 use retryscope_core::trace::Report;
@@ -18,18 +25,20 @@ use crate::lab::report::suite::SuiteResult;
 impl RunSummary {
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        // `result` has the client's report, such as "completed", only as text. The engine has the typed value.
-        let latest_report = engine.inspect(|live, _| live.report_so_far()).map(|(_, report)| report);
-        // Ignore a report that reached the engine after `result` was made.
-        let report = if result.report.is_some() { latest_report } else { None };
+        // `result` has the client's report, such as "completed", only as text. If it has a report, take the typed value
+        // from the engine.
+        let engine_report = engine.inspect(|live, _| live.report_so_far()).map(|(_, report)| report);
+        let client_report = if result.report.is_some() { engine_report } else { None };
 
-        let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, report) };
+        let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, client_report) };
         if let Some(judgement) = engine.judgement() {
             summary.copy_evidence(&judgement);
+            // `--at-most-once` also allows a task to have no effect. Its check reads the evidence that was just copied.
             if engine.options().at_most_once {
                 summary.judge_at_most_once();
             }
 
+            // The advice and the note depend on whether the run fails, so they must follow the steps above.
             let context = Context::of(engine, &judgement);
             summary.add_advice(engine, &judgement, &context);
             if judgement.is_completion_unchecked {
@@ -37,6 +46,9 @@ impl RunSummary {
             }
             summary.baseline = judgement.baseline_for_later_runs;
         }
+
+        // If the client is a test suite, such as `pytest`, the suite's result replaces that of this run. It is set
+        // last, because the steps above need the run's own result.
         summary.suite = SuiteResult::of(engine, &summary);
         summary
     }
@@ -85,8 +97,7 @@ impl RunSummary {
         if self.result.trouble.is_some() {
             return;
         }
-        // `--faults` prints a table with one run per fault. This run may become a row of that table, so prepare advice
-        // whenever it would fail there.
+        // The run may become a table row, so prepare advice even if it would pass as a single run.
         if self.failure_as_table_row().is_some() {
             let problem = engine.inspect(|live, _| Problem::of(self, judgement, live, engine.options()));
             self.advice = problem.map(|problem| problem.advice(context));
@@ -99,16 +110,14 @@ impl RunSummary {
     /// never works would pass. The `lab` command can then run the client again without a fault. If the client does not
     /// complete then either, this run fails after all.
     fn note_unchecked_completion(&mut self, engine: &Engine, context: &Context<'_>) {
-        // Skip a run that fails whichever way it is judged later:
-        // - A row of the `--faults` table is judged by the usual rules.
-        // - A single run must have the outcome that its scenario file expects, if the file names one.
+        // A run that fails in both ways has no pass to mark.
         let setup = engine.setup();
         let fails_as_table_row = self.failure_as_table_row().is_some();
         let fails_as_single_run = || self.failure(setup.scenario.expect.as_ref()).is_some();
         if fails_as_table_row && fails_as_single_run() {
             return;
         }
-        // If the client is a test suite, such as `pytest`, the result of the whole suite replaces that of this run.
+        // Under a test suite, only the suite's result counts.
         if engine.suite().is_active() {
             return;
         }
@@ -132,7 +141,8 @@ impl ExpectedEffects {
 }
 
 impl Engine {
-    /// Waits until the service has handled everything in flight, and returns the result so far. The run continues.
+    /// Builds a summary without ending the run, for example when a test asks for the result so far. It first waits
+    /// until the service has handled everything in flight.
     pub fn settle(&self) -> RunSummary {
         let elapsed = self.wait_for_requests_in_flight();
         let was_client_stopped = false;
