@@ -58,7 +58,7 @@ impl Stage<'_> {
         let reached_rows_without_entry =
             self.rows_in_view().filter(|(index, row)| *index <= latest_row && row.agent_cell.is_none());
         for (index, row) in reached_rows_without_entry {
-            for agent in self.scene.trace.agents().filter(|agent| row.activities_before.is_waiting(*agent)) {
+            for agent in self.scene.trace.agents().filter(|agent| row.activities_before.awaits_response(*agent)) {
                 self.draw_bar_cell(frame, index, agent, Stroke::Heavy);
             }
         }

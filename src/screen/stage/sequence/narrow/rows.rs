@@ -4,14 +4,10 @@
 //! │ ●━┓ no key     │   the agent's side: a symbol at the left edge, and words to the right of the lanes
 //! │ ◷ ┃ timed out  │
 //! │ ●─┃─╮ no key   │
-//! │   ┃ ╰───▶ ch_1▌│   an arrival: an arrow from its lane to the ledger's entry at the right edge
+//! │   ┃ ╰───▶ ch_1▌│   the ledger's side: an arrow from a lane to the ledger's entry at the right edge
 //! ```
 //!
-//! A *lane* is the vertical path of a message in flight, from the row of its `Departure` to the row of its `Landing`. A
-//! message whose whole path is in a `SingleRow` has no lane.
-//!
-//! An *outbound* message goes from the agent to the service. A *late copy* is a duplicate of a request that the network
-//! makes and delays. The *padding* is a blank column beside each border.
+//! A *lane* is the vertical path of a message in flight. The *padding* is a blank column beside each border.
 
 mod arrival;
 mod lanes;
@@ -20,12 +16,14 @@ use std::ops::Range;
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
+use retryscope_core::trace::Message;
 
 use super::words::AgentSide;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::arrows::VisibleLane;
 use crate::stage::sequence::diagram::{Arrow, Row};
+use crate::stage::sequence::label::Label;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::widgets::lines::{put, write};
@@ -48,6 +46,8 @@ pub(super) fn padding(inside: Rect) -> u16 {
 struct RowAreas {
     /// From the agent's symbol to the end of the ledger's entry.
     without_padding: Rect,
+    /// In a row without lanes, this is the column of the agent's symbol.
+    rightmost_lane_x: u16,
     /// The area for words, to the right of the lanes. If room is short, it extends into the right padding.
     after_lanes: Rect,
     /// The row's index in the diagram.
@@ -74,10 +74,11 @@ impl Stage<'_> {
                 None => false,
             };
 
+            // The network can copy a request and delay the copy. The word `copy` beside its lane needs a free row.
             if !has_drawn_event {
                 self.draw_name_of_late_copy(frame, &areas, &lanes_in_row);
             }
-            self.draw_narrow_wait(frame, &areas);
+            self.draw_awaiting_response_bar(frame, &areas);
             self.draw_narrow_lanes(frame, &areas, past_event.is_some(), &lanes_in_row);
         }
         self.draw_note_on_end(frame, &visible_lanes);
@@ -87,8 +88,8 @@ impl Stage<'_> {
         let inside = self.columns.content_area();
         let with_padding = self.line_of(inside, index);
         let without_padding = with_padding.inner(Margin::new(padding(inside), 0));
-        let words_x =
-            lanes_in_row.iter().map(|visible| visible.x).fold(without_padding.x, u16::max) + LANE_TO_WORDS_COLUMNS;
+        let rightmost_lane_x = lanes_in_row.iter().map(|visible| visible.x).fold(without_padding.x, u16::max);
+        let words_x = rightmost_lane_x + LANE_TO_WORDS_COLUMNS;
         let words_right = if without_padding.width < WORDS_USE_PADDING_BELOW {
             with_padding.right()
         } else {
@@ -96,6 +97,7 @@ impl Stage<'_> {
         };
         RowAreas {
             without_padding,
+            rightmost_lane_x,
             after_lanes: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..with_padding },
             index,
         }
@@ -104,43 +106,41 @@ impl Stage<'_> {
     /// Draws a row's arrow and words. Returns `false` if there was nothing to draw, so that the row is still free.
     fn draw_narrow_event(&self, frame: &mut Frame<'_>, areas: &RowAreas, row: &Row) -> bool {
         let message = self.diagram.message_in(row).map(|id| self.scene.trace.message(id));
+        let goes_to_service = message.is_some_and(Message::is_outbound);
         let lane = match row.arrow {
+            // The row is at the top or at the bottom of the message's lane.
             Some(Arrow::Departure(lane) | Arrow::Landing(lane)) => Some(&self.diagram.lanes[lane]),
             Some(Arrow::SingleRow(_)) | None => None,
         };
-        let is_departure = matches!(row.arrow, Some(Arrow::Departure(_)));
+        let is_top_of_lane = matches!(row.arrow, Some(Arrow::Departure(_)));
 
         match (message, lane) {
-            // A message reaches the service, and the agent has no entry in this row.
-            (Some(message), _) if message.is_outbound() && !is_departure && row.agent_cell.is_none() => {
-                self.draw_arrival(frame, areas, row, message, lane);
+            // │   ╰─────▶ ch_1 │   A request reaches the service, and the agent does nothing in this row.
+            (Some(message), _) if goes_to_service && !is_top_of_lane && row.agent_cell.is_none() => {
+                self.draw_arrow_to_ledger(frame, areas, row, message, lane);
             }
-            // A slow message leaves the service, and runs left to its lane.
-            (Some(message), Some(lane)) if !message.is_outbound() && is_departure => {
+            // │   ┏━━━━━━━━━━━ │   A slow response leaves the service, and runs left to its lane.
+            (Some(_), Some(lane)) if !goes_to_service && is_top_of_lane => {
                 let (role, stroke) = self.lane_style(lane);
-                self.draw_arrow_shaft(
-                    frame,
-                    areas,
-                    self.narrow_lane_x(lane)..areas.without_padding.right(),
-                    role,
-                    stroke,
-                );
+                let lane_to_right_edge = self.narrow_lane_x(lane)..areas.without_padding.right();
+                self.draw_arrow_shaft(frame, areas, lane_to_right_edge, role, stroke);
             }
-            // The row has a ledger entry without a message, as when a key expires.
+            // │     ch_1 (old) │   A ledger entry has no message. Here, it is an effect from before the run.
             (None, _) if row.ledger.is_some() => {
-                let rightmost_lane_x = areas.after_lanes.x - LANE_TO_WORDS_COLUMNS;
-                self.draw_narrow_ledger_entry(frame, areas, row, rightmost_lane_x);
+                self.draw_narrow_ledger_entry(frame, areas, row, areas.rightmost_lane_x);
             }
-            // Anything else is on the agent's side. A line joins the agent's symbol to the lane of its message.
-            _ => {
+            // │ ●━┓ no key     │   The agent sends a message down a lane, or receives a message from a lane.
+            (_, Some(lane)) => {
                 let Some(side) = self.agent_side(row, message) else { return false };
-                if let Some(lane) = lane {
-                    let (role, stroke) = self.lane_style(lane);
-                    // A request and its copies can leave together. The line then reaches the last of their lanes.
-                    let end =
-                        if is_departure { self.rightmost_x_departing_with(lane) } else { self.narrow_lane_x(lane) };
-                    self.draw_arrow_shaft(frame, areas, areas.without_padding.x..end, role, stroke);
-                }
+                let (role, stroke) = self.lane_style(lane);
+                // A request and its copies can leave together. The line then reaches the last of their lanes: `●─┬─┓`.
+                let end = if is_top_of_lane { self.rightmost_x_departing_with(lane) } else { self.narrow_lane_x(lane) };
+                self.draw_arrow_shaft(frame, areas, areas.without_padding.x..end, role, stroke);
+                self.draw_agent_side(frame, areas, side);
+            }
+            // │ ◷ timed out    │   Any other event of the agent has only a symbol and words.
+            (_, None) => {
+                let Some(side) = self.agent_side(row, message) else { return false };
                 self.draw_agent_side(frame, areas, side);
             }
         }
@@ -156,31 +156,18 @@ impl Stage<'_> {
             SYMBOL_COLUMNS,
             self.scene.appearance.line_style(role),
         );
-
-        // One blank column normally separates the lanes from the words. A key on a solid background already starts with
-        // a space, so a label that starts with a key may begin one column further left.
-        let label = label.omitting_parts_that_overflow();
-        let area_with_gap =
-            Rect { x: areas.after_lanes.x - 1, width: areas.after_lanes.width + 1, ..areas.after_lanes };
-        let wider_line = label.clone().fit(area_with_gap.width).line();
-        let starts_with_padded_key = wider_line.spans.first().is_some_and(|span| span.content.starts_with(' '));
-        if starts_with_padded_key {
-            write(frame, area_with_gap, &wider_line);
-        } else {
-            write(frame, areas.after_lanes, &label.fit(areas.after_lanes.width).line());
-        }
+        write_after_lanes(frame, areas.after_lanes, label.omitting_parts_that_overflow());
     }
 
     /// While an agent waits for a response, draws a vertical bar below its latest symbol.
-    fn draw_narrow_wait(&self, frame: &mut Frame<'_>, areas: &RowAreas) {
+    fn draw_awaiting_response_bar(&self, frame: &mut Frame<'_>, areas: &RowAreas) {
         let appearance = self.scene.appearance;
         let Some(row) = self.diagram.rows.get(areas.index) else { return };
-        let only_shows_time_passing = row.wait().is_some();
-        if !only_shows_time_passing || areas.index > self.last_reached_row() {
+        if !row.only_shows_time_passing() || areas.index > self.last_reached_row() {
             return;
         }
 
-        let is_response_awaited = self.scene.trace.agents().any(|agent| row.activities_before.is_waiting(agent));
+        let is_response_awaited = self.scene.trace.agents().any(|agent| row.activities_before.awaits_response(agent));
         if is_response_awaited {
             let bar = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
             put(
@@ -226,5 +213,18 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let area = Rect { x: columns.start, width: columns.end.saturating_sub(columns.start), ..areas.without_padding };
         fill(frame, area, appearance.line_symbol(stroke, LEFT | RIGHT), appearance.line_style(role));
+    }
+}
+
+/// Writes `label` with one blank column between the lanes and the words. An idempotency key on a coloured background
+/// brings its own leading space, so a label that starts with a key begins one column further left.
+fn write_after_lanes(frame: &mut Frame<'_>, after_lanes: Rect, label: Label) {
+    let with_blank_column = Rect { x: after_lanes.x - 1, width: after_lanes.width + 1, ..after_lanes };
+    let wider_line = label.clone().fit(with_blank_column.width).line();
+    let starts_with_space = wider_line.spans.first().is_some_and(|span| span.content.starts_with(' '));
+    if starts_with_space {
+        write(frame, with_blank_column, &wider_line);
+    } else {
+        write(frame, after_lanes, &label.fit(after_lanes.width).line());
     }
 }

@@ -58,7 +58,7 @@ impl Stage<'_> {
         used_columns
     }
 
-    pub(super) fn draw_arrival(
+    pub(super) fn draw_arrow_to_ledger(
         &self,
         frame: &mut Frame<'_>,
         areas: &RowAreas,
