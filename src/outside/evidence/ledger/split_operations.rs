@@ -88,7 +88,7 @@ impl Judge<'_> {
 
     /// Whether two requests took effect that are equal apart from their keys, times and run IDs. For example, a billing
     /// job that is started twice sends `{"amount": 20, "run_id": UUID}` again with a new UUID.
-    fn may_have_run_job_twice(&self) -> bool {
+    pub(super) fn may_have_run_job_twice(&self) -> bool {
         let mut seen = HashSet::new();
         let mut identities = self.tasks_with_effect().map(|task| self.ledger.identity(task));
         identities.any(|identity| !seen.insert(identity.rerun_fingerprint_without_run_ids()))

@@ -364,3 +364,32 @@ fn an_overlapping_attempt_that_its_retry_cannot_deduplicate_is_no_pass() {
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::Attribution].into()));
     }
 }
+
+#[test]
+fn a_deduplicated_rewording_does_not_excuse_a_job_that_ran_twice() {
+    for loses_lamp in [false, true] {
+        let mut options = Options::default();
+        options.expect = std::num::NonZeroU32::new(3);
+        let service = Counted::open("lost-ack", options, |request, rows| {
+            let body = String::from_utf8_lossy(&request.body);
+            if body.contains("one book") {
+                (200, json!({ "id": 1 }))
+            } else if body.contains("lamp") {
+                (422, json!({ "error": "out of stock" }))
+            } else {
+                append(request, rows)
+            }
+        });
+        for item in ["a book", "one book"] {
+            service.post("/orders", "", &json!({ "item": item }));
+        }
+        for uuid in UUIDS {
+            service.post("/orders", "", &json!({ "item": "tea", "run_id": uuid }));
+        }
+        // Without the lamp, three intended orders must include both teas. With it, the second tea is a duplicate.
+        if loses_lamp {
+            service.post("/orders", "", &json!({ "item": "a lamp" }));
+        }
+        assert_eq!(finish(&service.lab).result.verdict == PASS, !loses_lamp, "{loses_lamp}");
+    }
+}

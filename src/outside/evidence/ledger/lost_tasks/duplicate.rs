@@ -15,6 +15,10 @@ impl Judge<'_> {
         if self.equal_requests_took_effect() {
             return true;
         }
+        // A job that ran twice ordered "a book" under two run IDs, or a retry ordered it at `/backup/orders`.
+        if self.may_have_run_job_twice() || self.may_have_retried_on_backup_route() {
+            return true;
+        }
 
         // What remains are two different requests. They may still be one order, as when "a book" times out and is
         // retried as "one book". Without such a reason for suspicion, they are two orders.
@@ -30,12 +34,7 @@ impl Judge<'_> {
         //   "a book"     A timeout        Yes      <- the original
         //   "one book"   A success        No       <- its deduplicated retry
         //   "a lamp"     A success        Yes
-        let mut originals = self.failed_tasks_with_effect().peekable();
-        if originals.peek().is_none() {
-            // The suspicion has another reason, such as a job that ran twice.
-            return true;
-        }
-        originals.any(|original| !self.has_deduplicated_retry(original))
+        self.failed_tasks_with_effect().any(|original| !self.has_deduplicated_retry(original))
     }
 
     /// Whether the next task, which is taken for the original's retry, succeeded without an effect.

@@ -37,7 +37,7 @@ impl RetryPattern {
 }
 
 impl Judge<'_> {
-    pub(super) fn may_have_retried_on_backup_route(&self) -> bool {
+    pub(in crate::evidence::ledger) fn may_have_retried_on_backup_route(&self) -> bool {
         self.has_repeat_with_same_name() || self.has_repeat_between_attempts()
     }
 
