@@ -169,7 +169,7 @@ impl Response {
 
     /// True for `{"authorId": 7, "commentId": 1}` and `{"authorId": 7, "commentId": 2}`, which share their first id,
     /// yet may be two objects. False if either has only one id: `{"orderId": 7}` may gain a `paymentId` later.
-    pub(super) fn differs_only_in_further_id(&self, other: &Self) -> bool {
+    pub(crate) fn differs_only_in_further_id(&self, other: &Self) -> bool {
         let (Some(body), Some(other_body)) = (self.body, other.body) else { return false };
         let has_same_first_id = self.id.is_some() && self.id == other.id;
         has_same_first_id

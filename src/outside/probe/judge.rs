@@ -239,9 +239,9 @@ impl Judge<'_> {
     /// Whether `reply` provably describes the same operation as `original`.
     ///
     /// `Relation::Same` is only a good guess. It can hold for "order 7, payment 1" and "order 7, payment 2", although
-    /// the new number could belong to a second effect. Proof also takes an equal id field, or equal content.
+    /// the new number could belong to a second effect. Proof also takes equal ids, or equal content.
     fn proves_same_operation(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.relation(reply, original) == Relation::Same
-            && (reply.has_same_object_id(original) || reply.has_same_content(original))
+            && (reply.is_surely_same_object(original) || reply.has_same_content(original))
     }
 }

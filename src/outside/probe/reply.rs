@@ -191,6 +191,11 @@ impl Reply {
         self.evidence.same_object(&other.evidence) == Some(true)
     }
 
+    /// Like `has_same_object_id`, but false if a further id differs, as `commentId` may beside an equal `authorId`.
+    pub(super) fn is_surely_same_object(&self, other: &Self) -> bool {
+        self.evidence.is_surely_same_object(&other.evidence)
+    }
+
     pub(super) fn has_different_object_id(&self, other: &Self) -> bool {
         self.evidence.same_object(&other.evidence) == Some(false)
     }

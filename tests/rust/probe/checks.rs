@@ -278,3 +278,14 @@ fn another_operations_result_fails_whatever_its_id_is_called() {
     let run = probe(&service, &[DATA, COUNT, &[&skip_slow("history")]]);
     assert_eq!(run.with_status("fail"), "history", "{}", run.summary());
 }
+
+#[test]
+fn an_equal_first_id_proves_no_replay_if_another_id_changes() {
+    let duplicates = &[Quirk::TwoIds, Quirk::WritesOnReplay];
+    let cases: [(&[Quirk], &[&str], &str); 3] =
+        [(duplicates, &[], "unknown"), (duplicates, COUNT, "fail"), (&[Quirk::TwoIds], &[], "pass")];
+    in_parallel(cases, |(quirks, count, status)| {
+        let run = probe(&Service::start(quirks), &[DATA, count, &[&skip_slow("")]]);
+        assert_eq!(run.check("replay")["status"], status, "{}", run.summary());
+    });
+}

@@ -89,6 +89,8 @@ pub(crate) enum Quirk {
     RateLimit,
     /// Wraps each result in an envelope, and names no field like an id.
     OrderNumbers,
+    /// Responds with an `authorId` for each operation, and a `commentId` for each row.
+    TwoIds,
     McpSessions,
     McpStateless,
     ChecksMcpHeaders,
@@ -235,6 +237,12 @@ impl Service {
         if self.has(Quirk::OrderNumbers) && response.status == 201 {
             let number = format!("A-{}", response.body["id"]);
             response.body = json!({ "number": number, "generated": *self.connections.lock() });
+            response.headers.clear();
+        }
+        if self.has(Quirk::TwoIds) && response.status == 201 {
+            let rows = self.rows.lock().iter().filter(|row| row.item == response.body["item"]).count();
+            let id = &response.body["id"];
+            response.body = json!({ "authorId": id, "commentId": format!("{id}-{rows}") });
             response.headers.clear();
         }
         if self.has(Quirk::EchoesCredentials) && response.body.is_object() {

@@ -14,6 +14,7 @@ mod missing_key;
 
 use self::handling::Handling;
 use super::{Defect, Finding, Judge, NEEDS_COUNT, RuleResult, SUCCESS_NOT_COUNTED, fail, pass, unknown, warn};
+use crate::probe::comparison::Relation;
 use crate::probe::observations::Counting;
 use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
@@ -61,7 +62,7 @@ impl Judge<'_> {
         if reply.status == Some(202) {
             return false;
         }
-        self.observations.counting == Counting::StoppedRising && reply.has_same_object_id(original)
+        self.observations.counting == Counting::StoppedRising && reply.is_surely_same_object(original)
     }
 
     /// The check sends two payloads under one key, and expects the second to be refused with 422.
@@ -102,7 +103,10 @@ impl Judge<'_> {
     pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> RuleResult<Finding> {
         let status = self.trial.last().describe_status();
         let original = self.ensure_first_succeeded()?;
-        let reveals_id = self.trial.last().reply().is_some_and(|reply| self.proves_same_operation(reply, original));
+        let reveals_id = self.trial.last().reply().is_some_and(|reply| {
+            self.comparison.relation(reply, original) == Relation::Same
+                && (reply.has_same_object_id(original) || reply.has_same_content(original))
+        });
         Ok(match self.handling_of_second(original, option, control)? {
             Handling::Replayed => fail(Defect::WrongReplay, format!("another {part} got the first {part}'s response")),
             Handling::Executed => pass(format!("the same key is a new operation for another {part}")),
