@@ -295,6 +295,7 @@ fn candidate_ids(value: &Value) -> Vec<String> {
         Value::Object(_) if !value["id"].is_null() => vec![unquoted_text(&value["id"])],
         Value::Object(object) => object
             .iter()
+            .filter(|(_, field)| !field.is_null())
             .flat_map(
                 |(name, field)| {
                     if is_object_id_field(name) { vec![unquoted_text(field)] } else { candidate_ids(field) }

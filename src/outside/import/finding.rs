@@ -129,7 +129,7 @@ impl FindingKind {
         }
 
         let allows_several_effects = effects + task.uncertain_effects > 1 && !task.is_safe_to_repeat();
-        if allows_several_effects && task.calls.iter().any(suggests_unintended_repeat) {
+        if allows_several_effects && (task.calls.iter().any(suggests_unintended_repeat) || may_name_two_objects(task)) {
             return Some(Self::PossibleDuplicate);
         }
 
@@ -160,6 +160,13 @@ fn suggests_unintended_repeat(call: &Call) -> bool {
         // The first call has no link to judge by.
         None => false,
     }
+}
+
+/// Whether two successes share one id and differ in another, as two comments by one author do.
+fn may_name_two_objects(task: &Task) -> bool {
+    let successes: Vec<_> =
+        task.calls.iter().map(Call::client_view).filter(|view| view.outcome == ClientOutcome::Success).collect();
+    successes.windows(2).any(|pair| pair[0].differs_only_in_further_id(&pair[1]))
 }
 
 impl KeyBehavior {

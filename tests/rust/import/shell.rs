@@ -32,6 +32,22 @@ fn repeated(line: &str, result: &str) -> usize {
 }
 
 #[test]
+fn two_successes_that_differ_in_a_further_id_are_a_possible_duplicate() {
+    for (first, second, expected) in [
+        (r#"{"authorId":7,"commentId":1}"#, r#"{"authorId":7,"commentId":2}"#, 1),
+        (r#"{"authorId":7,"commentId":1}"#, r#"{"commentId":1,"authorId":7}"#, 0),
+        (r#"{"orderId":7,"requestId":1}"#, r#"{"orderId":7,"requestId":2}"#, 0),
+        (r#"{"orderId":7}"#, r#"{"orderId":7,"paymentId":3}"#, 0),
+        (r#"{"orderId":7,"paymentId":null}"#, r#"{"orderId":7,"paymentId":3}"#, 0),
+        (r#"{"id":7,"workerId":1}"#, r#"{"id":7,"workerId":2}"#, 0),
+    ] {
+        let findings_of = |tool| findings(&[first, second].map(|result| call(tool, &json!({"text": "hi"}), result)));
+        assert_eq!(findings_of("create_comment"), expected, "{first} {second}");
+        assert_eq!(findings_of("get_comment"), 0, "{first} {second}");
+    }
+}
+
+#[test]
 fn a_write_is_found_wherever_the_line_puts_it() {
     for line in [
         "curl -sX POST https://shop.test/orders",
