@@ -446,6 +446,9 @@ fn a_status_that_goes_to_a_file_rules_out_no_effect() {
         ("{ @; { echo hi; }; } > s; cat body", 1),
         ("if true; then @; fi > s; cat body", 1),
         ("(@; case a in a) true;; esac) > s; cat body", 1),
+        ("@; case a in a) true;; esac > log", 0),
+        ("@; case a in (a) true;; done) (true);; esac > log", 0),
+        ("case a in a) @;; b) true;; esac > s; cat body", 1),
         ("@ 2>&1", 0),
         ("@ 2>> log", 0),
     ] {

@@ -91,10 +91,16 @@ struct Line {
     pending_redirection: Option<&'static str>,
     /// The index in `finished` at which the current pipeline starts.
     pipeline_start: usize,
-    /// The index in `finished` at which each open group starts. The innermost group comes last.
-    open_group_starts: Vec<usize>,
+    /// The innermost group comes last.
+    open_groups: Vec<OpenGroup>,
     /// Needed for a redirection after a group, as in `(a; b) > file`.
     last_closed_group_start: usize,
+}
+
+struct OpenGroup {
+    /// The index of its first command in `Line::finished`.
+    start: usize,
+    closing_token: &'static str,
 }
 
 /// Parses the lines of one tool call.
@@ -256,16 +262,23 @@ impl Line {
 
     fn open_or_close_group(&mut self, token: &str) {
         match token {
-            "(" | "{" | "if" | "for" | "while" | "until" | "case" => self.open_group_starts.push(self.pipeline_start),
+            "(" => self.open_group(")"),
+            "{" => self.open_group("}"),
+            "if" => self.open_group("fi"),
+            "for" | "while" | "until" => self.open_group("done"),
+            "case" => self.open_group("esac"),
             ")" | "}" | "fi" | "done" | "esac" => {
-                // If no group is open, the whole line so far counts as the group.
-                //
-                // Known limit: the `)` of a `case` pattern closes a group too. In `curl A; case x in a) b;; esac > f`,
-                // `esac` then finds no open group, so curl's output also seems to go to `f`.
-                self.last_closed_group_start = self.open_group_starts.pop().unwrap_or(0);
+                // The token must match, because the `)` in `case x in a) b;; esac` only ends a pattern.
+                let closed = self.open_groups.pop_if(|group| group.closing_token == token);
+                // Without a match, the whole line so far counts as the group.
+                self.last_closed_group_start = closed.map_or(0, |group| group.start);
             }
             _ => {}
         }
+    }
+
+    fn open_group(&mut self, closing_token: &'static str) {
+        self.open_groups.push(OpenGroup { start: self.pipeline_start, closing_token });
     }
 
     fn start_redirection(&mut self, operator: &'static str) {
