@@ -16,6 +16,7 @@ mod preconditions;
 mod programs;
 mod syntax;
 mod tokens;
+mod visibility;
 mod wrappers;
 mod write_list;
 
@@ -27,6 +28,7 @@ use self::arguments::Identity;
 pub(super) use self::code::string_literals;
 pub(super) use self::preconditions::Preconditions;
 use self::syntax::Parser;
+pub(super) use self::visibility::Visibility;
 pub(super) use self::write_list::WriteList;
 use super::access::Access;
 use super::failure::command::PlaceInCommand;

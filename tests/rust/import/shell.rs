@@ -457,3 +457,26 @@ fn a_status_that_goes_to_a_file_rules_out_no_effect() {
     }
     assert_eq!(repeated(&format!("{POST} -w '%{{http_code}}' > status; curl shop.test"), "order 404"), 1);
 }
+
+#[test]
+fn a_status_in_a_file_counts_if_head_prints_the_whole_file() {
+    let refusal = "{\"error\":\"not found\"}\n404";
+    let cut_off = "Error:\ntimed out on order 404";
+    for (printer, printed, expected) in [
+        ("head s", refusal, 0),
+        ("head -n 3 s", refusal, 0),
+        ("cat s | head -20", refusal, 0),
+        ("cat s | tail -n 5", refusal, 0),
+        ("head -1 s", "404", 0),
+        ("head -2 s", cut_off, 1),
+        ("head -n -1 s", cut_off, 1),
+        ("head -c 29 s", cut_off, 1),
+        ("head -5 s | tail -2", cut_off, 1),
+        ("cat s | head body", cut_off, 1),
+        ("cat s | tail body", cut_off, 1),
+        ("head body", cut_off, 1),
+    ] {
+        let line = format!("{POST} -w '\\n%{{http_code}}' > s; {printer}");
+        assert_eq!(repeated(&line, printed), expected, "{line}");
+    }
+}

@@ -19,20 +19,19 @@ use super::error_lines::{
 };
 use super::{outcome_of_text, read_error, to_outcome};
 use crate::evidence::reader::Rule;
-use crate::import::shell::{Preconditions, ProgramKind};
+use crate::import::shell::{Preconditions, ProgramKind, Visibility};
 use crate::import::task::Outcome;
 
 /// The place of a write within a command line.
 #[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(in crate::import) struct PlaceInCommand {
     /// What must happen before the write can run, such as `cd app` in `cd app && curl ...`.
     pub preconditions: Preconditions,
     pub kind: ProgramKind,
     /// Whether the shell left it running, with `&`.
     pub is_detached: bool,
-    /// Whether its standard output goes to a file, which the line does not print at its end.
-    pub is_output_hidden: bool,
+    /// How much of its standard output the line prints.
+    pub visibility: Visibility,
     /// Whether nothing that can fail runs after it. Otherwise an error may be a later command's.
     pub is_last_fallible_step: bool,
     /// Whether curl runs again after it.
@@ -46,7 +45,7 @@ impl PlaceInCommand {
             preconditions: Preconditions::default(),
             kind,
             is_detached: false,
-            is_output_hidden: false,
+            visibility: Visibility::End,
             is_last_fallible_step: true,
             is_followed_by_curl: false,
         }

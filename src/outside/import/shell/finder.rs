@@ -13,6 +13,7 @@ use super::budget::Budget;
 use super::preconditions::{self, Preconditions};
 use super::programs::{self, ProgramWrite};
 use super::syntax::{Command, Input, Parser};
+use super::visibility::{PrintedFile, Visibility};
 use super::wrappers::{self, Inner, Wrapped};
 use super::{Source, WriteList, code};
 use crate::evidence::words;
@@ -51,9 +52,7 @@ struct Scope {
     depth: usize,
     /// Whether the command runs in the background, and the shell does not wait for it.
     is_detached: bool,
-    /// Whether the command's output is missing from the line's output. It is hidden in `curl ... > out`, but visible in
-    /// `curl ... > out; cat out`.
-    is_output_hidden: bool,
+    visibility: Visibility,
     /// What must happen before the command can run, such as entering `app` in `cd app && curl ...`.
     /// If the line's output says `cd: app: No such file or directory`, then curl never ran.
     preconditions: Preconditions,
@@ -89,12 +88,7 @@ impl Finder {
         // After `curl ... & wait`, the shell does wait for the background command.
         let waits = commands.iter().any(|command| command.words[0] == "wait");
         let preconditions = preconditions::of_commands(&commands);
-        // The file that the line prints at its end, such as `out` in `curl ... > out; cat out`.
-        let file_printed_last = commands
-            .iter()
-            .rfind(|command| !prints_no_text(command))
-            .filter(|last| words::list_contains("cat tail", &last.words[0]))
-            .and_then(|last| last.words.last().cloned());
+        let printed_file = PrintedFile::at_end_of(&commands);
 
         for (mut command, own_preconditions) in commands.into_iter().zip(preconditions) {
             // Only the line's output can show that a precondition failed, and a wrapper may redirect the output of the
@@ -103,8 +97,8 @@ impl Finder {
             let preconditions = if scope.depth == 0 { own_preconditions } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);
-            let is_output_hidden = scope.is_output_hidden || hides_output(&command, file_printed_last.as_deref());
-            self.search_command(command, &Scope { is_detached, is_output_hidden, preconditions, ..scope.clone() });
+            let visibility = scope.visibility.min(Visibility::of(&command, printed_file.as_ref()));
+            self.search_command(command, &Scope { is_detached, visibility, preconditions, ..scope.clone() });
         }
     }
 
@@ -197,26 +191,10 @@ impl Finder {
     fn add_write(&mut self, write: ProgramWrite, scope: &Scope) {
         let place = PlaceInCommand {
             is_detached: scope.is_detached,
-            is_output_hidden: scope.is_output_hidden,
+            visibility: scope.visibility,
             preconditions: scope.preconditions.clone(),
             ..PlaceInCommand::new(write.kind)
         };
         self.list.add(write, &scope.target, place);
     }
-}
-
-/// True for the commands that often tidy up at the end of a line: `rm out`, and an `echo` that only ends the line.
-fn prints_no_text(command: &Command) -> bool {
-    let program = &command.words[0];
-    program == "rm" || (program == "echo" && command.words[1..].iter().all(String::is_empty))
-}
-
-fn hides_output(command: &Command, file_printed_last: Option<&str>) -> bool {
-    // curl can also redirect by itself, with `-w '%output{file}%{http_code}'`.
-    if command.words.iter().any(|word| word.contains("%output{")) {
-        return true;
-    }
-    let Some(output_file) = &command.final_output_file else { return false };
-    let Some(printed_file) = file_printed_last else { return true };
-    output_file.trim_start_matches("./") != printed_file.trim_start_matches("./")
 }

@@ -71,7 +71,7 @@ fn failure_in_final_number(printed: &str, place: &PlaceInCommand, prints_status:
         return None;
     }
     // `curl -w ... URL > file; ls | wc -l`: the status went to a file, and no later curl can have printed another.
-    if place.is_output_hidden && !place.is_followed_by_curl {
+    if !place.visibility.shows_status_in(printed) && !place.is_followed_by_curl {
         return None;
     }
     Some(failure)

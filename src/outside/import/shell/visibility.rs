@@ -1,0 +1,91 @@
+//! Decides whether a command line prints the end of a command's output, where curl puts the HTTP status.
+
+use super::syntax::{Command, Separator};
+
+const HEAD_DEFAULT_LINES: usize = 10;
+
+/// How much of a command's output the line prints, from least to most.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::import) enum Visibility {
+    /// `curl ... > out`
+    Hidden,
+    /// `curl ... > out; head -5 out`
+    FirstLines(usize),
+    /// `curl ...`, or `curl ... > out; cat out`
+    #[default]
+    End,
+}
+
+impl Visibility {
+    pub(super) fn of(command: &Command, printed_file: Option<&PrintedFile>) -> Self {
+        // curl can also redirect by itself, with `-w '%output{file}%{http_code}'`.
+        if command.words.iter().any(|word| word.contains("%output{")) {
+            return Self::Hidden;
+        }
+        let Some(output_file) = &command.final_output_file else { return Self::End };
+        match printed_file {
+            Some(file) if file.name == output_file.trim_start_matches("./") => file.visibility,
+            _ => Self::Hidden,
+        }
+    }
+
+    /// Whether a number at the end of `printed` can be taken for curl's status.
+    pub(in crate::import) fn shows_status_in(self, printed: &str) -> bool {
+        match self {
+            Self::Hidden => false,
+            // If `head` has reached its limit, its last line may be from the body, unless it printed only a number.
+            Self::FirstLines(limit) => printed.lines().count() < limit || printed.trim().parse::<u16>().is_ok(),
+            Self::End => true,
+        }
+    }
+}
+
+/// The file that a line prints last, such as `out` in `curl ... > out; cat out | head`.
+pub(super) struct PrintedFile {
+    name: String,
+    visibility: Visibility,
+}
+
+impl PrintedFile {
+    pub(super) fn at_end_of(commands: &[Command]) -> Option<Self> {
+        let mut from_end = commands.iter().rev().skip_while(|command| prints_no_text(command));
+        let last = from_end.next()?;
+        let visibility = visibility_through(last)?;
+        if let Some(name) = file_argument(last) {
+            return Some(Self { name, visibility });
+        }
+
+        // In `cat out | head`, the command before the pipe names the file.
+        let source = from_end.next()?;
+        if last.separator_before != Separator::Pipe || visibility_through(source)? != Visibility::End {
+            return None;
+        }
+        Some(Self { name: file_argument(source)?, visibility })
+    }
+}
+
+/// How much of its input a command prints. `None` if that is unknown.
+fn visibility_through(command: &Command) -> Option<Visibility> {
+    let words: Vec<&str> = command.words.iter().map(String::as_str).collect();
+    let lines = match words[..] {
+        ["cat" | "tail", ..] => return Some(Visibility::End),
+        ["head", "-n", lines, ..] => lines.parse().ok()?,
+        ["head", option, ..] if option.starts_with('-') => option[1..].trim_start_matches('n').parse().ok()?,
+        ["head"] | ["head", _] => HEAD_DEFAULT_LINES,
+        _ => return None,
+    };
+    Some(Visibility::FirstLines(lines))
+}
+
+/// The last argument, unless it is an option or an option's value.
+fn file_argument(command: &Command) -> Option<String> {
+    let [.., previous, last] = command.words.as_slice() else { return None };
+    let is_option_value = previous.starts_with('-') && last.parse::<usize>().is_ok();
+    (!last.starts_with('-') && !is_option_value).then(|| last.trim_start_matches("./").to_owned())
+}
+
+/// True for the commands that often tidy up at the end of a line: `rm out`, and an `echo` that only ends the line.
+fn prints_no_text(command: &Command) -> bool {
+    let program = &command.words[0];
+    program == "rm" || (program == "echo" && command.words[1..].iter().all(String::is_empty))
+}
