@@ -142,3 +142,10 @@ fn at_most_one_side_is_called_the_only_one() {
     assert_eq!(only("0 received"), [false, true]);
     assert_eq!(only("0 received, 20 answered"), [false, false]);
 }
+
+#[test]
+fn status_300_is_a_refusal_in_a_services_log_too() {
+    let retry_after =
+        |status| verdicts(&calls(&[&format!("0 received, 10 replied {status}"), "1000 received, 1010 replied 201"]));
+    assert_eq!(retry_after(300), retry_after(400));
+}

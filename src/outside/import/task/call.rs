@@ -121,10 +121,10 @@ pub(in crate::import) const fn is_success(status: u16) -> bool {
     matches!(status, 200..=299 | 303)
 }
 
-/// Like `is_success`, but also accepts the redirects 300 to 302. A redirect proves no success, but a successful form
+/// Like `is_success`, but also accepts the redirects 301 and 302. A redirect proves no success, but a successful form
 /// post often gets one.
 const fn is_success_or_redirect(status: u16) -> bool {
-    matches!(status, 200..=303)
+    is_success(status) || matches!(status, 301 | 302)
 }
 
 /// A call's idempotency key.
