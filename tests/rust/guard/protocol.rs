@@ -75,6 +75,24 @@ fn the_guard_lists_the_tools_if_the_client_has_not() {
 }
 
 #[test]
+fn the_guard_lists_again_if_the_tools_change_between_pages() {
+    let setup = Setup::new();
+    let mut guard = Guard::spawn(setup.program(), &[], "server");
+    guard.call("pay", &json!({}));
+    guard.respond(&guard.server_receives(), &json!({ "tools": tools()["tools"], "nextCursor": "2" }));
+    let second_page = guard.server_receives();
+    guard.server_sends(r#"{"method":"notifications/tools/list_changed"}"#);
+    guard.client_receives();
+    guard.respond(&second_page, &json!({ "tools": [] }));
+
+    let list = guard.server_receives();
+    assert!(list["method"] == "tools/list" && list["params"]["cursor"].is_null(), "{list}");
+    guard.respond(&list, &tools());
+    let call = guard.server_receives();
+    assert!(call["params"]["arguments"]["idempotency_key"].is_string(), "{call}");
+}
+
+#[test]
 fn a_write_that_the_guard_cannot_follow_is_refused() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);

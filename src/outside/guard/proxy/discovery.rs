@@ -24,6 +24,7 @@ pub(super) enum Discovery {
         started: Instant,
         /// The id of the request for the current page.
         request_id: Value,
+        is_first_page: bool,
         /// The client's protocol version, capabilities and name, copied from the `_meta` of its call. The guard's
         /// requests carry them too, because the guard and the client share one connection.
         session: Box<Session>,
@@ -59,8 +60,9 @@ impl Proxy<'_> {
                 let session = Box::new(Session::with_meta_of(&call));
                 let request_id = self.new_guard_id();
                 self.transport.send_to_server(session.list_tools(request_id.clone(), None).text);
+                let held = vec![(call, arrived_at)];
                 self.discovery =
-                    Discovery::Listing { started: Instant::now(), request_id, session, held: vec![(call, arrived_at)] };
+                    Discovery::Listing { started: Instant::now(), request_id, is_first_page: true, session, held };
             }
             Discovery::Listing { held, .. } if held.len() < OPEN_CALLS_MAX => held.push((call, arrived_at)),
             // Too many calls are waiting, so all go ahead without the list.
@@ -79,7 +81,7 @@ impl Proxy<'_> {
             return;
         }
         if let Some(cursor) = next_cursor(response) {
-            self.request_next_page(cursor);
+            self.request_page(Some(cursor));
         } else {
             self.end_discovery();
         }
@@ -94,16 +96,20 @@ impl Proxy<'_> {
     /// The server has changed its tools, so one that was read-only may now write.
     pub(super) fn forget_tools(&mut self) {
         self.catalog.clear();
-        if !self.discovery.is_listing() {
-            self.discovery = Discovery::NotStarted;
+        match self.discovery {
+            Discovery::Listing { is_first_page: true, .. } => {}
+            // The earlier pages were just forgotten, so list them again, within the original time limit.
+            Discovery::Listing { .. } => self.request_page(None),
+            Discovery::NotStarted | Discovery::Done => self.discovery = Discovery::NotStarted,
         }
     }
 
-    fn request_next_page(&mut self, cursor: &str) {
+    fn request_page(&mut self, cursor: Option<&str>) {
         let id = self.new_guard_id();
-        if let Discovery::Listing { request_id, session, .. } = &mut self.discovery {
-            self.transport.send_to_server(session.list_tools(id.clone(), Some(cursor)).text);
+        if let Discovery::Listing { request_id, is_first_page, session, .. } = &mut self.discovery {
+            self.transport.send_to_server(session.list_tools(id.clone(), cursor).text);
             *request_id = id;
+            *is_first_page = cursor.is_none();
         }
     }
 
