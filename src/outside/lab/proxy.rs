@@ -92,8 +92,11 @@ impl Proxy {
             if self.is_overlooked_write(&head) {
                 self.forwarder.engine.record_unmatched_put_patch_or_delete();
             }
-            self.forwarder.engine.check_for_retry_on_wrong_path(&head);
+            let possible_retry = self.forwarder.engine.check_for_retry_on_wrong_path(&head);
             let reply = self.forwarder.pass_through(&head, body).await?;
+            if let Some(retry) = possible_retry {
+                self.forwarder.engine.end_unmatched_retry(retry, &reply);
+            }
             // An MCP client may fetch the result of an earlier tool call with a GET, which also passes through here.
             return Ok(self.mcp.watch_for_tool_results(&head, reply));
         }

@@ -151,6 +151,9 @@ impl Judge<'_> {
         if self.may_have_credited_repeat_to_other_task() {
             assessment.doubts.insert(Doubt::Attribution);
         }
+        if self.ledger.unmatched_retries > 0 && self.ledger.infers_effects_from_responses() {
+            assessment.doubts.insert(Doubt::Uncounted);
+        }
 
         // A write that the lab blocked, such as an oversized one, never became a task. The run must not pass merely
         // because the other writes are fine.

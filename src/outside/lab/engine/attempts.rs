@@ -134,6 +134,15 @@ impl Attempts {
         }
     }
 
+    /// Whether a request outside the routes under test may repeat a write that has not succeeded.
+    fn may_be_unmatched_retry(&self, head: &Parts, hints: &TaskHints<'_>) -> bool {
+        // After a timeout, the retry can arrive before the lab notices that the first attempt has failed.
+        self.entries
+            .iter()
+            .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.ending.is_none()))
+            .any(|entry| entry.request.may_be_retried_on_other_path(head, hints))
+    }
+
     fn end(&mut self, id: u64, ending: Ending, hints: &TaskHints<'_>) {
         self.suspicions.revise_after_response(id, ending);
         if let Some(index) = self.entries.iter().position(|entry| entry.id == id) {

@@ -212,3 +212,28 @@ fn the_latency_is_stated_and_is_blamed_only_if_the_client_gives_up_within_it() {
         assert_eq!(cause(&summary).contains("latency"), gives_up, "{}", summary.text(None));
     }
 }
+
+#[test]
+fn without_a_count_a_retry_that_no_longer_matches_is_no_pass() {
+    for (path, key, status, headers, is_doubted) in [
+        ("/fallback", "k", 201, "", true),
+        ("/backup/orders", "new", 201, "", true),
+        ("/backup/orders", "k", 504, "", true),
+        ("/backup/orders", "k", 201, "idempotent-replayed: true\r\n", false),
+        ("/backup/orders", "k", 404, "", false),
+        ("/log", "new", 201, "", false),
+    ] {
+        let server = serve(move |request, stream| {
+            let (status, headers) = if request.line == "POST /api/orders" { (201, "") } else { (status, headers) };
+            respond(stream, status, headers, "{}");
+        });
+        let address = server.url().trim_start_matches("http://").parse().expect("an address");
+        let lab = in_front_of(address, "POST /orders", None, setup("lost-ack"));
+        assert!(order(&lab, Some("k")).is_err());
+        _ = exchange(&lab, &request("POST", path, &format!("idempotency-key: {key}\r\n"), ORDER));
+
+        let summary = finish(&lab);
+        assert_eq!(summary.doubts.contains(&Doubt::Uncounted), is_doubted, "{path} {key} {status}");
+        assert_eq!(summary.result.verdict.is_none(), is_doubted, "{path} {key} {status}");
+    }
+}

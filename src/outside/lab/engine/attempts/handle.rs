@@ -11,9 +11,10 @@ use hyper::body::Bytes;
 use hyper::http::request::Parts;
 
 use super::{Attempts, Ending};
-use crate::evidence::Expectation;
+use crate::evidence::{Expectation, Ledger, Outcome, Response, fields};
 use crate::http::Reply;
 use crate::http::broken::is_broken;
+use crate::http::client::header_pairs;
 use crate::lab::engine::Engine;
 use crate::lab::engine::retry::{SentRequest, TaskCount, TaskHints};
 use crate::lab::engine::state::State;
@@ -40,6 +41,12 @@ enum Stage {
     Ignored,
 }
 
+/// A possible retry on a route outside `--match`.
+#[derive(Clone, Copy)]
+pub(crate) struct UnmatchedRetry {
+    run: u32,
+}
+
 impl Engine {
     pub(crate) fn begin_attempt(&self, head: &Parts) -> Attempt {
         let stage = Stage::Receiving { request: Box::new(SentRequest::new(head)), bytes: 0 };
@@ -48,8 +55,35 @@ impl Engine {
 
     /// Checks whether a request is a retry that went to the wrong path. This is the only check for a request that the
     /// proxy streams through, because the proxy does not read its body.
-    pub(crate) fn check_for_retry_on_wrong_path(&self, head: &Parts) {
-        self.update_attempts(self.run_number(), |attempts, hints| attempts.check_path_change(head, hints));
+    pub(crate) fn check_for_retry_on_wrong_path(&self, head: &Parts) -> Option<UnmatchedRetry> {
+        let run = self.run_number();
+        let may_be_retry = self.update_attempts(run, |attempts, hints| {
+            attempts.check_path_change(head, hints);
+            attempts.may_be_unmatched_retry(head, hints)
+        })?;
+        if !may_be_retry {
+            return None;
+        }
+        self.update_ledger_of_run(run, Ledger::add_unmatched_retry);
+        Some(UnmatchedRetry { run })
+    }
+
+    /// Dismisses the retry if the head of its reply rules out a new effect.
+    pub(crate) fn end_unmatched_retry(&self, retry: UnmatchedRetry, reply: &Reply) {
+        let is_replay = header_pairs(reply.headers()).any(|(name, value)| fields::marks_replay(name, value));
+        let is_rejected = Response::http(reply.status().as_u16(), [], None).outcome == Outcome::Rejected;
+        if is_replay || is_rejected {
+            self.update_ledger_of_run(retry.run, Ledger::dismiss_unmatched_retry);
+        }
+    }
+
+    fn update_ledger_of_run(&self, run: u32, change: impl FnOnce(&mut Ledger)) {
+        let mut state = self.lock();
+        if state.run == run
+            && let Some(ledger) = state.ledger()
+        {
+            change(ledger);
+        }
     }
 
     /// Applies `change` to the requests that `run` has recorded. Returns `None` if another run has started since.

@@ -133,6 +133,17 @@ impl SentRequest {
         has_moved.then(|| PathChange::new(&self.route(), later.path()))
     }
 
+    /// Whether `later`, whose body is unread, may repeat this request on another path. Their bodies must be equally
+    /// long. They must also share a key, or the end of the path, as `/orders` and `/backup/orders` do.
+    pub(in crate::lab::engine) fn may_be_retried_on_other_path(&self, later: &Parts, hints: &TaskHints<'_>) -> bool {
+        if self.head.method != later.method || self.headers().get(CONTENT_LENGTH) != later.headers.get(CONTENT_LENGTH) {
+            return false;
+        }
+        let [end, later_end] =
+            [self.path(), later.uri.path()].map(|path| path.rsplit('/').find(|segment| !segment.is_empty()));
+        end == later_end || self.path_change(&Self::new(later), hints).is_some()
+    }
+
     /// Whether the head of `later` alone makes it a possible retry.
     pub(in crate::lab::engine) fn may_be_retried_on_same_route(&self, later: &Self) -> bool {
         self.head.method == later.head.method
