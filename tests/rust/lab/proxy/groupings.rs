@@ -393,3 +393,35 @@ fn a_deduplicated_rewording_does_not_excuse_a_job_that_ran_twice() {
         assert_eq!(finish(&service.lab).result.verdict == PASS, !loses_lamp, "{loses_lamp}");
     }
 }
+
+#[test]
+fn a_deduplicated_rewording_does_not_excuse_a_retry_on_a_backup_route() {
+    for (backup_item, passes) in [("tea", false), ("coffee", true)] {
+        let mut options = Options::default();
+        options.expect = std::num::NonZeroU32::new(3);
+        let service = Counted::open("lost-ack", options, |request, rows| {
+            let body = String::from_utf8_lossy(&request.body);
+            let is_last_tea = body.contains("tea") && rows.len() == 2;
+            if is_last_tea {
+                (200, json!({ "id": 1 }))
+            } else if body.contains("a book") {
+                append(request, rows);
+                (500, json!({}))
+            } else if body.contains("one book") {
+                (200, json!({ "id": 3 }))
+            } else if body.contains("lamp") {
+                (422, json!({ "error": "out of stock" }))
+            } else {
+                append(request, rows)
+            }
+        });
+        for (path, item) in [("/orders", "tea"), ("/backup/orders", backup_item), ("/orders", "tea")] {
+            service.post(path, &format!("idempotency-key: {item}\r\n"), &json!({ "item": item }));
+        }
+        // A second tea would make up for the rejected lamp in the total.
+        for item in ["a book", "one book", "a lamp"] {
+            service.post("/orders", "", &json!({ "item": item }));
+        }
+        assert_eq!(finish(&service.lab).result.verdict == PASS, passes, "{backup_item}");
+    }
+}
