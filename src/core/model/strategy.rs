@@ -95,8 +95,7 @@ pub struct Strategy {
     #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub verify_after: SimDuration,
-    // A service's *read lag* is the time until a new charge appears in lookups.
-    /// Whether to also wait for the contract's read lag before a lookup.
+    /// Whether a lookup also waits for the contract's `reads.lag`: the time until a new charge appears in lookups.
     #[serde(default, skip_serializing_if = "is_default")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if))]
     pub verify_knows_lag: bool,
@@ -150,15 +149,14 @@ pub type Attempts = WholeNumber<1, 1_000>;
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 // This enum is released, so pinned and hashed keys are only in `spec::KeySource`.
-// Below, a new "run" begins each time that the agent starts its work, as after a restart.
 pub enum KeyPolicy {
     /// No key.
     None,
     /// A new key for each attempt, shown as `{task}-retry{n}`. Keys never repeat, even after a crash.
     PerAttempt,
-    /// The intent key, the same for every attempt and every run of the task.
+    /// The intent key, which is computed from the task. It is the same for every attempt, even after a restart.
     PerIntent,
-    /// A key generated once per run of the agent, and reused for all its attempts.
+    /// A key that the agent generates when it starts its work, and reuses for all its attempts. A crash can lose it.
     PerRun,
     /// No key on the first attempt, the intent key from the second on.
     AfterFirst,
@@ -196,8 +194,7 @@ pub enum Reaction {
     /// Back off, verify if configured, then retry if attempts are left.
     #[default]
     Retry,
-    // A file spells this variant `"fail"`, or alternatively `"failed"`.
-    /// Report `failed`, with the reason if there is one. Also accepted as `failed`.
+    /// Report `failed`, with the reason if there is one. Write this value as `"fail"` or `"failed"`.
     #[serde(alias = "failed")]
     Fail,
     /// Report `unknown: escalate`.
@@ -212,8 +209,7 @@ pub enum Reaction {
 #[serde(rename_all = "kebab-case")]
 #[cfg_attr(feature = "schema", schemars(transform = add_failed_alias))]
 pub enum OnExhausted {
-    // A file spells this variant `"fail"`, or alternatively `"failed"`.
-    /// Report `failed`. Also accepted as `failed`.
+    /// Report `failed`. Write this value as `"fail"` or `"failed"`.
     #[default]
     #[serde(rename = "fail", alias = "failed")]
     Failed,
@@ -285,7 +281,7 @@ pub struct Crash {
     /// `after-first`) are never lost.
     pub key: Survival,
     /// Whether its attempts, timers and report survive. If kept, pending waits still apply (backoff, `Retry-After`,
-    /// `verifyAfter`, read lag), and an interrupted attempt counts as unsuccessful. If lost, the agent starts over
+    /// `verifyAfter`, `reads.lag`), and an interrupted attempt counts as unsuccessful. If lost, the agent starts over
     /// immediately.
     pub progress: Survival,
 }

@@ -1,7 +1,6 @@
 //! Validates the `rules` of a challenge file, and fills in their defaults.
 //!
 //! The kinds of challenge are `break` (cause harm), `mend` (fix the strategy) and `read` (reproduce a given run).
-//! There are two harms that a player can cause: a duplicate, and a false report of "completed".
 //!
 //! A *move* is a fault or a circumstance that the player adds to the run. A file offers moves in one of two ways:
 //!
@@ -11,9 +10,6 @@
 //!   run. With `"circumstances": ["agent-restarts"]`, the player decides whether the agent restarts, but not when.
 //!
 //! In both cases, the file's top-level field `faults` limits the number of faults in one run.
-//!
-//! A file without `tricks` can restrict the faults. With `"without": ["copies"]`, a run with a copied request does not
-//! count as a solution. With `"bestWithout": ["copies"]`, that run counts, but does not get the best mark.
 
 use serde::Deserialize;
 
@@ -34,30 +30,33 @@ const CHOICES_MAX: usize = 6;
 /// The most moves in one run. With a fourth, grading could take minutes.
 const MOVES_MAX: u32 = 3;
 
-/// The goal, and the moves that the player has. A move is a fault or a circumstance.
+/// The goal, and the player's moves. A move adds a fault or a circumstance, such as a restart, to the run.
 #[derive(Default, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Rules"))]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 pub(super) struct RulesFile {
-    /// The harm that solves a `break` challenge. By default, either one does.
+    /// The outcome that solves a `break` challenge. By default, a duplicate or a false report of "completed" does.
     goal: Option<Goal>,
-    /// The most faults and circumstances in one run. By default, one more than `faults`, up to 3.
+    /// The maximum number of moves in one run. By default, one more than the top-level field `faults`, up to 3.
     moves: Option<WholeNumber<1, MOVES_MAX>>,
-    /// The tricks that the player can make at any stop. They replace `circumstances`, `without` and `bestWithout`.
+    /// The moves that the player can make during the run, such as `lose` or `crash`. A file with `tricks` cannot have
+    /// `circumstances`, `without` or `bestWithout`.
     tricks: Vec<Trick>,
     /// How long the agent is down after the trick `crash`. By default, two and a half times the latency.
     restart_after: Option<SimDuration>,
-    /// The fewest tricks that win, which `challenge check` verifies. By default, it is searched for at every start.
+    /// The fewest tricks that win, which `challenge check` verifies. By default, a search finds this number each
+    /// time that the challenge is opened.
     par: Option<WholeNumber<1, MOVES_MAX>>,
-    /// The circumstances that the player can choose, or with which a fix is tested.
+    /// The circumstances that the player can switch on before the run, such as `agent-restarts`. A `mend` challenge
+    /// tests the player's fix with them.
     circumstances: Vec<WhatIfEntry>,
-    /// The faults that do not count, and with which a fix is not tested.
+    /// The faults that a solution must not use. A `mend` challenge does not test the player's fix with them.
     #[serde(rename = "without")]
     forbidden_faults: Vec<Exclusion>,
-    /// The faults that solve a `break` challenge, but not for the best mark.
+    /// The faults that cost the best mark in a `break` challenge. A run that uses one still counts as a solution.
     #[serde(rename = "bestWithout")]
     discouraged_faults: Vec<Exclusion>,
-    /// The lifetimes that a `mend` challenge offers for a pinned key.
+    /// The choices that a `mend` challenge offers for a pinned key's lifetime: how long the key may be resent.
     key_lifetimes: Vec<SimDuration>,
 }
 
