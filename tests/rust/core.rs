@@ -17,6 +17,7 @@ mod json;
 mod lesson;
 mod lesson_file;
 mod live;
+mod long_runs;
 mod odds;
 mod one_advice;
 mod ordinary_events;
