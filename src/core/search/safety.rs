@@ -208,16 +208,16 @@ impl ExtraRuns {
 
     fn crashes_and_exhaustion(spec: &RunSpec, bounds: &Bounds) -> Self {
         let mut extra = Self::default();
-        match crash::runs(spec) {
-            Ok(runs) => {
-                extra.runs.extend(runs.into_iter().map(|(agent, run)| ExtraRun::new(Trigger::Crash(agent), run)));
+        for (agent, run) in crash::runs(spec) {
+            match run {
+                Ok(run) => extra.runs.push(ExtraRun::new(Trigger::Crash(agent), run)),
+                Err(TooManyEvents) => extra.is_partial = true,
             }
-            Err(TooManyEvents) => extra.is_partial = true,
         }
-        match exhaustion::runs(spec, &bounds.delays) {
-            Ok(runs) => extra.add(Trigger::Exhaustion, runs),
-            Err(TooManyEvents) => extra.is_partial = true,
-        }
+
+        let exhaustion = exhaustion::runs(spec, &bounds.delays);
+        extra.add(Trigger::Exhaustion, exhaustion.finished);
+        extra.is_partial |= exhaustion.is_partial;
         extra
     }
 

@@ -1,6 +1,8 @@
 //! The safety check of policies with very long runs. A skipped run prevents a pass, and hides no failure.
 
 use retryscope::search::fix::NEVER;
+use retryscope::search::{Bounds, Forbid};
+use retryscope::trace::OutcomeKind;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::RunSpec;
@@ -36,4 +38,32 @@ fn advice_with_a_skipped_run_is_not_safe_and_narrows_the_search_for_ci() {
         assert_eq!(advice.results().is_safe(), is_complete);
         assert_eq!(advice.ci_search().unwrap().limits().is_none(), is_complete);
     }
+}
+
+#[test]
+fn a_skipped_crash_does_not_hide_the_crash_of_another_agent() {
+    // This service answers every repeat with a 409, so agent 2 uses all its resends after a crash.
+    let sdk = json!({"retries": 9, "timeout": "5s", "backoff": "1s", "repeatsKey": true});
+    let second = json!({
+        "startsAt": "10m",
+        "task": {"id": "other", "tool": "create_charge", "args": {"customer": "globex", "amountCents": 1}},
+        "strategy": {"key": "per-intent", "maxAttempts": 1000, "transport": sdk},
+    });
+    let run = spec(&json!({"strategy": {"key": "per-run"}, "fault": "none", "contract": "primer", "others": [second]}));
+
+    let search = run.exploration(Bounds { calls: 1, faults: 1, ..Bounds::default() }, Forbid::USUAL.to_vec());
+    assert!(search.has_skipped_runs());
+    assert_eq!(search.extra_runs().after_crash(), Some(OutcomeKind::QuietDuplicate));
+}
+
+#[test]
+fn a_skipped_exhaustion_does_not_hide_a_shorter_one() {
+    // Losing every response takes too many events, but losing every request does not.
+    let mut file = two_workers(800);
+    file["strategy"]["onExhausted"] = json!("completed");
+    let run = spec(&file);
+
+    let search = run.exploration(Bounds::default(), Forbid::USUAL.to_vec());
+    assert!(search.has_skipped_runs());
+    assert_eq!(search.failure().unwrap().counterexample.kind, OutcomeKind::FalseSuccess);
 }

@@ -35,32 +35,38 @@ enum CrashScope {
 }
 
 /// One run for each of the [`crash_cases`]. An agent that causes no effect has no worst moment, and is skipped.
-pub(in crate::search) fn runs(spec: &RunSpec) -> Result<Vec<(AgentId, Trace)>, TooManyEvents> {
+pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<(AgentId, Result<Trace, TooManyEvents>)> {
     // A circumstance such as `second-worker` may add an agent, which has to crash too. `flattened` writes that agent
     // into the scenario, as if the file had listed it, so that its strategy can be edited.
     let spec = &spec.flattened();
-    let scenario = spec.settings();
-    let faultless = with_fault_plan(spec, FaultPlan::default());
 
     let mut runs = Vec::new();
     for (agent, scope) in crash_cases(spec) {
-        // Simulate the agent without its crash, to learn when its request takes effect.
-        let uninterrupted = with_crash(&faultless, agent, scope, None).simulate()?;
-        let Some((committed_at, call)) = first_commit(&uninterrupted, agent) else { continue };
-
-        let crash_settings = strategy_of(scenario, agent).crash.clone().unwrap_or(DEFAULT_CRASH);
-        let mut crash = Crash { at: committed_at.since(Time::ZERO), ..crash_settings };
-        let mut plan = FaultPlan::default();
-        // Without latency there is no moment between the commit and its response, so the agent would report before
-        // it crashes. Lose the response instead, and crash 1 ms after the commit, while the agent is still waiting.
-        if scenario.network.latency.is_zero() {
-            crash.at = SimDuration::ms(crash.at.as_ms() + 1).min(SimDuration::MAX);
-            plan.calls.push(CallFault { response: MessageDelivery::Lost, ..CallFault::none(call) });
+        if let Some(run) = crash_at_worst_moment(spec, agent, scope).transpose() {
+            runs.push((agent, run));
         }
-        let crashing = with_crash(&with_fault_plan(spec, plan), agent, scope, Some(crash));
-        runs.push((agent, crashing.simulate()?));
     }
-    Ok(runs)
+    runs
+}
+
+/// `None` if the agent causes no effect.
+fn crash_at_worst_moment(spec: &RunSpec, agent: AgentId, scope: CrashScope) -> Result<Option<Trace>, TooManyEvents> {
+    // Simulate the agent without its crash, to learn when its request takes effect.
+    let faultless = with_fault_plan(spec, FaultPlan::default());
+    let uninterrupted = with_crash(&faultless, agent, scope, None).simulate()?;
+    let Some((committed_at, call)) = first_commit(&uninterrupted, agent) else { return Ok(None) };
+
+    let scenario = spec.settings();
+    let crash_settings = strategy_of(scenario, agent).crash.clone().unwrap_or(DEFAULT_CRASH);
+    let mut crash = Crash { at: committed_at.since(Time::ZERO), ..crash_settings };
+    let mut plan = FaultPlan::default();
+    // Without latency there is no moment between the commit and its response, so the agent would report before
+    // it crashes. Lose the response instead, and crash 1 ms after the commit, while the agent is still waiting.
+    if scenario.network.latency.is_zero() {
+        crash.at = SimDuration::ms(crash.at.as_ms() + 1).min(SimDuration::MAX);
+        plan.calls.push(CallFault { response: MessageDelivery::Lost, ..CallFault::none(call) });
+    }
+    with_crash(&with_fault_plan(spec, plan), agent, scope, Some(crash)).simulate().map(Some)
 }
 
 /// The crashes to try. In each case, the given agent's first effect sets the time of the crash.

@@ -19,27 +19,47 @@ const AMBIGUOUS: [FaultKind; 3] = [ResponseLost, RequestLost, ErrorAfter];
 /// A plan with up to this many faulty calls is described in full. A longer plan is abridged.
 const CALLS_DESCRIBED: usize = 3;
 
-/// One run for each distinct list of faults, sorted by the number of faults.
-pub(in crate::search) fn runs(spec: &RunSpec, allowed_delays: &Delays) -> Result<Vec<Trace>, TooManyEvents> {
-    let mut runs: Vec<Trace> = Vec::new();
-    for loses_lookups in [false, true] {
-        for later in AMBIGUOUS {
-            let lost = Pattern { first: RequestLost, later, loses_lookups, delay: SimDuration::ZERO };
-            // A late first request should arrive just after the client has given up. To find that time, first simulate
-            // losing the request.
-            let gives_up_after = lost.run(spec)?.end().since(Time::ZERO);
-            let delay = allowed_delays.nearest_allowed(gives_up_after + SimDuration::secs(1), spec);
+#[derive(Default)]
+pub(in crate::search) struct ExhaustionRuns {
+    /// One run for each distinct list of faults, sorted by the number of faults.
+    pub(in crate::search) finished: Vec<Trace>,
+    /// Whether a run was left out for having too many events.
+    pub(in crate::search) is_partial: bool,
+}
 
-            for first in AMBIGUOUS.into_iter().chain([RequestLate]) {
-                let run = Pattern { first, later, loses_lookups, delay }.run(spec)?;
-                if runs.iter().all(|known| known.scenario().fault != run.scenario().fault) {
-                    runs.push(run);
-                }
-            }
+impl ExhaustionRuns {
+    fn add(&mut self, run: Result<Trace, TooManyEvents>) {
+        let Ok(run) = run else {
+            self.is_partial = true;
+            return;
+        };
+        if self.finished.iter().all(|known| known.scenario().fault != run.scenario().fault) {
+            self.finished.push(run);
         }
     }
-    runs.sort_by_key(|run| run.scenario().fault.plan.len());
-    Ok(runs)
+}
+
+/// Simulates every [`Pattern`].
+pub(in crate::search) fn runs(spec: &RunSpec, allowed_delays: &Delays) -> ExhaustionRuns {
+    let mut runs = ExhaustionRuns::default();
+    for loses_lookups in [false, true] {
+        for later in AMBIGUOUS {
+            let run = |first, delay| Pattern { first, later, loses_lookups, delay }.run(spec);
+            for first in AMBIGUOUS {
+                runs.add(run(first, SimDuration::ZERO));
+            }
+
+            // A late first request should arrive just after the client has given up. To find that time, first simulate
+            // losing the request.
+            let late = run(RequestLost, SimDuration::ZERO).and_then(|lost| {
+                let gives_up_after = lost.end().since(Time::ZERO);
+                run(RequestLate, allowed_delays.nearest_allowed(gives_up_after + SimDuration::secs(1), spec))
+            });
+            runs.add(late);
+        }
+    }
+    runs.finished.sort_by_key(|run| run.scenario().fault.plan.len());
+    runs
 }
 
 /// Whether [`describe_abridged`] shortens the plan.
