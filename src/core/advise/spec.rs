@@ -236,7 +236,10 @@ fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec)
         return;
     }
 
-    let Ok(trace) = file_run.simulate() else { return };
+    let Ok(trace) = file_run.simulate() else {
+        results.mark_inconclusive();
+        return;
+    };
     let outcome = trace.worst();
     if !is_wrong(outcome) {
         return;

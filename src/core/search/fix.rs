@@ -102,7 +102,7 @@ impl SweepResult {
     }
 
     /// Notes that a run was too long to simulate.
-    pub(super) const fn mark_inconclusive(&mut self) {
+    pub(crate) const fn mark_inconclusive(&mut self) {
         self.too_long += 1;
     }
 

@@ -67,3 +67,16 @@ fn a_skipped_exhaustion_does_not_hide_a_shorter_one() {
     assert!(search.has_skipped_runs());
     assert_eq!(search.failure().unwrap().counterexample.kind, OutcomeKind::FalseSuccess);
 }
+
+#[test]
+fn advice_is_not_safe_if_the_stated_fault_has_too_many_events() {
+    // Only a 503 is retried, so every run of the check itself is short.
+    let mut file = two_workers(1000);
+    file["strategy"]["onTimeout"] = json!("escalate");
+    file["strategy"]["onServerError"] = json!("escalate");
+    assert!(SpecAdvice::judge(&spec(&file), &NEVER).results().is_safe());
+
+    file["fault"] = json!([{"down": {"from": "0s", "until": "24h"}}]);
+    assert!(spec(&file).simulate().is_err());
+    assert!(!SpecAdvice::judge(&spec(&file), &NEVER).results().is_safe());
+}
