@@ -80,3 +80,24 @@ fn advice_is_not_safe_if_the_stated_fault_has_too_many_events() {
     assert!(spec(&file).simulate().is_err());
     assert!(!SpecAdvice::judge(&spec(&file), &NEVER).results().is_safe());
 }
+
+#[test]
+fn advice_abridges_only_faults_that_repeat() {
+    let describe = |file: &Value| SpecAdvice::judge(&spec(file), &NEVER).failure().unwrap().describe();
+    let stated = json!({
+        "strategy": {"key": "pinned", "maxAttempts": 9, "onExhausted": "escalate"},
+        "contract": {"retention": "24h"},
+        "horizon": "48h",
+        "fault": [
+            {"call": 1, "request": "lose"},
+            {"call": 2, "request": "reset"},
+            {"call": 3, "request": "lose"},
+            {"call": 4, "request": {"copies": 2, "apart": "25h"}},
+        ],
+    });
+    let description = describe(&stated);
+    assert!(description.ends_with(&spec(&stated).settings().fault.plan.describe()), "{description}");
+
+    let gives_up = json!({"strategy": {"key": "per-intent", "maxAttempts": 9}, "fault": "none"});
+    assert!(describe(&gives_up).ends_with("the same up to call 9"));
+}

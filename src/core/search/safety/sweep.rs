@@ -7,6 +7,7 @@
 //! Both parts go into one [`SweepResult`]. It holds one failure to show to the user, and totals, such as how many plans
 //! were tried and how many of them failed.
 
+use std::cell::LazyCell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use super::{ExtraRun, ExtraRuns, Failure, Trigger, failure_of};
@@ -57,18 +58,24 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
 pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepResult) -> Option<Failure> {
     let (plan, kind) = result.shown_failure()?;
     let sought_outcome = [Forbid::Kind(*kind)];
+    let extra_runs = LazyCell::new(|| ExtraRuns::of(spec, bounds));
 
     // Judge the run as the search did: by the number of effects, whatever their arguments.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
-    // The result does not say which part of the check found the plan, so guess from its length. The search injects
-    // only a few faults (`Faults`), whereas an `Exhaustion` run has a fault on every attempt.
-    let trigger = if exhaustion::is_long_plan(plan) { Trigger::Exhaustion } else { Trigger::Faults };
+    // The result does not say which part of the check found the plan. A long plan of an extra run repeats one fault, so
+    // it is described as `Exhaustion`. A long plan from the user's file can have any faults, so each is listed.
+    let repeats_one_fault = exhaustion::is_long_plan(plan) && extra_runs.has_plan(plan);
+    let trigger = if repeats_one_fault { Trigger::Exhaustion } else { Trigger::Faults };
 
     let failure_from_plan_alone = failure_of(trigger, &run, &sought_outcome);
-    failure_from_plan_alone.or_else(|| ExtraRuns::of(spec, bounds).failure(&sought_outcome))
+    failure_from_plan_alone.or_else(|| extra_runs.failure(&sought_outcome))
 }
 
 impl ExtraRuns {
+    fn has_plan(&self, plan: &FaultPlan) -> bool {
+        self.runs.iter().any(|extra| extra.run.trace.scenario().fault.plan == *plan)
+    }
+
     /// Adds these runs to the result of the search.
     pub(super) fn merge_outcomes_into(
         &self,
