@@ -1,5 +1,6 @@
 //! How many faults `retryscope advise` tries. A user waits for the verdict, so the search has to stay small.
 
+use super::spec::with_time_for_requests_to_overlap;
 use crate::model::Scenario;
 use crate::model::fault::OutageResponse;
 use crate::search::{Bounds, explore};
@@ -21,7 +22,7 @@ pub fn bounds(scenario: &Scenario) -> Bounds {
 
 /// Whether the search will finish in reasonable time.
 pub fn is_affordable(scenario: &Scenario) -> bool {
-    explore::is_affordable(scenario, &bounds(scenario))
+    explore::is_affordable(&with_time_for_requests_to_overlap(scenario), &bounds(scenario))
 }
 
 /// The error message for a scenario that fails [`is_affordable`]. It follows a prefix such as "strategy: ".

@@ -8,8 +8,8 @@
 //!
 //! | Function | The run | Used for |
 //! |---|---|---|
-//! | [`faultless`] | The file without its fault | Examples, and estimating the size of the search |
-//! | `ready_for_fault_injection` | The same, with time for two requests to overlap | The search |
+//! | [`faultless`] | The file without its fault | Examples |
+//! | `ready_for_fault_injection` | The same, with time for two requests to overlap | The search, and its estimated size |
 //! | `with_stated_fault` | The searched run, with the file's fault put back | Testing that fault too |
 
 use std::sync::OnceLock;
@@ -70,7 +70,7 @@ pub(super) fn with_time_for_requests_to_overlap(scenario: &Scenario) -> Scenario
 impl SpecAdvice {
     /// Whether the search will finish in reasonable time.
     pub fn is_affordable(spec: &RunSpec) -> bool {
-        faultless(spec).is_affordable(&bounds(spec.settings()))
+        ready_for_fault_injection(spec).is_affordable(&bounds(spec.settings()))
     }
 
     /// Judges the policy without looking for a fix. If `stop` is raised, the result is incomplete.

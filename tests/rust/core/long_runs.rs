@@ -101,3 +101,18 @@ fn advice_abridges_only_faults_that_repeat() {
     let gives_up = json!({"strategy": {"key": "per-intent", "maxAttempts": 9}, "fault": "none"});
     assert!(describe(&gives_up).ends_with("the same up to call 9"));
 }
+
+#[test]
+fn the_size_of_advice_includes_the_time_for_requests_to_overlap() {
+    // The search gives this service 2 s of work, during which over 600 attempts can time out.
+    for (attempts, is_affordable) in [(3, true), (1000, false)] {
+        let run = spec(&json!({
+            "strategy": {"key": "per-intent", "maxAttempts": attempts, "timeout": "3ms", "backoff": "0s"},
+            "fault": "none",
+            "network": {"latency": "1ms"},
+            "contract": {"inProgress": "both-run"},
+        }));
+        assert_eq!(SpecAdvice::is_affordable(&run), is_affordable);
+        assert_eq!(retryscope::advise::is_affordable(run.settings()), is_affordable);
+    }
+}
