@@ -1,5 +1,6 @@
 //! The safety check of policies with very long runs. A skipped run prevents a pass, and hides no failure.
 
+use retryscope::search::explore::estimate;
 use retryscope::search::fix::NEVER;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::OutcomeKind;
@@ -115,4 +116,21 @@ fn the_size_of_advice_includes_the_time_for_requests_to_overlap() {
         assert_eq!(SpecAdvice::is_affordable(&run), is_affordable);
         assert_eq!(retryscope::advise::is_affordable(run.settings()), is_affordable);
     }
+}
+
+#[test]
+fn the_size_of_a_search_with_one_fault_includes_its_pauses() {
+    // This service replays a stored error, so one fault makes every attempt fail.
+    let jittered = |attempts: u32| {
+        let backoff = json!({"first": "9s", "jitter": "full"});
+        let strategy = json!({"key": "per-intent", "maxAttempts": attempts, "backoff": backoff});
+        spec(&json!({"strategy": strategy, "fault": "none", "contract": "stripe-v1"}))
+    };
+    let bounds = |pauses| Bounds { faults: 1, pauses, ..Bounds::default() };
+
+    let plans = jittered(10).exploration(bounds(8), Vec::new()).finish().plans();
+    assert!(estimate(jittered(10).settings(), &bounds(8)) >= plans);
+    assert!(jittered(10).is_affordable(&bounds(16)));
+    assert!(jittered(1000).is_affordable(&bounds(4)));
+    assert!(!jittered(1000).is_affordable(&bounds(16)));
 }

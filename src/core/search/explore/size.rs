@@ -36,8 +36,9 @@ pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> 
     // Try the worst case first, because it needs no simulation. A run has at most `EVENTS_MAX` events. Each event gives
     // up to two critical delays: the late message arrives just before it, or just after it.
     let most_critical_delays = 2 * u64::from(EVENTS_MAX);
-    plans_at_most(participants, bounds, most_critical_delays) <= Bounds::PLANS_MAX
-        || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
+    let worst_case = plans_at_most(participants, bounds, most_critical_delays)
+        .saturating_mul(factor_for_later_pauses(participants.scenario, bounds.pauses));
+    worst_case <= Bounds::PLANS_MAX || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
 }
 
 /// Estimates an upper bound on the size of the search, in plans. A plan with a long run may count several times.
@@ -104,7 +105,9 @@ const EVENTS_PER_TYPICAL_RUN: u64 = 100;
 ///
 /// So this simulates each possible first fault, and estimates how many plans the other faults would add to that run.
 fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
-    if bounds.faults < 2 {
+    // A longer run adds plans only if there is more to decide in it: another fault, or the length of a pause.
+    let has_more_to_decide = bounds.faults > 1 || participants.scenario.has_jitter();
+    if bounds.faults == 0 || !has_more_to_decide {
         return 0;
     }
     // `estimate_from_first_call` already covers a late message as the first fault.
@@ -121,7 +124,7 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
         // also varies more pauses than the first. Multiply by both.
         let plans = plans_at_most(participants, &other_faults, critical_delays)
             .saturating_mul(bounds.calls.into())
-            .saturating_mul(factor_for_later_pauses(participants.scenario, bounds, events));
+            .saturating_mul(factor_for_later_pauses(participants.scenario, count_pauses(events).min(bounds.pauses)));
         let weighted_by_run_length = plans.saturating_mul(event_count) / EVENTS_PER_TYPICAL_RUN;
         highest = highest.max(weighted_by_run_length);
         ControlFlow::Continue(())
@@ -130,14 +133,14 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
 }
 
 /// The rule of thumb for jitter: after the first pause, each pause that the search varies doubles the plans.
-fn factor_for_later_pauses(scenario: &Scenario, bounds: &Bounds, events: &[Event]) -> u64 {
-    if !scenario.has_jitter() {
-        return 1;
-    }
+fn factor_for_later_pauses(scenario: &Scenario, searched_pauses: u32) -> u64 {
+    if scenario.has_jitter() { 2_u64.saturating_pow(searched_pauses.saturating_sub(1)) } else { 1 }
+}
+
+fn count_pauses(events: &[Event]) -> u32 {
     let pauses =
         events.iter().filter(|event| matches!(event.what, EventKind::Paused { .. } | EventKind::Resending { .. }));
-    let searched_pauses = bounds.pauses.min(u32::try_from(pauses.count()).unwrap_or(u32::MAX));
-    2_u64.saturating_pow(searched_pauses.saturating_sub(1))
+    u32::try_from(pauses.count()).unwrap_or(u32::MAX)
 }
 
 /// [`Bounds::at_most`] for the calls and lookups that these agents can make.
