@@ -179,9 +179,13 @@ fn origin_of_key(source: &KeySource) -> Option<String> {
             let text = "The key is hashed from the tool and the arguments of every call, so other words change it.";
             return Some(text.to_owned());
         }
+        KeySource::HashedWithId => {
+            let text = "The key is made from the operation ID, the tool and a hash of each call's arguments, so other \
+                        words change it.";
+            return Some(text.to_owned());
+        }
         KeySource::Pinned(pin) if pin.sends_once() => return None,
         KeySource::Pinned(_) => "It is pinned: saved with those arguments, and resent with them.",
-        KeySource::HashedWithId => "It is hashed again for every call, so other words change it.",
         KeySource::PerIntent => "The harness keeps no record of the operation.",
         KeySource::None | KeySource::PerAttempt | KeySource::PerRun | KeySource::AfterFirst => return None,
     };

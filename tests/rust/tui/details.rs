@@ -7,7 +7,7 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::theme::Appearance;
 
 use crate::tui::lesson::{each_page, is_question, lesson};
-use crate::tui::paint::{at_end, built_in_lesson, case, open, open_file, opened, press, screen, words};
+use crate::tui::paint::{at_end, built_in_lesson, case, open, open_file, opened, paint, press, screen, text, words};
 use crate::tui::stage::Stage;
 
 #[test]
@@ -113,4 +113,16 @@ fn the_details_of_a_recorded_run_state_its_goal() {
     let mut app = App::showing(trace, built_in_lesson(), Appearance::default());
     press(&mut app, "d");
     assert!(screen(&app).contains("The goal: exactly one charge per task."), "{}", screen(&app));
+}
+
+#[test]
+fn a_key_that_follows_the_arguments_is_not_made_from_the_first_ones() {
+    let scenario = r#"{
+        "strategy": {"key": "per-intent", "drift": {"fromAttempt": 2, "args": {"memo": "again"}, "keyFollows": true}},
+        "fault": "lost-ack"
+    }"#;
+    let mut app = open(&json::from_str(scenario).expect("a scenario"), Appearance::default());
+    press(&mut app, "d");
+    let shown = words(&text(&paint(&app, (120, 40))));
+    assert!(shown.contains("a hash of each call's arguments") && !shown.contains("first arguments"), "{shown}");
 }
