@@ -46,7 +46,7 @@ pub(crate) const fn for_context(context: Context) -> ButtonGroups {
         Context::FixIt => (&[("Enter", "submit")], &[UNDO, HINT, BACK]),
         Context::FixSolved => (&[], &[UNDO, HINT, BACK]),
         Context::Edit => (
-            &[PREVIOUS, NEXT, ("Enter", "change"), ("←", "last value"), ("→", "next value"), ("Tab", "view")],
+            &[PREVIOUS, NEXT, ("Enter", "change"), ("←", "previous value"), ("→", "next value"), ("Tab", "view")],
             &[UNDO, HINT, ("=", "submit"), BACK],
         ),
         Context::Typing => (&[("Enter", "apply")], &[("Esc", "cancel")]),
@@ -85,4 +85,14 @@ pub(crate) const fn for_context(context: Context) -> ButtonGroups {
         _ => (&[], &[BACK]),
     };
     ButtonGroups { main, bottom_row }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_editors_left_button_names_the_previous_value() {
+        assert!(for_context(Context::Edit).main.contains(&("←", "previous value")));
+    }
 }
