@@ -43,6 +43,10 @@ impl LessonCheckpoint {
         saved_option_counts.eq(option_counts)
     }
 
+    pub(super) const fn question_count(&self) -> usize {
+        self.polls.len()
+    }
+
     /// The number of questions before the first one whose answer has not been shown.
     pub(super) fn revealed_questions(&self) -> usize {
         self.polls.iter().take_while(|poll| poll.is_closed).count()

@@ -75,14 +75,52 @@ impl LessonCheckpoint {
     /// questions are at beats 2 and 5 but the list is `[5]`, beat 5 would be mistaken for the first question.
     pub(crate) fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
         let QuestionBeats(beats) = questions;
-        let revealed_answers = self.revealed_questions();
+        if beats.len() == self.question_count() {
+            return true;
+        }
 
         // If the workshop was saved during a vote, the saved page shows the last question that was asked. That page's
         // index is the question's beat, plus one for each earlier answer.
+        //
+        // An answer's page can look the same. With `[2]` and one revealed answer, page 3 shows either that answer, or
+        // the second question after a first without votes. A guess could move votes to the wrong question, so such a
+        // list does not match.
+        let revealed_answers = self.revealed_questions();
         let was_saved_during_vote = beats.last().is_some_and(|last_beat| self.page == last_beat + revealed_answers);
 
         // Every asked question has had its answer revealed, except for a question whose vote is still open.
         let asked_questions = if was_saved_during_vote { revealed_answers + 1 } else { revealed_answers };
         beats.len() == asked_questions
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn checkpoint(page: usize, closed: [bool; 2]) -> LessonCheckpoint {
+        let polls =
+            closed.map(|closed| json!({ "isClosed": closed, "isSecondRound": false, "isShown": false, "hands": [] }));
+        let saved = json!({
+            "page": page, "showsAnswers": false, "hasReachedEnding": false, "isLocked": false, "polls": polls,
+        });
+        serde_json::from_value(saved).unwrap()
+    }
+
+    #[test]
+    fn votes_on_every_question_match_on_every_page() {
+        let voted = QuestionBeats(vec![2, 5]);
+        for closed in [[true, true], [true, false]] {
+            for page in 0..9 {
+                assert!(checkpoint(page, closed).matches_asked_questions(&voted), "{page} {closed:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn votes_that_could_belong_to_either_question_do_not_match() {
+        assert!(!checkpoint(3, [true, false]).matches_asked_questions(&QuestionBeats(vec![2])));
     }
 }
