@@ -1305,3 +1305,8 @@ fn summary_aligns_a_name_with_wide_characters() {
     let table = stdout_of(["summary", file]);
     assert!(table.contains(&format!("  再試行{} charges=1", " ".repeat(14))), "{table}");
 }
+
+#[test]
+fn the_man_page_says_when_the_id_of_a_record_counts_as_a_key() {
+    assert!(stdout_of(["man"]).contains(r"such as an order, that needs \-\-contract keyed"));
+}

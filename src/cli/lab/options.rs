@@ -148,7 +148,8 @@ pub struct LabOptions {
     /// Header or field that identifies a task
     ///
     /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order,
-    /// metadata.order. With --any-path, it also names the place from which the vendor reads the idempotency key.
+    /// metadata.order. With --any-path, the mock also reads the idempotency key there. If NAME identifies a caller or
+    /// a record, such as an order, that needs --contract keyed. A vendor's contract keeps its own place for the key.
     #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     #[arg(help_heading = VERDICT)]
     key: Option<String>,
