@@ -677,10 +677,14 @@ fn the_fixes_of_the_last_release_are_solved_by_the_same_keys() {
 fn the_level_editor_gives_an_original_value_in_the_words_of_the_lesson() {
     let levels = ChallengeSpec::built_in(&retryscope::model::Task::default());
     let first_fix = levels.iter().position(|level| level.challenge().kind == Kind::Mend).unwrap();
-    let mut app = level(first_fix + 1, "Tab");
-    let edit = app.analysis.edit.as_mut().unwrap();
-    edit.move_to(edit.rows().iter().position(|row| row.pointer == "/strategy/onExhausted").unwrap());
-    play(&mut app, "→");
-    let shown = text(&paint(&app, (160, 50)));
-    assert!(shown.contains("was ask a"), "{shown}");
+    for (pointer, remark) in [("/strategy/onExhausted", "was ask a person"), ("/strategy/key", "was hashed key")] {
+        let mut app = level(first_fix + 1, "Tab");
+        let edit = app.analysis.edit.as_mut().unwrap();
+        edit.move_to(edit.rows().iter().position(|row| row.pointer == pointer).unwrap());
+        play(&mut app, "→");
+        for size in [(60, 18), (80, 24), (120, 40), (200, 55)] {
+            let shown = text(&paint(&app, size));
+            assert!(shown.contains(remark), "{shown}");
+        }
+    }
 }

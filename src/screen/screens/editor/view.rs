@@ -15,7 +15,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::number::counted;
-use retryscope_core::model::text::Text;
+use retryscope_core::model::text::{Text, width};
 
 use super::state::{Edit, Row, RowKind, shown};
 use crate::explain::wording;
@@ -32,8 +32,9 @@ use crate::widgets::outcome::effect_count_text;
 
 /// The width from which the fields and the stage are side by side.
 const SIDE_BY_SIDE_COLUMNS: u16 = 118;
-/// The width of the fields in that layout.
-const FIELDS_COLUMNS: u16 = 56;
+/// In that layout, the fields take two fifths of the width, within these limits.
+const FIELDS_COLUMNS_MIN: u16 = 56;
+const FIELDS_COLUMNS_MAX: u16 = 78;
 /// The width of a label, including its indent.
 const LABEL_COLUMNS: usize = 30;
 /// The headline gets blank rows around it only if this many rows remain for the fields and the stage.
@@ -75,7 +76,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
 /// The list and the stage are side by side if the area is wide. Otherwise the stage is below the list.
 pub(crate) fn list_and_stage(area: Rect) -> [Rect; 2] {
     if area.width >= SIDE_BY_SIDE_COLUMNS {
-        Layout::horizontal([Constraint::Length(FIELDS_COLUMNS), Constraint::Fill(1)]).spacing(1).areas(area)
+        let fields_columns = (area.width / 5 * 2).clamp(FIELDS_COLUMNS_MIN, FIELDS_COLUMNS_MAX);
+        Layout::horizontal([Constraint::Length(fields_columns), Constraint::Fill(1)]).spacing(1).areas(area)
     } else {
         Layout::vertical([Constraint::Fill(1), Constraint::Percentage(STAGE_PERCENT)]).areas(area)
     }
@@ -127,10 +129,13 @@ fn field_line(
     reword: fn(String, &RunSpec) -> String,
 ) -> LineBuilder {
     let row = &edit.rows()[index];
-    let line = padded_label(appearance, row, columns);
+    let label_columns = LABEL_COLUMNS.min(columns * 3 / 5);
+    let label = indented_label(appearance, row, label_columns);
+    let value_column = label_columns + 1;
     if index == edit.cursor
         && let Some(typed) = &edit.typed
     {
+        let line = label.pad_to(value_column);
         let cursor = "_";
         let visible = last_chars(typed, columns.saturating_sub(line.width() + cursor.len()));
         let style = if edit.is_text_selected {
@@ -144,25 +149,30 @@ fn field_line(
     let (role, value) = value_text(row);
     // Values from a file may contain control characters, and `Text` makes them safe to print.
     let value = Text::new(&labels::replace_field_names(&reword(value, edit.spec())));
-    let line = line.truncated_text(role, &value, columns.saturating_sub(1));
+    let Some(original) = edit.original_value(row) else {
+        return label.pad_to(value_column).truncated_text(role, &value, columns.saturating_sub(1));
+    };
 
-    let Some(original) = edit.original_value(row) else { return line };
     let original = if original.is_null() { "none".to_owned() } else { shown(&original) };
     let remark = format!("  was {}", Text::new(&labels::replace_field_names(&reword(original, edit.original_spec()))));
-    line.truncated_text(StyleRole::WARNING, &remark, columns.saturating_sub(2))
+
+    // If the remark needs more room, the value moves left, towards its label.
+    let last_fitting_column = columns.saturating_sub(width(&value) + width(&remark));
+    let first_free_column = label.width() + 2;
+    let line = label.pad_to(last_fitting_column.max(first_free_column).min(value_column));
+    line.truncated_text(role, &value, columns).truncated_text(StyleRole::WARNING, &remark, columns)
 }
 
-/// The indented label, padded to the column of the values. It takes at most three fifths of `columns`.
-fn padded_label(appearance: Appearance, row: &Row, columns: usize) -> LineBuilder {
+/// The indented label, in at most `columns`.
+fn indented_label(appearance: Appearance, row: &Row, columns: usize) -> LineBuilder {
     let indent = " ".repeat(1 + 2 * row.depth);
     let label = format!("{indent}{}", Text::new(&labels::row_label(row)));
-    let label_columns = LABEL_COLUMNS.min(columns * 3 / 5);
     let role = match (row.depth, &row.kind) {
         (0, _) => StyleRole::Title,
         (_, RowKind::Addition) => StyleRole::Dim,
         _ => StyleRole::Text,
     };
-    LineBuilder::new(appearance).truncated_text(role, &label, label_columns).pad_to(label_columns + 1)
+    LineBuilder::new(appearance).truncated_text(role, &label, columns)
 }
 
 /// The row's value or, if the field is absent, its default in a dim style.
