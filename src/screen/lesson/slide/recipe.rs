@@ -146,12 +146,11 @@ fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns:
     let result_labels = decisions.iter().map(|decision| decision.then.long_and_short_label());
     let long_result_columns = widest(result_labels.clone().map(|[long, _]| width(long)));
     let short_result_columns = widest(result_labels.map(|[_, short]| width(short)));
-    let detailed_columns = widest(decisions.iter().map(|decision| width(&decision.after) + width(&decision.detail)));
 
-    // Choose the texts: first whether the details fit, and then whether the long results still do.
-    let has_details = detailed_columns + GAP + short_result_columns <= columns;
-    let widest_response =
-        if has_details { detailed_columns } else { widest(decisions.iter().map(|decision| width(&decision.after))) };
+    // Choose the texts: first which details fit, and then whether the long results still do.
+    let response_columns_max = columns.saturating_sub(GAP + short_result_columns);
+    let detail = |decision| fitting_detail(decision, response_columns_max);
+    let widest_response = widest(decisions.iter().map(|decision| width(&decision.after) + width(detail(decision))));
     let has_long_results = widest_response + GAP + long_result_columns <= columns;
 
     // Place the columns. The results get their full width, and the responses get what remains.
@@ -166,7 +165,7 @@ fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns:
         let (role, glyph) = result_style(decision.then);
         let line = LineBuilder::new(appearance)
             .truncated_text(StyleRole::Title, &decision.after, response_columns)
-            .text(StyleRole::Text, if has_details { decision.detail.to_string() } else { String::new() })
+            .text(StyleRole::Text, detail(decision).to_owned())
             .text(StyleRole::Text, " ");
         // The dots lead the eye across a wide row.
         let dots = (result_start - GLYPH_COLUMNS).saturating_sub(line.width());
@@ -177,6 +176,11 @@ fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns:
             .line()
     });
     lines.collect()
+}
+
+/// The decision's detail, or nothing if it would make the response wider than `columns`.
+fn fitting_detail(decision: &RecipeDecision, columns: usize) -> &str {
+    if width(&decision.after) + width(&decision.detail) <= columns { &decision.detail } else { "" }
 }
 
 fn widest(widths: impl Iterator<Item = usize>) -> usize {

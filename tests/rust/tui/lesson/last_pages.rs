@@ -57,6 +57,13 @@ fn the_recipe_shows_its_steps_and_decisions_and_its_code_on_request() {
 }
 
 #[test]
+fn a_detail_that_is_too_long_does_not_hide_the_condition_for_resending() {
+    let mut app = lesson();
+    press(&mut app, "End PgUp");
+    assert!(screen(&app).contains("key not expired, attempts left"), "{}", screen(&app));
+}
+
+#[test]
 fn the_summary_states_every_report_and_starts_on_the_pinned_key() {
     assert_shows("End", &["All 16 runs report \"completed\", and 7 end in a duplicate.", "hash", "Pin the key."]);
 
