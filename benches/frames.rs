@@ -19,7 +19,9 @@ use retryscope::tui::lesson::LessonState;
 use retryscope::tui::picture::Canvas;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::view;
-use retryscope_screen::internal::{FRAME, Pace, Schedule, Span, page_schedule, show_position, turn_page};
+use retryscope_screen::internal::{
+    FRAME_INTERVAL, Pace, PlaybackSchedule, Span, page_schedule, show_position, turn_page,
+};
 
 #[global_allocator]
 static ALLOCATIONS: divan::AllocProfiler = divan::AllocProfiler::system();
@@ -119,11 +121,11 @@ fn summary(bencher: Bencher, size: (u16, u16)) {
 }
 
 /// Draws the frames of a schedule in a loop, at 120x40.
-fn play(bencher: Bencher, app: &mut App, schedule: &Schedule) {
+fn play(bencher: Bencher, app: &mut App, schedule: &PlaybackSchedule) {
     let mut canvas = Canvas::new((120, 40));
     let mut played = Duration::ZERO;
     bencher.bench_local(|| {
-        played = if played + FRAME < schedule.duration() { played + FRAME } else { Duration::ZERO };
+        played = if played + FRAME_INTERVAL < schedule.duration() { played + FRAME_INTERVAL } else { Duration::ZERO };
         show_position(app, Some(schedule.position(played)));
         canvas.update(|frame| view::draw(frame, app))
     });
@@ -141,7 +143,7 @@ fn first_page_with(is_wanted: impl Fn(&App) -> bool) -> App {
 #[divan::bench(sample_count = 1_000)]
 fn playback_run(bencher: Bencher) {
     let mut app = app();
-    let schedule = Schedule::new(&[app.trace()], Pace::RUN, Span::between(Time::ZERO, app.trace().end()));
+    let schedule = PlaybackSchedule::new(&[app.trace()], Pace::RUN, Span::between(Time::ZERO, app.trace().end()));
     play(bencher, &mut app, &schedule);
 }
 

@@ -8,13 +8,13 @@ mod names;
 use std::path::PathBuf;
 
 use clap::Args;
-use names::{answer_name, choices, question_name};
+use names::{answer_name, list_answer_names, question_name};
 use retryscope_core::advise::{Answer, TOO_LONG, default_scenario};
-use retryscope_core::internal::advise::{SpecAdvice, all_questions, answered_spec};
+use retryscope_core::internal::advise::{SpecAdvice, all_questions, spec_with_answers};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Contract;
 use retryscope_core::search::fix::NEVER as NEVER_CANCELLED;
-use retryscope_outside::internal::{Length, advice_report};
+use retryscope_outside::internal::{ReportLength, advice_report};
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::advise::{AdviseOptions, open};
@@ -82,7 +82,7 @@ pub(super) struct AdviseArgs {
 pub(super) fn answers_help() -> String {
     let lines = all_questions()
         .into_iter()
-        .map(|question| format!("{}={}", question_name(&question), choices(&question).join("|")));
+        .map(|question| format!("{}={}", question_name(&question), list_answer_names(&question).join("|")));
     format!("Answer a question (repeatable):\n  {}", lines.collect::<Vec<_>>().join("\n  "))
 }
 
@@ -91,7 +91,7 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     let file = options.file.as_ref().or(options.scenario.as_ref());
     let start = match file {
         // The user's answers may change the outcome, so the file's `expect` field no longer applies.
-        Some(file) => input::read_spec(file)?.with(|parts| parts.base_scenario.expect = None),
+        Some(file) => input::read_spec(file)?.edited(|parts| parts.base_scenario.expect = None),
         None => RunSpec::from_scenario(default_scenario(options.contract.clone().unwrap_or_default())),
     };
     let spec = apply_answers(&start, &options.answers)?;
@@ -117,7 +117,7 @@ pub(super) fn run(options: &AdviseArgs) -> Result<u8, Failure> {
     let is_default_client = file.is_none() && options.answers.is_empty();
     let text = render(&advice, options, is_default_client);
     if let Some(out) = out {
-        out.write(&report::json::pretty(&advice.recommended()))?;
+        out.write(&report::json::pretty(&advice.recommended_spec()))?;
     }
     print(&text)?;
 
@@ -137,7 +137,14 @@ fn render(advice: &SpecAdvice, options: &AdviseArgs, is_default_client: bool) ->
         SummaryFormat::Text => {
             // A short report has a line limit, and must leave space for the note.
             let lines_reserved_for_note = if is_default_client { DEFAULT_CLIENT_NOTE.lines().count() } else { 0 };
-            (advice_report::text(advice, &out_name, Length::reserving(options.details, lines_reserved_for_note)), "\n")
+            (
+                advice_report::text(
+                    advice,
+                    &out_name,
+                    ReportLength::from_details_flag(options.details, lines_reserved_for_note),
+                ),
+                "\n",
+            )
         }
     };
 
@@ -152,7 +159,7 @@ fn apply_answers(start: &RunSpec, arguments: &[String]) -> Result<RunSpec, Strin
     let questions = all_questions();
     let answers = arguments.iter().map(|argument| names::parse(&questions, argument)).collect::<Result<Vec<_>, _>>()?;
     let answers: Vec<&Answer> = answers.iter().collect();
-    let error = match answered_spec(start, &answers) {
+    let error = match spec_with_answers(start, &answers) {
         Ok(spec) => return Ok(spec),
         Err(error) => error,
     };
@@ -161,7 +168,7 @@ fn apply_answers(start: &RunSpec, arguments: &[String]) -> Result<RunSpec, Strin
     for question in &questions {
         for answer in question.answers.iter().rev() {
             let with_answer = [answers.as_slice(), &[answer]].concat();
-            if answered_spec(start, &with_answer).is_ok() {
+            if spec_with_answers(start, &with_answer).is_ok() {
                 let suggestion = format!("{}={}", question_name(question), answer_name(question, answer));
                 return Err(format!("--answer: {error}; try adding --answer {suggestion}"));
             }

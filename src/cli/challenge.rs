@@ -12,7 +12,7 @@ use retryscope_core::model::{Fault, Scenario, Strategy};
 
 #[expect(deprecated, reason = "keeps the released paths")]
 pub use super::deprecated::challenge::{ChallengeCommand, ChallengeOptions, open};
-use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, warn, with_lf};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, warn, with_lf_line_endings};
 use super::room::{self, RoomOptions};
 use super::terminal::{self, appearance, on_a_terminal, runtime_with_saving};
 use super::values::LookOptions;
@@ -64,8 +64,8 @@ pub(super) enum ChallengeSubcommand {
 
 pub(super) fn run(options: &ChallengeArgs) -> Result<u8, Failure> {
     match &options.command {
-        Some(ChallengeSubcommand::New) => print(&with_lf(TEMPLATE)).map(|()| EXIT_OK),
-        Some(ChallengeSubcommand::Schema) => print(&with_lf(Challenge::SCHEMA)).map(|()| EXIT_OK),
+        Some(ChallengeSubcommand::New) => print(&with_lf_line_endings(TEMPLATE)).map(|()| EXIT_OK),
+        Some(ChallengeSubcommand::Schema) => print(&with_lf_line_endings(Challenge::SCHEMA)).map(|()| EXIT_OK),
         Some(ChallengeSubcommand::Check { files }) => check(files),
         None => play(options),
     }

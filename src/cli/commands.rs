@@ -8,12 +8,16 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::json::{self, quote};
 use retryscope_core::model::task::Name;
 use retryscope_core::model::{Scenario, gallery, key};
-use retryscope_outside::internal::{CheckOptions, Length, check_advice, check_file, write_check_json, write_run_json};
+use retryscope_outside::internal::{
+    CheckOptions, ReportLength, check_advice, check_file, write_check_json, write_run_json,
+};
 use serde_json::{Map, Value};
 
 use super::input;
 pub use super::lesson::check as lesson_check;
-use super::output::{EXIT_FAILED, EXIT_OK, Failure, ignore_closed_pipe, print, print_advice, warn, with_lf};
+use super::output::{
+    EXIT_FAILED, EXIT_OK, Failure, ignore_closed_pipe, print, print_advice, warn, with_lf_line_endings,
+};
 use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which};
 use super::{progress, summary};
 use crate::report;
@@ -86,7 +90,7 @@ pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat
         // A short report has a line limit, so the advice must leave space for one file's warnings and verdict.
         let warning_lines = warnings.iter().map(Vec::len).max().unwrap_or(0);
         let reserved_lines = warning_lines + CHECK_VERDICT_LINES;
-        if let Some(advice) = check_advice(&results, Length::reserving(details, reserved_lines)) {
+        if let Some(advice) = check_advice(&results, ReportLength::from_details_flag(details, reserved_lines)) {
             print_advice(&advice);
         }
     }
@@ -120,7 +124,7 @@ pub fn fields(name: Option<&str>) -> Result<String, Failure> {
 /// `scenario new`: a starter scenario about an email or a payment.
 pub fn scenario_new(email: bool) -> String {
     let payment = include_str!("../../assets/scenario-starter.json");
-    with_lf(if email { include_str!("../../assets/scenario-email.json") } else { payment })
+    with_lf_line_endings(if email { include_str!("../../assets/scenario-email.json") } else { payment })
 }
 
 /// `cases`: lists the built-in real-world incidents with their simulated outcomes.

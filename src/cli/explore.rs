@@ -18,7 +18,7 @@ use retryscope_core::search::bounds::{OUTAGES, outage_name};
 use retryscope_core::search::explore::Exploration;
 use retryscope_core::search::table;
 use retryscope_core::search::{Bounds, Delays, FaultKind, Forbid};
-use retryscope_outside::internal::{Length, explore_text};
+use retryscope_outside::internal::{ReportLength, explore_text};
 
 use super::interrupt::INTERRUPTED;
 use super::output::{EXIT_BAD_INPUT, EXIT_FAILED, EXIT_OK, Failure, print, warn};
@@ -337,10 +337,10 @@ fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs) -> S
 }
 
 /// A short report has a line limit, and must leave space for the warnings and the "Written to" line of `--out`.
-fn report_length(search: &Exploration<'_>, args: &ExploreArgs) -> Length {
+fn report_length(search: &Exploration<'_>, args: &ExploreArgs) -> ReportLength {
     let warning_lines = search.spec().warnings().len();
     let other_lines = if args.out.is_some() { warning_lines + 1 } else { warning_lines };
-    Length::reserving(args.details, other_lines)
+    ReportLength::from_details_flag(args.details, other_lines)
 }
 
 /// A search that had to skip runs must not pass in CI. It gets `EXIT_BAD_INPUT`, because the input is too large for a

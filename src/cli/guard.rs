@@ -63,13 +63,13 @@ enum GuardSubcommand {
         #[arg(value_name = "ID", required = true)]
         ids: Vec<i64>,
         #[command(flatten)]
-        finding: Finding,
+        finding: ResolutionFlags,
     },
 }
 
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
-struct Finding {
+struct ResolutionFlags {
     /// It took effect: tell the next retry that it is done
     #[arg(long)]
     applied: bool,
@@ -140,7 +140,7 @@ fn describe(call: &UnresolvedCall) -> String {
     text + "\n"
 }
 
-fn resolve(journal: &Path, ids: &[i64], finding: &Finding) -> Result<String, guard::Error> {
+fn resolve(journal: &Path, ids: &[i64], finding: &ResolutionFlags) -> Result<String, guard::Error> {
     let resolution = if finding.applied { Resolution::Applied } else { Resolution::NotApplied };
     let unanswered_ids = guard::resolve_all(journal, ids, resolution)?;
     if finding.not_applied {

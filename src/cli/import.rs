@@ -131,12 +131,12 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
 
     let explanation = explain_chosen_run(args, &analysis)?;
     save(args, explanation.as_ref())?;
-    let screen_status = present(args, &analysis, &errors, explanation.as_ref())?;
+    let screen_status = show_results(args, &analysis, &errors, explanation.as_ref())?;
 
     let fails_check = args.check && analysis.has_duplicates();
     if !errors.is_empty() {
         // If one file is unreadable and another fails `--check`, the failed check decides the exit status.
-        let error_status = Failure::from(file_problems).print_and_exit_status();
+        let error_status = Failure::from(file_problems).print_and_return_status();
         return Ok(if fails_check { EXIT_FAILED } else { error_status });
     }
     if fails_check {
@@ -145,7 +145,7 @@ pub(super) fn run(args: &ImportArgs) -> Result<u8, Failure> {
     if args.check && analysis.summary.is_incomplete() {
         let problem =
             "the check is incomplete, because the parts that are missing or were skipped could hide a duplicate";
-        return Ok(Failure::from(problem.to_owned()).print_and_exit_status());
+        return Ok(Failure::from(problem.to_owned()).print_and_return_status());
     }
     Ok(screen_status)
 }
@@ -163,7 +163,7 @@ fn explain_chosen_run(args: &ImportArgs, analysis: &Analysis) -> Result<Option<E
 }
 
 /// Shows the results as JSON, as text or in the TUI. Returns the TUI's exit status, or `EXIT_OK` if it did not open.
-fn present(
+fn show_results(
     args: &ImportArgs,
     analysis: &Analysis,
     errors: &[FileError],

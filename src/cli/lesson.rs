@@ -16,7 +16,7 @@ use serde::Deserialize;
 
 use super::examples;
 use super::input::{self, Kind};
-use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, print_json_file, warn, with_lf};
+use super::output::{EXIT_FAILED, EXIT_OK, Failure, print, print_json_file, warn, with_lf_line_endings};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LessonSubcommand {
@@ -41,9 +41,11 @@ pub(super) enum LessonSubcommand {
 pub(super) fn run(command: &LessonSubcommand) -> Result<u8, Failure> {
     match command {
         LessonSubcommand::Check { file } => check(file),
-        LessonSubcommand::New { full: false, .. } => print_json_file(&with_lf(lesson::starter())).map(|()| EXIT_OK),
+        LessonSubcommand::New { full: false, .. } => {
+            print_json_file(&with_lf_line_endings(lesson::starter())).map(|()| EXIT_OK)
+        }
         LessonSubcommand::New { full: true, scenario } => {
-            print_json_file(&with_lf(&full_lesson_text(scenario.as_deref())?)).map(|()| EXIT_OK)
+            print_json_file(&with_lf_line_endings(&full_lesson_text(scenario.as_deref())?)).map(|()| EXIT_OK)
         }
     }
 }

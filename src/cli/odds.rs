@@ -10,7 +10,7 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Contract, Fault, Strategy};
 use retryscope_core::search::Chances;
 use retryscope_core::search::odds::USUAL_CUT;
-use retryscope_outside::internal::{odds_json, odds_policy, odds_text};
+use retryscope_outside::internal::{describe_policy_for_odds, odds_json, odds_text};
 
 use super::interrupt::INTERRUPTED;
 use super::output::{EXIT_OK, Failure, print};
@@ -82,7 +82,7 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
         partial,
     };
     // The report on a file also describes its key, service and circumstances.
-    let setup = if file.is_some() { Some(first_spec.setup()) } else { None };
+    let setup = if file.is_some() { Some(first_spec.describe_setup()) } else { None };
     let text = match args.format {
         Format::Text => odds_text(&odds, setup.as_ref()),
         Format::Json => odds_json(&odds, setup.as_ref()),
@@ -126,7 +126,7 @@ impl OddsArgs {
                 }
             };
             // The row describes only the strategy so far. The spec also knows whether the key is hashed or pinned.
-            rows.push(Row { policy: odds_policy(spec), ..row });
+            rows.push(Row { policy: describe_policy_for_odds(spec), ..row });
         }
         Ok(rows)
     }

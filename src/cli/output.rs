@@ -34,10 +34,10 @@ impl Failure {
     /// Prints the error and returns the exit status.
     // This is the released name of the next method.
     pub fn tell(self) -> u8 {
-        self.print_and_exit_status()
+        self.print_and_return_status()
     }
 
-    pub(super) fn print_and_exit_status(self) -> u8 {
+    pub(super) fn print_and_return_status(self) -> u8 {
         match self {
             Self::Usage(error) if error.use_stderr() => {
                 // A failure to write to standard error cannot be reported.
@@ -47,7 +47,7 @@ impl Failure {
             // clap also returns `--help` and `--version` as errors. Their text goes to standard output.
             Self::Usage(help) => match ignore_closed_pipe(help.print()) {
                 Ok(()) => EXIT_OK,
-                Err(failure) => failure.print_and_exit_status(),
+                Err(failure) => failure.print_and_return_status(),
             },
             Self::Input(problems) => {
                 problems.lines().for_each(print_error);
@@ -91,7 +91,7 @@ pub(super) fn print_json_file(json: &str) -> Result<(), Failure> {
 }
 
 /// An embedded file with LF line endings, even if the program was built from a checkout with CRLF.
-pub(super) fn with_lf(embedded: &str) -> String {
+pub(super) fn with_lf_line_endings(embedded: &str) -> String {
     embedded.replace("\r\n", "\n")
 }
 

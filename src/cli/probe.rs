@@ -59,7 +59,7 @@ pub(super) struct ProbeArgs {
 }
 
 pub(super) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
-    let options = files::expand(args.options.clone())?;
+    let options = files::expand_file_arguments(args.options.clone())?;
     let probe = Probe::new(options).map_err(|error| files::message_with_file_name(&error, &args.options))?;
     if args.dry_run {
         return print(&probe.dry_run(args.format)).map(|()| EXIT_OK);

@@ -17,31 +17,33 @@ use crate::report;
 pub(super) const NAMES_MAX: u32 = 100;
 
 /// Saves a run as an HTML page.
-pub(super) fn run(run: &Trace, ascii: bool) -> Result<String, String> {
+pub(super) fn save_run(run: &Trace, ascii: bool) -> Result<String, String> {
     let not_exported = |reason| format!("This run was not exported: {reason}.");
     let page = page::run(run, ascii).map_err(not_exported)?;
-    let path = write_new(&file_stem(run.scenario()), "html", &page).map_err(not_exported)?;
+    let path = write_under_free_name(&file_stem(run.scenario()), "html", &page).map_err(not_exported)?;
     Ok(format!("Exported as a web page: {}", name_and_directory(&path)))
 }
 
 /// Saves a scenario file.
-pub(super) fn scenario(spec: &RunSpec) -> Result<String, String> {
-    let path = write_new(&file_stem(spec.settings()), "json", &report::json::pretty(spec))
+pub(super) fn save_scenario(spec: &RunSpec) -> Result<String, String> {
+    let path = write_under_free_name(&file_stem(spec.settings()), "json", &report::json::pretty(spec))
         .map_err(|reason| format!("This scenario was not saved: {reason}."))?;
     Ok(format!("Saved as a scenario: {}", name_and_directory(&path)))
 }
 
 /// Saves the recommended scenario and a checklist that refers to it.
-pub(super) fn advice(advice: &SpecAdvice) -> Result<String, String> {
+pub(super) fn save_advice(advice: &SpecAdvice) -> Result<String, String> {
     let not_saved = |reason| format!("The advice was not saved: {reason}.");
-    let scenario = write_new("retries", "json", &report::json::pretty(&advice.recommended())).map_err(not_saved)?;
+    let scenario = write_under_free_name("retries", "json", &report::json::pretty(&advice.recommended_spec()))
+        .map_err(not_saved)?;
     let scenario = scenario.to_string_lossy();
-    let checklist = write_new("retries", "md", &advice_report::markdown(advice, &scenario)).map_err(not_saved)?;
+    let checklist =
+        write_under_free_name("retries", "md", &advice_report::markdown(advice, &scenario)).map_err(not_saved)?;
     Ok(format!("Saved {scenario} and {}.", name_and_directory(&checklist)))
 }
 
 /// Writes a file under the first unused name, and returns that name.
-pub(super) fn write_new(stem: &str, extension: &str, content: &str) -> Result<PathBuf, String> {
+pub(super) fn write_under_free_name(stem: &str, extension: &str, content: &str) -> Result<PathBuf, String> {
     let name = format!("{stem}.{extension}");
     match files::numbered(Path::new(&name), 1..=NAMES_MAX, content) {
         Ok((path, _)) => Ok(path),

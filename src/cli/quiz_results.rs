@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::input;
 use super::output_file::write_atomically;
-use super::quick_save::{NAMES_MAX, name_and_directory, write_new};
+use super::quick_save::{NAMES_MAX, name_and_directory, write_under_free_name};
 use crate::report::json::pretty;
 use crate::tui::app::App;
 use crate::tui::lesson::LessonState;
@@ -95,8 +95,8 @@ fn save_workshop(app: &App) -> Result<String, String> {
         let stem = if results.unfinished { format!("{stem}-unfinished") } else { stem.to_owned() };
 
         let content = pretty(&results);
-        let file =
-            write_new(&stem, "json", &content).or_else(|reason| write_to_state_dir(&stem, &content).ok_or(reason));
+        let file = write_under_free_name(&stem, "json", &content)
+            .or_else(|reason| write_to_state_dir(&stem, &content).ok_or(reason));
         saved_paths.push(file.map_err(|reason| format!("The results were not saved: {reason}."))?);
     }
 

@@ -116,8 +116,8 @@ fn not_started(error: &io::Error) -> String {
 /// Starts the server for seats, which get the app's challenges. The caller has checked that there is a terminal.
 pub(super) fn open_seats(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     let room = listen(options, |address| SeatRoom::open(address, app.challenges()))?;
-    let JoinAddress { url, reach } = best_join_address(room.address(), SEATS_REACH);
-    start_hosting(app, room.audience(url, reach));
+    let JoinAddress { url, who_can_join } = best_join_address(room.address(), SEATS_REACH);
+    start_hosting(app, room.audience(url, who_can_join));
     Ok(())
 }
 
@@ -138,8 +138,8 @@ fn phones_of(room: &Room) -> Phones {
         // With `--bind 0.0.0.0`, the address to show can change during the talk, so the screen looks it up itself.
         return phones_with_addresses(room.clone(), move || join_addresses(bound, VOTING_REACH));
     }
-    let JoinAddress { url, reach } = best_join_address(bound, VOTING_REACH);
-    Phones::new(room.clone(), url, reach)
+    let JoinAddress { url, who_can_join } = best_join_address(bound, VOTING_REACH);
+    Phones::new(room.clone(), url, who_can_join)
 }
 
 fn best_join_address(bound: SocketAddr, reach: &'static str) -> JoinAddress {
@@ -149,7 +149,7 @@ fn best_join_address(bound: SocketAddr, reach: &'static str) -> JoinAddress {
 /// The addresses to show for a server that listens on `bound`: at least one, and the best first. If no other device
 /// can connect, a warning replaces `reach`.
 fn join_addresses(bound: SocketAddr, reach: &'static str) -> Vec<JoinAddress> {
-    let join_at = |address: SocketAddr, reach| JoinAddress { url: format!("http://{address}"), reach };
+    let join_at = |address: SocketAddr, who_can_join| JoinAddress { url: format!("http://{address}"), who_can_join };
     if !bound.ip().is_unspecified() {
         return vec![join_at(bound, if bound.ip().is_loopback() { ONLY_LOOPBACK } else { reach })];
     }

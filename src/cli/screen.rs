@@ -125,7 +125,7 @@ fn open_lesson_or_run(args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Re
     if args.room.room {
         room::require_terminal()?;
     }
-    if on_a_terminal() { present(app, args, file) } else { print_without_terminal(args, file, selected_spec) }
+    if on_a_terminal() { run_app(app, args, file) } else { print_without_terminal(args, file, selected_spec) }
 }
 
 /// Prints a recorded run event by event. For anything else it prints the summary, whose runs take their settings, such
@@ -174,7 +174,7 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
 
 /// Runs the app until the user quits. The runtime around the app saves its exports, shares the speaker's notes, and
 /// watches the scenario file.
-fn present(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
+fn run_app(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
     let mut runtime = runtime_with_saving(app);
     let saved_workshop = room::open_resumable_workshop(&args.room, args.short, app_of(&mut runtime))?;
 

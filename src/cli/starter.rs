@@ -8,7 +8,7 @@ use retryscope_core::internal::recipe;
 use retryscope_core::model::text::cause;
 
 use super::input::shown;
-use super::output::{EXIT_OK, Failure, print, with_lf};
+use super::output::{EXIT_OK, Failure, print, with_lf_line_endings};
 use super::output_file::OutputFile;
 
 pub(super) const EXAMPLES: &str = "\
@@ -149,7 +149,7 @@ fn write_exercise(language: Language, directory: &Path) -> Result<(), Failure> {
     // Create every file before writing any. If one cannot be created, dropping the unwritten files removes them.
     let outputs = paths.iter().map(|path| create(path)).collect::<Result<Vec<OutputFile>, Failure>>()?;
     for (output, file) in outputs.into_iter().zip(files) {
-        output.write(&with_lf(file.text))?;
+        output.write(&with_lf_line_endings(file.text))?;
     }
 
     let extension = language.extension();

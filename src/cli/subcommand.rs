@@ -7,7 +7,7 @@ use retryscope_core::model::task::Name;
 use retryscope_core::model::{Contract, Scenario};
 
 use super::input;
-use super::output::{EXIT_OK, Failure, print, with_lf};
+use super::output::{EXIT_OK, Failure, print, with_lf_line_endings};
 use super::presets::preset_parser;
 use super::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{
@@ -174,7 +174,7 @@ impl Command {
             Self::Check { files, strict, details, format } => {
                 commands::check_files(&files, commands::CheckFlags { strict, details }, format)
             }
-            Self::Schema => printed(with_lf(Scenario::SCHEMA)),
+            Self::Schema => printed(with_lf_line_endings(Scenario::SCHEMA)),
             Self::Fields { name } => printed(commands::fields(name.as_deref())?),
             Self::Scenario { command: ScenarioSubcommand::New { email } } => printed(commands::scenario_new(email)),
             Self::Cases { format } => printed(commands::cases(format)?),

@@ -46,7 +46,7 @@ pub(super) fn render(selected: &SetOptions, base: &RunSpec, format: SummaryForma
 
 /// The runs of a summary, row by row. Each fault has a row, and each strategy a column.
 fn simulate_cells(selected: &SetOptions, base: &RunSpec) -> Result<Vec<Trace>, String> {
-    let columns = columns(selected, base);
+    let columns = column_specs(selected, base);
     let mut faults = selected.faults();
     if !faults.contains(&base.base_scenario().fault) {
         faults.push(base.base_scenario().fault.clone());
@@ -70,9 +70,9 @@ fn simulate_cells(selected: &SetOptions, base: &RunSpec) -> Result<Vec<Trace>, S
 
 /// One run for each column of a summary: `base` with each selected strategy, and then with its own strategy if that
 /// was not selected.
-fn columns(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
+fn column_specs(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
     // The file's name, description and expectations only apply to its own run.
-    let base = base.with(|parts| {
+    let base = base.edited(|parts| {
         parts.base_scenario.name = Text::new("");
         parts.base_scenario.about = None;
         parts.base_scenario.expect = None;

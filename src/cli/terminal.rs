@@ -29,18 +29,18 @@ pub(super) fn runtime_with_saving(mut app: App) -> Runtime {
 
 /// Writes the file that the TUI asks for. Returns a sentence for the screen, which is empty if there is nothing to say.
 fn save(app: &App, request: SaveRequest) -> Result<String, String> {
-    let save_run_as_html = || quick_save::run(app.trace(), app.look.ascii);
+    let save_run_as_html = || quick_save::save_run(app.trace(), app.look.ascii);
     match request {
         SaveRequest::Progress => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
         SaveRequest::Quiz => quiz_results::save(app),
         SaveRequest::Page => save_run_as_html(),
         SaveRequest::Advice => match screen::advice_to_save(app) {
-            Some(advice) => quick_save::advice(&advice),
+            Some(advice) => quick_save::save_advice(&advice),
             None => Ok(String::new()),
         },
         // Only a game or the editor has a scenario to save. If neither is open, the run is saved instead.
         SaveRequest::Scenario => match screen::scenario_to_save(app) {
-            Some(spec) => quick_save::scenario(&spec),
+            Some(spec) => quick_save::save_scenario(&spec),
             None => save_run_as_html(),
         },
     }

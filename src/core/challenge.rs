@@ -122,8 +122,8 @@ impl Challenge {
     /// Style advice for the author. It never stops a challenge from opening.
     pub fn warnings(&self) -> Vec<Error> {
         let mut warnings = Vec::new();
-        warnings.extend(NAME_LIMIT.overflow(&self.name).map(|message| Error::at_path("name", message)));
-        warnings.extend(ASK_LIMIT.overflow(&self.ask).map(|message| Error::at_path("ask", message)));
+        warnings.extend(NAME_LIMIT.overflow_warning(&self.name).map(|message| Error::at_path("name", message)));
+        warnings.extend(ASK_LIMIT.overflow_warning(&self.ask).map(|message| Error::at_path("ask", message)));
         if self.hints.len() > HINTS_MAX {
             let message = format!("{} hints; more than {HINTS_MAX} are tedious to step through", self.hints.len());
             warnings.push(Error::at_path("hints", message));
@@ -201,7 +201,7 @@ impl Challenge {
     }
 
     fn to_spec(&self) -> ChallengeSpec {
-        ChallengeSpec::of(self.clone())
+        ChallengeSpec::from_challenge(self.clone())
     }
 
     /// Which part of the scenario may be changed, as a JSON pointer.

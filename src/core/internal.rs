@@ -4,24 +4,25 @@
 
 pub use crate::judgement::caveat;
 pub use crate::model::currency::Currency;
-pub use crate::model::effect::argument::Argument;
+pub use crate::model::effect::argument::DisplayedArgument;
 pub use crate::trace::key_miss::why_not_deduplicated;
 
 pub mod advise {
     pub use crate::advise::ci::CiSearch;
     pub use crate::advise::questionnaire::{
-        RETENTION, all_questions, answer_index_in, answer_text_in, answered_spec, is_relevant, is_same_spec,
-        retention_answer, usual_task,
+        RETENTION, all_questions, answer_index_in, answer_text_in, default_task, is_relevant, is_same_spec,
+        retention_answer, spec_with_answers,
     };
-    pub use crate::advise::spec::{SpecAdvice, faultless};
+    pub use crate::advise::spec::{SpecAdvice, without_fault_or_expectations};
 }
 
 pub mod assumption {
     pub use crate::search::assumption::{
-        Assumption, AssumptionKind, PERSON_WAITS, contradicted_by, of, proviso, wrongly_assumed,
+        Assumption, AssumptionKind, PERSON_MUST_WAIT_SENTENCE, contradicted_by, describe_wrong_assumptions,
+        if_clause_suffix, of,
     };
-    pub use crate::search::culprit::Culprit;
-    pub use crate::search::safety::assumed::{Assumptions, FailedAssumption, harm_of};
+    pub use crate::search::culprit::CulpritSetting;
+    pub use crate::search::safety::assumed::{Assumptions, FailedAssumption, describe_harm};
 }
 
 pub mod challenge {
@@ -29,9 +30,9 @@ pub mod challenge {
     pub use crate::challenge::exclusion::Exclusion;
     pub use crate::challenge::game::deadlines::{Deadline, DeadlineKind, deadlines_at};
     pub use crate::challenge::game::search::GameSearchResult;
-    pub use crate::challenge::game::{Game, Move, PlayedMove, Stop};
+    pub use crate::challenge::game::{Game, Move, PlayedMove, StopReason};
     pub use crate::challenge::judge::GradedSubmission;
-    pub use crate::challenge::monitor::Monitor;
+    pub use crate::challenge::monitor::SearchMonitor;
     pub use crate::challenge::rules::{ChallengeRules, Goal};
     pub use crate::challenge::search::Moves;
     pub use crate::challenge::spec::ChallengeSpec;
@@ -44,8 +45,8 @@ pub mod circumstance {
 
 pub mod coverage {
     pub use crate::search::coverage::{
-        ExtraOutcome, describe_bounds, describe_ordinary_events, event_of, extra_outcomes, tried, untested,
-        without_copies,
+        ExtraRunOutcome, describe_bounds, describe_ordinary_events, describe_tested, describe_trigger,
+        describe_untested, extra_run_outcomes, without_copies,
     };
 }
 
@@ -86,19 +87,19 @@ pub mod names {
 }
 
 pub mod outcome {
-    pub use crate::model::kind::words::{Words, of_outcome};
+    pub use crate::model::kind::words::{OutcomeWords, outcome_words};
 }
 
 pub mod recipe {
-    pub use crate::lesson::outline::outline;
-    pub use crate::recipe::{COMMAND, GUARD_HINT, REPORT_UNKNOWN, STARTER_HINT, STEPS, SUMMARY, fix};
+    pub use crate::lesson::outline::code_outline;
+    pub use crate::recipe::{COMMAND, GUARD_HINT, PINNING_SUMMARY, REPORT_UNKNOWN, STARTER_HINT, STEPS, fix};
 }
 
 pub mod spec {
     pub use crate::model::spec::conversion::{changes_only_prose, crash_and_rewording_of_strategy, rewording_in};
     #[cfg(feature = "schema")]
     pub use crate::model::spec::schema::schema_of_file;
-    pub use crate::model::spec::{HasSpec, KeySource, Parts, Pin, Policy, RunSpec, Settings, Setup};
+    pub use crate::model::spec::{HasSpec, KeySource, PinOptions, Policy, RunSpec, Settings, Setup, SpecParts};
 }
 
 pub mod steps {
@@ -108,5 +109,5 @@ pub mod steps {
 
 pub mod what_if {
     pub use crate::sim::alternatives::delay::delay_in;
-    pub use crate::what_if::{Obstacle, Question, RunChange, has_restart};
+    pub use crate::what_if::{NoRunReason, Question, RunChange, has_restart};
 }

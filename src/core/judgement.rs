@@ -19,7 +19,7 @@ pub enum Judgement {
 }
 
 impl Judgement {
-    pub const fn of(kind: OutcomeKind) -> Self {
+    pub const fn of_outcome(kind: OutcomeKind) -> Self {
         if matches!(kind, OutcomeKind::Right) {
             Self::Right
         } else if kind.is_honest() {

@@ -12,7 +12,7 @@ pub const STEPS: [&str; 4] = [
 ];
 
 /// The second and third step in one sentence, which fits a row of 80 columns after a short label.
-pub const SUMMARY: &str = "Pin the key: save it and the first arguments, and resend those.";
+pub const PINNING_SUMMARY: &str = "Pin the key: save it and the first arguments, and resend those.";
 
 /// The fourth step, for a client that has to be told which status to report.
 pub const REPORT_UNKNOWN: &str = "If no response settles the outcome, report unknown and ask a person.";

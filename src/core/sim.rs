@@ -49,8 +49,8 @@ use crate::model::spec::RunSpec;
 use crate::model::{AgentId, ArgsId, FaultPlan, Participants, Scenario, SimDuration, TaskId, Time};
 use crate::trace::{ChargeId, Event, EventKind, OutcomeKind, Recorder, Tally, Trace};
 use agent::Agent;
-use queue::{LookupQuery, Queue, SentCall};
-use store::Store;
+use queue::{EventQueue, LookupQuery, SentCall};
+use store::ServiceStore;
 
 /// The maximum number of events in a run. Together with [`SimDuration::MAX`], this bounds memory and prevents clock
 /// overflow.
@@ -99,12 +99,12 @@ pub fn simulate(scenario: &Scenario) -> Result<Trace, TooManyEvents> {
 impl RunSpec {
     /// Runs the spec to its end, as [`simulate`] does for a `Scenario`.
     pub fn simulate(&self) -> Result<Trace, TooManyEvents> {
-        self.trace_with(&mut Simulator::default())
+        self.simulate_with(&mut Simulator::default())
     }
 
     /// Like [`RunSpec::simulate`], with buffers that are reused.
     #[inline]
-    pub fn trace_with(&self, simulator: &mut Simulator) -> Result<Trace, TooManyEvents> {
+    pub fn simulate_with(&self, simulator: &mut Simulator) -> Result<Trace, TooManyEvents> {
         let scenario = self.settings();
         let mut trace = Trace::of_spec(self.clone());
         simulator.run_under(&self.participants(), &scenario.fault.plan, scenario.seed, &mut trace)?;
@@ -127,13 +127,13 @@ impl RunSpec {
 /// Reusable buffers for simulation. Once they have grown, later runs do not allocate them again.
 #[derive(Debug, Default)]
 pub struct Simulator {
-    queue: Queue,
+    queue: EventQueue,
     /// The calls so far, in sending order.
     calls: Vec<SentCall>,
     /// The lookups so far, in sending order.
     lookups: Vec<LookupQuery>,
     /// The service's ledger and keys.
-    store: Store,
+    store: ServiceStore,
     agents: Vec<Agent>,
     /// The clients' shared cache of successes, for strategies such as `remember-successes`.
     cached_successes: Vec<(TaskId, ArgsId)>,

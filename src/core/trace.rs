@@ -60,7 +60,7 @@ use crate::model::participants::NamedArgs;
 use crate::model::spec::{HasSpec, KeySource, RunSpec};
 use crate::model::{Scenario, SimDuration, TaskId, Text, Time};
 pub use log::work;
-use log::{Log, count_work};
+use log::{TraceLog, count_work};
 use steps::HarnessStep;
 use timeline::Timeline;
 
@@ -75,7 +75,7 @@ pub struct Trace {
     /// The text of each [`Key::Given`], indexed by [`KeyId`]. These are the keys that a real client has sent, or the
     /// hashed keys of a simulated run. The text of any other key is computed when needed.
     given_keys: Vec<Text>,
-    log: Log,
+    log: TraceLog,
     /// What a simulated harness did between the events, such as saving a key.
     steps: Vec<HarnessStep>,
     /// Present if the run was observed on real systems rather than simulated.
@@ -120,7 +120,7 @@ impl Trace {
     pub(crate) fn of_spec(spec: RunSpec) -> Self {
         // A `Scenario` alone cannot ask for hashed keys.
         let given_keys = if spec.is_bare_scenario() { Vec::new() } else { hashed_keys(&spec) };
-        let log = Log::with_capacity_for_attempts(spec.settings().strategy.max_attempts.get() as usize);
+        let log = TraceLog::with_capacity_for_attempts(spec.settings().strategy.max_attempts.get() as usize);
         Self {
             spec,
             given_keys,
@@ -246,8 +246,8 @@ impl Recorder for Trace {
 /// The hashed key of every set of arguments, if any agent needs one.
 #[cold]
 fn hashed_keys(spec: &RunSpec) -> Vec<Text> {
-    if spec.agents().all(|agent| *spec.key_of(agent) != KeySource::Hashed) {
+    if spec.agent_ids().all(|agent| *spec.key_source_of(agent) != KeySource::Hashed) {
         return Vec::new();
     }
-    spec.arguments().iter().map(|args| Text::new(&args.hashed_key())).collect()
+    spec.argument_sets().iter().map(|args| Text::new(&args.hashed_key())).collect()
 }

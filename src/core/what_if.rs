@@ -1,7 +1,7 @@
 //! The questions that an audience asks about a run, and the change that answers each.
 //!
 //! For example, "What if the agent restarts?" adds a restart to the run's circumstances, and the caller simulates that.
-//! If the agent restarts in this run anyway, the question has an [`Obstacle`] instead.
+//! If the agent restarts in this run anyway, the question has an [`NoRunReason`] instead.
 
 use strum::VariantArray;
 
@@ -40,14 +40,14 @@ pub enum RunChange {
 
 /// Why a question has no run of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Obstacle {
+pub enum NoRunReason {
     /// The run is like that already.
-    AlreadySo,
+    AlreadyTrue,
     /// A key cannot expire in a service that stores none.
     NoStoredKeys,
     /// The strategy's key is `per-intent`, which does not say what the harness sends after a rewording. The harness
     /// could resend its first key, or compute another from the new words.
-    UndecidedKey,
+    KeyUnknownAfterRewording,
     /// The run would exceed a limit on its agents or events.
     TooLarge,
     /// The change contradicts a setting, as a lookup by key does if keys are ignored.
@@ -94,18 +94,18 @@ impl Question {
         run: &Trace,
         selected: &[Circumstance],
         rewording: Option<&Rewording>,
-    ) -> Result<RunChange, Obstacle> {
+    ) -> Result<RunChange, NoRunReason> {
         let scenario = run.scenario();
         let Some(kind) = self.circumstance_kind() else { return change_to_lost_request(scenario) };
         if kind == CircumstanceKind::KeyExpiry && !scenario.contract.stores_keys() {
-            return Err(Obstacle::NoStoredKeys);
+            return Err(NoRunReason::NoStoredKeys);
         }
 
         // A circumstance that is already in the run cannot be added again. The exception is the timeout, which a
         // speaker may lengthen repeatedly.
         let is_already_in_run = selected.iter().any(|other| other.kind() == kind && has_happened(other, run));
         if is_already_in_run && kind != CircumstanceKind::LongerTimeout {
-            return Err(Obstacle::AlreadySo);
+            return Err(NoRunReason::AlreadyTrue);
         }
 
         let circumstance = if kind == CircumstanceKind::Rewording
@@ -117,7 +117,7 @@ impl Question {
         {
             // The key must expire before the retry arrives. So it lasts two thirds of the time until the retry, or of
             // the timeout if that is shorter. With a retry after 31 s and a 30 s timeout, it lasts 20 s.
-            let key_lifetime = time_until_retry.min(scenario.strategy.timeout).times_fraction(2, 3);
+            let key_lifetime = time_until_retry.min(scenario.strategy.timeout).scaled_and_rounded(2, 3);
             Circumstance::KeyExpiry(key_lifetime)
         } else {
             kind.with_default_options(scenario)
@@ -145,40 +145,40 @@ pub fn has_restart(run: &Trace) -> bool {
     run.events().iter().any(is_crash)
 }
 
-fn change_to_lost_request(scenario: &Scenario) -> Result<RunChange, Obstacle> {
+fn change_to_lost_request(scenario: &Scenario) -> Result<RunChange, NoRunReason> {
     let (first_request, _response) = scenario.fault.of_call(1);
     if first_request == RequestDelivery::Once(MessageDelivery::Lost) {
-        return Err(Obstacle::AlreadySo);
+        return Err(NoRunReason::AlreadyTrue);
     }
     Ok(RunChange::Fault(Fault::preset("lost-request").expect("a preset")))
 }
 
 /// Refuses a circumstance that adds nothing to the run, or that cannot be simulated truthfully.
-fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), Obstacle> {
+fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), NoRunReason> {
     let changed = spec_with(run, Some(circumstance));
 
     if let Circumstance::Rewording(_) = circumstance {
         let knows_key_after_rewording =
-            run.agents().all(|agent| changed.key_of(agent).defines_reworded_retry(run.strategy_of(agent)));
+            run.agents().all(|agent| changed.key_source_of(agent).is_known_after_rewording(run.strategy_of(agent)));
         if !knows_key_after_rewording {
-            return Err(Obstacle::UndecidedKey);
+            return Err(NoRunReason::KeyUnknownAfterRewording);
         }
     }
     if is_implied_by_scenario(circumstance, run, &changed) {
-        return Err(Obstacle::AlreadySo);
+        return Err(NoRunReason::AlreadyTrue);
     }
     if !changed.unsimulated_circumstances().is_empty() {
-        return Err(Obstacle::TooLarge);
+        return Err(NoRunReason::TooLarge);
     }
-    changed.check().map_err(|_| Obstacle::Contradiction)
+    changed.check().map_err(|_| NoRunReason::Contradiction)
 }
 
 /// The run's spec with any `added` circumstance. It drops the file's expected outcome, which a change may falsify.
 fn spec_with(run: &Trace, added: Option<&Circumstance>) -> RunSpec {
-    run.spec().with(|parts| {
+    run.spec().edited(|parts| {
         parts.base_scenario.expect = None;
         if let Some(circumstance) = added {
-            parts.add(circumstance.clone());
+            parts.add_circumstance(circumstance.clone());
         }
     })
 }

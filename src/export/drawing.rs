@@ -41,14 +41,14 @@ text{fill:currentColor;font-family:ui-monospace,Menlo,'DejaVu Sans Mono','Cascad
 
 /// The size of a screen, and of its rows in a drawing.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Format {
+pub(super) struct GridSize {
     pub(super) columns: u16,
     pub(super) rows: u16,
     /// A multiple of 4, so that quarter blocks such as `▘` and the dashes of `┊` divide a row evenly.
     pub(super) row_height: i32,
 }
 
-impl Format {
+impl GridSize {
     pub(super) const fn size(self) -> (u16, u16) {
         (self.columns, self.rows)
     }
@@ -117,7 +117,7 @@ impl Shape {
 
     /// Its classes in [`STYLE`] and in the palette.
     pub(super) fn classes(&self, palette: &Palette) -> String {
-        palette.class(self.colour()) + &self.style_classes()
+        palette.css_class(self.colour()) + &self.style_classes()
     }
 
     /// Its classes in [`STYLE`], each with a leading space.
@@ -140,7 +140,7 @@ impl Shape {
 
 /// The shapes of a picture's first `format.rows` rows, in painting order. Cells get no background shape if it would
 /// have the colour `background`.
-fn shapes(picture: &Picture, format: Format, background: Rgb, corners: Corners) -> Vec<Shape> {
+fn shapes(picture: &Picture, format: GridSize, background: Rgb, corners: Corners) -> Vec<Shape> {
     let mut figures = Figures::new(format.row_height);
     let mut labels = text::Labels::default();
     for row in 0..format.rows {

@@ -18,7 +18,7 @@ use retryscope_core::model::Time;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::drawing::{Format, Palette, Shape};
+use super::drawing::{GridSize, Palette, Shape};
 use super::playback::{Frame, caption_at};
 use crate::tui::app::{App, Screen};
 use crate::tui::theme::{StyleRole, Theme};
@@ -30,7 +30,7 @@ const FORMATS: usize = 3;
 const COMPRESSION_LEVEL: u8 = 6;
 
 pub(super) struct Film {
-    formats: [Format; FORMATS],
+    formats: [GridSize; FORMATS],
     pub(super) palette: Palette,
     /// The index of each shape.
     shapes: HashMap<Shape, usize>,
@@ -39,7 +39,7 @@ pub(super) struct Film {
 }
 
 impl Film {
-    pub(super) fn new(rows: Rows) -> Self {
+    pub(super) fn new(rows: PictureHeight) -> Self {
         // The HTML page can switch between its themes.
         let fixed_theme = None;
         Self { formats: rows.formats(), palette: Palette::new(fixed_theme), shapes: HashMap::new(), clips: Vec::new() }
@@ -47,7 +47,7 @@ impl Film {
 
     /// Moves the app to a frame and captures it.
     pub(super) fn capture(&mut self, app: &mut App, frame: Frame) -> Step {
-        let (role, caption) = caption_at(app, frame.position.at);
+        let (role, caption) = caption_at(app, frame.position.clock_time);
         frame.show(app);
         // The HTML page has its own slider. So the run screen is drawn one row taller, and its last row, which holds
         // the progress bar, is cut off.
@@ -64,7 +64,7 @@ impl Film {
             StyleRole::Bad => "bad",
             _ => "",
         };
-        let is_event = !frame.is_between_ticks && !app.trace().events_at(frame.position.at).is_empty();
+        let is_event = !frame.is_between_ticks && !app.trace().events_at(frame.position.clock_time).is_empty();
         Step { pictures, caption, tone, is_event, ..Step::without_picture(frame) }
     }
 
@@ -81,7 +81,7 @@ impl Film {
     }
 
     /// JSON, deflated and in Base64. Consecutive frames are nearly identical, and browsers inflate them natively.
-    pub(super) fn packed(&self) -> String {
+    pub(super) fn compressed_json(&self) -> String {
         STANDARD.encode(compress_to_vec_zlib(self.json().to_string().as_bytes(), COMPRESSION_LEVEL))
     }
 
@@ -93,7 +93,7 @@ impl Film {
             match shape {
                 Shape::Path { data, .. } => json!({ "classes": classes, "path": data }),
                 Shape::Text(label) => json!({
-                    "classes": classes, "text": label.text, "x": label.x(), "y": label.baseline, "length": label.length(),
+                    "classes": classes, "text": label.text, "x": label.x(), "y": label.baseline, "length": label.text_length(),
                 }),
             }
         });
@@ -106,12 +106,12 @@ impl Film {
 
 /// The height of a picture in terminal rows, in a narrow and in a wide window.
 #[derive(Clone, Copy)]
-pub(super) struct Rows {
+pub(super) struct PictureHeight {
     narrow: u16,
     wide: u16,
 }
 
-impl Rows {
+impl PictureHeight {
     /// For a picture that shares the window with a headline and a question, or with a table.
     pub(super) const SHARED_WINDOW: Self = Self { narrow: 26, wide: 21 };
     /// For a picture that has only a caption above it.
@@ -119,10 +119,10 @@ impl Rows {
 
     /// For a wide window, a narrow one, and one that is also short. A narrow picture has just enough columns for the
     /// labels of the 16 runs, and taller letters to stay legible.
-    const fn formats(self) -> [Format; FORMATS] {
-        let wide = Format { columns: 96, rows: self.wide, row_height: 24 };
-        let narrow = Format { columns: 52, rows: self.narrow, row_height: 28 };
-        let narrow_and_short = Format { rows: 19, ..narrow };
+    const fn formats(self) -> [GridSize; FORMATS] {
+        let wide = GridSize { columns: 96, rows: self.wide, row_height: 24 };
+        let narrow = GridSize { columns: 52, rows: self.narrow, row_height: 28 };
+        let narrow_and_short = GridSize { rows: 19, ..narrow };
         [wide, narrow, narrow_and_short]
     }
 }
@@ -170,13 +170,13 @@ pub(super) struct Step {
 
 impl Step {
     pub(super) fn without_picture(frame: Frame) -> Self {
-        let Frame { position, is_between_ticks, is_stop } = frame;
+        let Frame { position, is_between_ticks, waits_for_speaker } = frame;
         Self {
-            at_ms: position.at.as_ms(),
-            clock: position.at.to_string(),
+            at_ms: position.clock_time.as_ms(),
+            clock: position.clock_time.to_string(),
             start_ms: frame.start_ms(),
-            caption_at_ms: position.caption.map(Time::as_ms),
-            is_stop,
+            caption_at_ms: position.caption_event_time.map(Time::as_ms),
+            is_stop: waits_for_speaker,
             is_fast_forwarding: position.is_fast_forwarding,
             is_between_ticks,
             ..Self::default()

@@ -33,7 +33,7 @@ pub fn diagram(run: &Trace) -> String {
     ];
     // Add a note if the run has circumstances, or a pinned or hashed key.
     if !run.spec().is_bare_scenario() {
-        lines.push(statement("Note over A,L", &run.spec().setup().to_string()));
+        lines.push(statement("Note over A,L", &run.spec().describe_setup().to_string()));
     }
     lines.extend(run.events().iter().filter_map(|event| event_statement(run, event)));
     lines.extend(conclusions(run).iter().map(|text| statement("Note over A,L", text)));
@@ -117,7 +117,7 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
             note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
         // The harness answers a call without sending it: from its record if it has one, or else from its cache.
-        EventKind::Remembered if steps::unsent_call(trace, event.agent, at).is_some() => {
+        EventKind::Remembered if steps::call_ended_unsent(trace, event.agent, at).is_some() => {
             note("A", "answers from its record".to_owned())
         }
         EventKind::Remembered => note("A", "uses a cached success".to_owned()),

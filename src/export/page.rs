@@ -41,15 +41,15 @@ const SCRIPTS: [&str; 4] = [
 ];
 
 /// Rows of the keyboard help: keys with spaces between them, and what they do.
-type Keys = &'static [(&'static str, &'static str)];
+type KeyboardHelp = &'static [(&'static str, &'static str)];
 
-struct Page<'a> {
+struct HtmlDocument<'a> {
     /// The class of the body: `lesson`, `run` or `matrix`.
-    kind: &'static str,
+    body_class: &'static str,
     title: &'a str,
     /// The preview of a shared link.
     description: &'a str,
-    keys: &'a [Keys],
+    keyboard_help: &'a [KeyboardHelp],
     sections: Vec<Element>,
     /// An element that stays beside every section: the table of the 16 runs.
     aside: Option<Element>,
@@ -57,19 +57,19 @@ struct Page<'a> {
     transcript: Option<Element>,
 }
 
-impl Page<'_> {
+impl HtmlDocument<'_> {
     fn html(self, film: &Film) -> String {
         // Browsers convert CRLF to LF before they check a hash, and a Windows checkout may embed CRLF.
         let [template, script, style] = [TEMPLATE, &SCRIPTS.concat(), STYLE].map(|asset| asset.replace("\r\n", "\n"));
         let light_theme_selector_prefix = "[data-theme=light] ";
         let full_style = section_style() + &style + &film.palette.css_per_theme(light_theme_selector_prefix).concat();
-        let help_rows = self.keys.concat().into_iter().flat_map(|(keys, action)| {
+        let help_rows = self.keyboard_help.concat().into_iter().flat_map(|(keys, action)| {
             [element("dt").children(keys.split(' ').map(|key| element("kbd").text(key))), element("dd").text(action)]
         });
         fill(
             &template,
             &[
-                ("kind", self.kind),
+                ("kind", self.body_class),
                 ("title", &escape(self.title)),
                 ("description", &escape(self.description)),
                 ("script-hash", &hash(&script)),
@@ -80,7 +80,7 @@ impl Page<'_> {
                 ("aside", &lines(self.aside)),
                 ("transcript", &lines(self.transcript)),
                 ("keys", &lines(help_rows)),
-                ("film", &film.packed()),
+                ("film", &film.compressed_json()),
             ],
         )
     }

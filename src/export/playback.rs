@@ -1,6 +1,6 @@
 //! Samples a schedule into the frames of an export, which therefore has the same pace as the terminal.
 //!
-//! A `Schedule` maps *playing time*, the real time since playback began, to simulated time. Messages cross slowly, and
+//! A `PlaybackSchedule` maps *playing time*, the real time since playback began, to simulated time. Messages cross slowly, and
 //! waits are hurried.
 //!
 //! There is a frame at each of the schedule's *boundaries*, where a movement, a wait or a caption starts. More frames
@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::{Pace, Position, Schedule, Span, show_position};
+use retryscope_screen::internal::{Pace, PlaybackPosition, PlaybackSchedule, Span, show_position};
 
 use super::stops::{STOPS_MAX as REQUIRED_FRAMES_MAX, stops as event_and_tick_times};
 use crate::tui::app::App;
@@ -24,14 +24,14 @@ const HURRIED_INTERVAL: Duration = Duration::from_millis(170);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Frame {
-    /// - `played` and `left`: the playing time before and after this frame.
-    /// - `motion`: the exact simulated time, such as 1.4 s.
+    /// - `played` and `remaining`: the playing time before and after this frame.
+    /// - `exact_time`: the exact simulated time, such as 1.4 s.
     /// - `at`: the clock on screen, such as 00:01. It advances only at an event or a *tick* (a whole second).
-    pub(super) position: Position,
+    pub(super) position: PlaybackPosition,
     /// Whether the clock shows the same time as in the previous frame.
     pub(super) is_between_ticks: bool,
     /// Whether a lesson page waits here for the speaker.
-    pub(super) is_stop: bool,
+    pub(super) waits_for_speaker: bool,
 }
 
 impl Frame {
@@ -41,14 +41,14 @@ impl Frame {
     }
 
     pub(super) const fn is_last(self) -> bool {
-        self.position.left.is_zero()
+        self.position.remaining.is_zero()
     }
 
     /// Makes the app draw this frame. The last frame ends playback, and shows the finished run.
     pub(super) fn show(self, app: &mut App) {
         if self.is_last() {
             show_position(app, None);
-            app.set_clock(self.position.at);
+            app.set_clock(self.position.clock_time);
         } else {
             show_position(app, Some(self.position));
         }
@@ -75,7 +75,7 @@ pub(super) enum Ticks {
 pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, String> {
     // This also checks the number of events, so it is needed for `Ticks::ForPlayback` too.
     let clock_times = event_and_tick_times(trace)?;
-    let schedule = Schedule::new(&[trace], Pace::RUN, Span::between(Time::ZERO, trace.end()));
+    let schedule = PlaybackSchedule::new(&[trace], Pace::RUN, Span::between(Time::ZERO, trace.end()));
     let mut required: Vec<Duration> = schedule.boundaries().collect();
     if ticks == Ticks::ForStepping {
         required.extend(clock_times.into_iter().map(|at| schedule.playing_time(at)));
@@ -84,13 +84,13 @@ pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, Stri
 }
 
 /// The frames of a lesson page. If its run has too many events, the frames are evenly spaced.
-pub(super) fn page_frames(schedule: &Schedule) -> Vec<Frame> {
+pub(super) fn page_frames(schedule: &PlaybackSchedule) -> Vec<Frame> {
     let boundaries: Vec<Duration> = schedule.boundaries().collect();
     sample(schedule, if boundaries.len() <= REQUIRED_FRAMES_MAX { boundaries } else { Vec::new() })
 }
 
 /// The frames at the `required` playing times, and enough between them for smooth motion.
-fn sample(schedule: &Schedule, mut required: Vec<Duration>) -> Vec<Frame> {
+fn sample(schedule: &PlaybackSchedule, mut required: Vec<Duration>) -> Vec<Frame> {
     required.extend([Duration::ZERO, schedule.duration()].into_iter().chain(schedule.stop_time()));
     required.sort_unstable();
     required.dedup();
@@ -103,11 +103,11 @@ fn sample(schedule: &Schedule, mut required: Vec<Duration>) -> Vec<Frame> {
         let previous = frames.last().map(|frame| frame.position);
         let frame = Frame {
             position,
-            is_between_ticks: previous.is_some_and(|previous| previous.at == position.at),
-            is_stop: schedule.stop_time() == Some(played),
+            is_between_ticks: previous.is_some_and(|previous| previous.clock_time == position.clock_time),
+            waits_for_speaker: schedule.stop_time() == Some(played),
         };
         let is_repeat = previous.is_some_and(|previous| schedule.looks_the_same(previous, position));
-        if !is_repeat || frame.is_stop || frame.is_last() {
+        if !is_repeat || frame.waits_for_speaker || frame.is_last() {
             frames.push(frame);
         }
     }
@@ -115,7 +115,7 @@ fn sample(schedule: &Schedule, mut required: Vec<Duration>) -> Vec<Frame> {
 }
 
 /// The playing times of the frames from `start` up to, but not including, `end`.
-fn evenly_spaced(schedule: &Schedule, start: Duration, end: Duration) -> impl Iterator<Item = Duration> {
+fn evenly_spaced(schedule: &PlaybackSchedule, start: Duration, end: Duration) -> impl Iterator<Item = Duration> {
     let length = end.saturating_sub(start);
     let interval = if schedule.position(start).is_fast_forwarding { HURRIED_INTERVAL } else { INTERVAL };
     let count = u32::try_from(length.as_millis().div_ceil(interval.as_millis())).unwrap_or(u32::MAX).max(1);
@@ -134,7 +134,7 @@ mod tests {
         for scenario in Scenario::presets().chain(gallery::cases().map(|(_, scenario)| scenario)) {
             let trace = simulate(&scenario).unwrap();
             let frames = run_frames(&trace, Ticks::ForPlayback).unwrap();
-            let times: Vec<Time> = frames.iter().map(|frame| frame.position.motion).collect();
+            let times: Vec<Time> = frames.iter().map(|frame| frame.position.exact_time).collect();
             assert!(trace.events().iter().all(|event| times.contains(&event.at)), "{}", trace.title());
             assert!(times.is_sorted() && frames.is_sorted_by_key(|frame| frame.start_ms()), "{}", trace.title());
             assert!(frames.len() <= REQUIRED_FRAMES_MAX);

@@ -4,7 +4,7 @@
 
 mod animation;
 
-use super::drawing::{self, Format, Palette, Shape};
+use super::drawing::{self, GridSize, Palette, Shape};
 use super::markup::{Element, element, escape};
 use crate::tui::app::App;
 use crate::tui::theme::Theme;
@@ -20,7 +20,7 @@ const SCALE: f64 = 0.8;
 /// Renders the current screen at `size` (columns, rows), in one theme or in both light and dark.
 pub fn picture(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &str) -> String {
     let (columns, rows) = size;
-    let format = Format { columns, rows, row_height: ROW_HEIGHT };
+    let format = GridSize { columns, rows, row_height: ROW_HEIGHT };
     let mut palette = Palette::new(theme);
     let shapes = palette.draw(app, size, format);
     let image = Image { title, format, header_height: 0, palette: &palette, style: String::new() };
@@ -30,7 +30,7 @@ pub fn picture(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &st
 /// Everything around the shapes.
 struct Image<'a> {
     title: &'a str,
-    format: Format,
+    format: GridSize,
     /// The height of the space above the cells, where `y` is negative.
     header_height: i32,
     palette: &'a Palette,
@@ -51,7 +51,7 @@ impl Image<'_> {
             styles => styles.concat(),
         };
         // `background` is the CSS class that sets the rectangle's colour. The class `g` fills it with that colour.
-        let background = self.palette.class(self.palette.background());
+        let background = self.palette.css_class(self.palette.background_colour());
         let content: Vec<String> = content.iter().map(Element::to_string).collect();
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{pixels_wide}\" height=\"{pixels_high}\" \
@@ -92,7 +92,7 @@ fn element_of(group: &[Shape], palette: &Palette) -> Element {
             .class(classes)
             .attribute("x", label.x())
             .attribute("y", label.baseline)
-            .optional_attribute("textLength", label.length())
+            .optional_attribute("textLength", label.text_length())
             .optional_attribute("lengthAdjust", label.needs_stretched_glyphs().then_some("spacingAndGlyphs"))
             .text(&label.text);
     }

@@ -94,7 +94,7 @@ impl Counter {
     }
 
     /// Whether counting must wait until the client under test has sent its first write.
-    pub(crate) const fn needs_client(&self) -> bool {
+    pub(crate) const fn must_wait_for_first_write(&self) -> bool {
         matches!(self.0, Method::Custom(_))
     }
 

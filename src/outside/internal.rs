@@ -7,7 +7,7 @@ use retryscope_core::internal::spec::{RunSpec, Setup};
 
 use crate::report::check::{self, CheckResult};
 use crate::report::odds::{self, OddsReport};
-pub use crate::report::outline::Length;
+pub use crate::report::outline::ReportLength;
 
 /// The text with the secrets in it masked, as in the output of the lab and of `import`.
 pub fn mask_secrets(text: &str) -> String {
@@ -52,12 +52,16 @@ pub fn write_check_json(checked: &CheckResult, file: &str, out: impl std::io::Wr
 }
 
 /// The fix that `check` recommends, if a file needs one.
-pub fn check_advice(checked: &[CheckResult], length: Length) -> Option<String> {
+pub fn check_advice(checked: &[CheckResult], length: ReportLength) -> Option<String> {
     check::advice(checked, length)
 }
 
 /// The text of `retryscope explore`.
-pub fn explore_text(file: Option<&str>, search: &retryscope_core::search::Exploration<'_>, length: Length) -> String {
+pub fn explore_text(
+    file: Option<&str>,
+    search: &retryscope_core::search::Exploration<'_>,
+    length: ReportLength,
+) -> String {
     crate::report::explore::text_of_length(file, search, length)
 }
 
@@ -73,7 +77,7 @@ pub fn odds_json(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
 }
 
 /// A run's key and lookup, for a row of `retryscope odds`.
-pub fn odds_policy(spec: &RunSpec) -> String {
+pub fn describe_policy_for_odds(spec: &RunSpec) -> String {
     odds::policy_of(spec)
 }
 

@@ -34,7 +34,7 @@ pub use catalog::Check;
 pub use error::Error;
 pub use options::Options;
 pub use progress::Progress;
-use progress::Tracker;
+use progress::ProgressTracker;
 pub use report::{Format, Report};
 use target::Target;
 
@@ -61,7 +61,7 @@ impl Probe {
 
     /// Lists the requests that [`run`](Self::run) would send.
     pub fn dry_run(&self, format: Format) -> String {
-        report::plan(&self.target, format)
+        report::render_dry_run(&self.target, format)
     }
 
     /// Runs the checks, calling `progress` before each. Setting `stop` ends the run with [`Error::Interrupted`].
@@ -79,7 +79,7 @@ impl Probe {
 
     /// Like [`run`](Self::run), but also calls `progress` many times a second, with an estimate of the time left.
     pub fn run_with_progress(&self, mut progress: impl FnMut(Progress), stop: &AtomicBool) -> Result<Report, Error> {
-        let tracker = Tracker::new(&mut progress);
+        let tracker = ProgressTracker::new(&mut progress);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::Runtime)?;
 
         let report_until_stopped = async {

@@ -154,7 +154,7 @@ impl Saver {
         while stopped.recv_timeout(SAVE_INTERVAL) == Err(RecvTimeoutError::Timeout) {
             let problem = self.save().err().map(|error| cannot_save_message(&error));
             if problem != last_problem {
-                self.room.update_workshop(|workshop| workshop.problem.clone_from(&problem));
+                self.room.update_workshop(|workshop| workshop.save_error.clone_from(&problem));
                 last_problem = problem;
             }
         }

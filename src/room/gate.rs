@@ -90,14 +90,14 @@ pub(super) struct Signer([u64; 2]);
 
 impl Default for Signer {
     fn default() -> Self {
-        Self([random(), random()])
+        Self([random_u64(), random_u64()])
     }
 }
 
 impl Signer {
     /// Creates an unguessable device ID.
     pub(super) fn new_device_id(self) -> DeviceId {
-        self.signed(random().into())
+        self.signed(random_u64().into())
     }
 
     pub(super) fn is_authentic(self, device: DeviceId) -> bool {
@@ -119,7 +119,7 @@ impl Signer {
 
 /// Each `RandomState` has different keys, which are seeded by the operating system. So hashing a constant gives a new,
 /// unpredictable number each time.
-fn random() -> u64 {
+fn random_u64() -> u64 {
     RandomState::new().hash_one("random")
 }
 

@@ -10,7 +10,7 @@ use std::{io, thread};
 use hyper::body::Bytes;
 use hyper::{Response, StatusCode};
 use retryscope_outside::internal::http::{BufferedResponse, set_header};
-use retryscope_screen::internal::{announce_handout, summary_signal};
+use retryscope_screen::internal::{announce_handout, handout_offered_flag};
 use serde::Serialize;
 
 use super::Room;
@@ -33,7 +33,7 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
 
     let export = Arc::new(OnceLock::new());
     room.state.lock().handout =
-        Handout { has_reached_summary: summary_signal(phones), is_withheld: false, export: Arc::clone(&export) };
+        Handout { has_reached_summary: handout_offered_flag(phones), is_withheld: false, export: Arc::clone(&export) };
 
     let lesson = lesson.clone();
     // The screen now says that the handout is being prepared. It keeps saying so until the returned cell is set.

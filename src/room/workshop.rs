@@ -13,7 +13,7 @@ use std::{io, thread};
 use hyper::body::Bytes;
 use retryscope_core::model::text::cause;
 use retryscope_screen::internal::{
-    Audience, Broadcast, Checkpoint, CorrectAnswer, Still, WorkshopServer, host_workshop,
+    Audience, Broadcast, Checkpoint, CorrectAnswer, StillId, WorkshopServer, host_workshop,
 };
 use serde::Serialize;
 
@@ -59,11 +59,11 @@ pub(super) struct WorkshopState {
     /// The `--bind` option of the saved workshop that was resumed.
     pub(super) bind_before_resume: Option<IpAddr>,
     /// Why the workshop cannot be saved. The host's screen clears this message when it shows it.
-    pub(super) problem: Option<String>,
+    pub(super) save_error: Option<String>,
     /// `None` until the host has opened the levels.
     pub(super) seats: Option<Arc<SeatSite>>,
     /// The JSON of every still that has been drawn.
-    stills: HashMap<Still, Bytes>,
+    stills: HashMap<StillId, Bytes>,
 }
 
 /// The field `scores` of `GET /question`.
@@ -92,14 +92,14 @@ impl Score {
 }
 
 pub(super) struct DrawnStill {
-    pub(super) id: Still,
+    pub(super) id: StillId,
     pub(super) json: Bytes,
 }
 
 impl WorkshopState {
     /// The still of the projector's page. `None` during a quiz, or if it has not been drawn yet.
     pub(super) fn current_still(&self) -> Option<DrawnStill> {
-        let id = self.broadcast.still?;
+        let id = self.broadcast.still_id?;
         Some(DrawnStill { id, json: self.stills.get(&id)?.clone() })
     }
 
@@ -128,12 +128,12 @@ impl WorkshopServer for RoomHandle {
         state.workshop.get_or_insert_default().broadcast = broadcast;
     }
 
-    fn remember(&mut self, checkpoint: Checkpoint) {
+    fn save_checkpoint(&mut self, checkpoint: Checkpoint) {
         self.room.update_workshop(|workshop| workshop.checkpoint = checkpoint);
     }
 
     fn take_problem(&mut self) -> Option<String> {
-        self.room.state.lock().workshop.as_mut()?.problem.take()
+        self.room.state.lock().workshop.as_mut()?.save_error.take()
     }
 
     fn forget_rounds(&mut self, rounds: Range<u32>) {

@@ -26,27 +26,27 @@ pub use crate::lesson::state::QuestionBeats;
 pub use crate::lesson::voting::quiz_rounds;
 use crate::lesson::voting::{Ballot, Phones};
 pub use crate::lesson::workshop::{
-    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, Moment, Still, WorkshopQuiz,
+    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, Moment, StillId, WorkshopQuiz,
 };
 pub use crate::runs::pace::Pace;
-pub use crate::runs::schedule::{FRAME, Position, Schedule, Span, Stop};
+pub use crate::runs::schedule::{FRAME_INTERVAL, PlaybackPosition, PlaybackSchedule, Span, SpeakerStop};
 pub use crate::runs::task::{Job, Spawner};
 pub use crate::screens::challenges::audience::{Audience, Standing};
 use crate::screens::challenges::state::{Challenges, Progress};
 use crate::screens::findings::state::FindingEntry;
-pub use crate::screens::game::buttons::Button;
+pub use crate::screens::game::buttons::GameButton;
 use crate::screens::run::tried_fixes::TriedFixes;
 use crate::screens::summary::view as summary;
 pub use crate::terminal::ThemeChoice;
 pub use crate::terminal::output::contain_panic;
 use crate::terminal::runtime::{FileReader, Runtime};
-use crate::terminal::{self, Extensions, Program};
+use crate::terminal::{self, Program, ProgramExtensions};
 
 // Running in a terminal
 
 /// Like [`terminal::run`], but `choice` says whether a terminal with a light background gets the light theme.
 pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, terminal::Error> {
-    terminal::run_with(program, choice, &Extensions::none())
+    terminal::run_with(program, choice, &ProgramExtensions::none())
 }
 
 /// Like [`run`], for the walkthrough. Each new page redraws even the unchanged cells, and headlines are in double size
@@ -69,7 +69,7 @@ pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Resul
 }
 
 /// Turns on animation, so that the first page and the moves of a game play by themselves.
-pub fn start_motion(app: &mut App) {
+pub fn enable_animation(app: &mut App) {
     app.start_motion();
 }
 
@@ -88,13 +88,13 @@ pub fn start_hosting(app: &mut App, audience: Audience) {
 /// Like [`Phones::new`], for a room whose address can change. `find` returns the candidates, the best first.
 pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> Vec<JoinAddress> + 'static) -> Phones {
     let choice = AddressChoice::new(find);
-    let (url, reach) = choice.chosen().map(|address| (address.url.clone(), address.reach)).unwrap_or_default();
+    let (url, reach) = choice.chosen().map(|address| (address.url.clone(), address.who_can_join)).unwrap_or_default();
     Phones { address_choice: Some(choice), ..Phones::new(ballot, url, reach) }
 }
 
 /// A flag that tells the server to offer the lesson as a file, the *handout*. It is set once the talk has reached its
 /// last summary or its last page. The caller may clear it.
-pub fn summary_signal(phones: &Phones) -> Arc<AtomicBool> {
+pub fn handout_offered_flag(phones: &Phones) -> Arc<AtomicBool> {
     Arc::clone(&phones.is_handout_offered)
 }
 
@@ -105,8 +105,8 @@ pub fn announce_handout(phones: &mut Phones) -> Arc<OnceLock<bool>> {
 }
 
 /// Which picture the phones show: the lesson's open page at its start, at its pause for the speaker, or at its end.
-pub fn still(app: &App) -> Still {
-    app.still()
+pub fn current_still_id(app: &App) -> StillId {
+    app.current_still_id()
 }
 
 /// Adds the quizzes and the levels to a lesson whose room is open.
@@ -168,12 +168,12 @@ pub fn turn_page(app: &mut App) -> bool {
 }
 
 /// The playback of a lesson's open page, which shows these runs.
-pub fn page_schedule(lesson: &LessonState, runs: &[&retryscope_core::trace::Trace]) -> Schedule {
+pub fn page_schedule(lesson: &LessonState, runs: &[&retryscope_core::trace::Trace]) -> PlaybackSchedule {
     lesson.playback_schedule(runs, lesson.page_start())
 }
 
 /// Makes the app draw the current screen as if playback had reached `position`. `None` means that it has finished.
-pub fn show_position(app: &mut App, position: Option<Position>) {
+pub fn show_position(app: &mut App, position: Option<PlaybackPosition>) {
     app.show_position(position);
 }
 
@@ -205,8 +205,8 @@ pub fn fault_description(fault: &Fault) -> Option<&'static str> {
 /// The fixes that the lesson has tried up to the open page, such as `× naive retry  ✓ pinned key`. `None` if that page
 /// tries no fix.
 pub fn tried_fixes(app: &App) -> Option<String> {
-    let fixes = app.with_page_input(|page| TriedFixes::before(page.lesson).line(page, usize::MAX))?;
-    Some(fixes.line().to_string().trim().to_owned())
+    let fixes = app.with_page_input(|page| TriedFixes::before_current_page(page.lesson).line(page, usize::MAX))?;
+    Some(fixes.into_line().to_string().trim().to_owned())
 }
 
 // The game and the other screens
@@ -222,13 +222,13 @@ pub fn game(app: &App) -> Option<&Game> {
 }
 
 /// The buttons of the game on screen. There are none on any other screen.
-pub fn game_buttons(app: &App) -> Vec<Button> {
+pub fn game_buttons(app: &App) -> Vec<GameButton> {
     app.visible_game_state().map(crate::screens::game::buttons::available).unwrap_or_default()
 }
 
 /// The run to save as a scenario file: the one that breaks a player's fix, the moves of a game, or the editor's run.
 pub fn scenario_to_save(app: &App) -> Option<RunSpec> {
-    let shows_failure_of_fix = app.is_in_level() && app.challenges().failure.is_some();
+    let shows_failure_of_fix = app.is_in_level() && app.challenges().shown_failure.is_some();
     if shows_failure_of_fix {
         return Some(app.spec().clone());
     }

@@ -27,7 +27,7 @@ use table::GLOBAL_ALIASES;
 pub(crate) use action::Action;
 pub use action::{ControlFlow, Direction, Tab};
 pub(crate) use context::Context;
-pub(crate) use layouts::latin;
+pub(crate) use layouts::latin_equivalent;
 pub(crate) use table::{BINDINGS, SCREEN_DEPENDENT_KEYS};
 
 /// The name in the table of the keys that select by number.
@@ -46,16 +46,16 @@ pub(crate) struct Binding {
     /// The label, if the key appears in the footer.
     pub(crate) footer: Option<&'static str>,
     /// Whether it is on the first page of the help.
-    pub(crate) is_basic: bool,
+    pub(crate) is_on_first_help_page: bool,
 }
 
 impl Binding {
     const fn new(contexts: &'static [Context], keys: &'static str, action: Action, help: &'static str) -> Self {
-        Self { contexts, keys, action, help, footer: None, is_basic: false }
+        Self { contexts, keys, action, help, footer: None, is_on_first_help_page: false }
     }
 
-    const fn basic(self) -> Self {
-        Self { is_basic: true, ..self }
+    const fn on_first_help_page(self) -> Self {
+        Self { is_on_first_help_page: true, ..self }
     }
 
     const fn footer(self, label: &'static str) -> Self {
@@ -78,7 +78,7 @@ impl Binding {
 
 /// The action of a key press, or `None` if the key is not bound in this context.
 pub(crate) fn action(context: Context, event: &KeyEvent) -> Option<Action> {
-    let binding = binding_of_key(context, &table_name(event)?)?;
+    let binding = binding_of_key(context, &name_in_key_table(event)?)?;
     if binding.keys == DIGITS {
         let number = digit(event)?.to_digit(10)? as usize;
         return Some(Action::Nth(number - 1));
@@ -120,7 +120,7 @@ pub(crate) fn digit(event: &KeyEvent) -> Option<char> {
 
 /// The name under which the table lists a key. A capital without a meaning of its own counts as the lowercase letter,
 /// so that Caps Lock does no harm.
-fn table_name(event: &KeyEvent) -> Option<String> {
+fn name_in_key_table(event: &KeyEvent) -> Option<String> {
     let name = digit(event).map(String::from).or_else(|| pressed_name(event))?;
     if let Some((main_key, _)) = GLOBAL_ALIASES.iter().find(|(_, alias)| *alias == name) {
         return Some((*main_key).to_owned());
@@ -145,12 +145,12 @@ fn pressed_name(event: &KeyEvent) -> Option<String> {
     }
     if is_held(KeyModifiers::CONTROL) {
         let typed = event.code.as_char()?;
-        return Some(format!("Ctrl-{}", latin(typed).to_ascii_uppercase()));
+        return Some(format!("Ctrl-{}", latin_equivalent(typed).to_ascii_uppercase()));
     }
 
     let name = match event.code {
         KeyCode::Char(' ') => "space",
-        KeyCode::Char(typed) => &latin(typed).to_string(),
+        KeyCode::Char(typed) => &latin_equivalent(typed).to_string(),
         KeyCode::F(n) => &format!("F{n}"),
         KeyCode::Left if is_held(KeyModifiers::SHIFT) => "Shift-←",
         KeyCode::Right if is_held(KeyModifiers::SHIFT) => "Shift-→",
@@ -226,7 +226,7 @@ pub(crate) fn display_name(event: &KeyEvent, ascii: bool) -> Option<String> {
 /// `X does nothing here; on the Map tab: next x-axis parameter`.
 pub(crate) fn unbound_key_hint(context: Context, event: &KeyEvent) -> Option<String> {
     let KeyCode::Char(_) = event.code else { return None };
-    let table_name = table_name(event)?;
+    let table_name = name_in_key_table(event)?;
     // If several screens bind the key, prefer its meaning on the run screen.
     let binding_elsewhere =
         binding_of_key(Context::Run, &table_name).or_else(|| BINDINGS.iter().find(|row| row.has_key(&table_name)));

@@ -34,7 +34,7 @@ use crate::runs::task::Spawner;
 use crate::theme::Appearance;
 
 /// Gives each background task a thread of its own.
-pub(crate) fn threads() -> Spawner {
+pub(crate) fn thread_spawner() -> Spawner {
     Spawner::new(|job| _ = thread::Builder::new().name("search".to_owned()).spawn(|| job.run()))
 }
 
@@ -74,7 +74,7 @@ pub trait Program {
 }
 
 /// Further methods of a program. [`Program`] is released API, and cannot gain them.
-pub(crate) struct Extensions<P> {
+pub(crate) struct ProgramExtensions<P> {
     /// The lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
     page: fn(&P) -> Option<Page>,
     /// Replaces [`Program::key`]. To detect a held key, it also gets the time since the previous key, if that was
@@ -86,7 +86,7 @@ pub(crate) struct Extensions<P> {
     draw: fn(&P, &mut Frame<'_>) -> Option<u16>,
 }
 
-impl<P: Program> Extensions<P> {
+impl<P: Program> ProgramExtensions<P> {
     /// The extensions of a program that has only the methods of [`Program`].
     pub(crate) fn none() -> Self {
         let draw = |program: &P, frame: &mut Frame<'_>| {
@@ -137,14 +137,14 @@ fn context(problem: &'static str) -> impl Fn(io::Error) -> Error {
 /// Call this once, from the main thread, shortly before the process exits: the signal handlers stay installed. A closed
 /// terminal counts as `SIGHUP`. On a panic, the terminal is restored before the message is printed.
 pub fn run(program: &mut impl Program) -> Result<u8, Error> {
-    run_with(program, ThemeChoice::Fixed, &Extensions::none())
+    run_with(program, ThemeChoice::Fixed, &ProgramExtensions::none())
 }
 
-/// Like [`run`], with a choice of what a light terminal does to the theme, and the program's [`Extensions`].
+/// Like [`run`], with a choice of what a light terminal does to the theme, and the program's [`ProgramExtensions`].
 pub(crate) fn run_with<P: Program>(
     program: &mut P,
     theme_choice: ThemeChoice,
-    extensions: &Extensions<P>,
+    extensions: &ProgramExtensions<P>,
 ) -> Result<u8, Error> {
     let inbox = Inbox::open().map_err(context(CANNOT_START))?;
     output::restore_on_panic();

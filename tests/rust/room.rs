@@ -432,7 +432,7 @@ fn the_join_key_explains_how_to_open_a_room() {
 fn the_join_key_looks_for_the_address_again_and_offers_the_others() {
     let hosts = Rc::new(RefCell::new(vec!["192.168.7.20", "10.8.0.6"]));
     let found = Rc::clone(&hosts);
-    let address = |host: &&str| JoinAddress { url: format!("http://{host}:4243"), reach: "" };
+    let address = |host: &&str| JoinAddress { url: format!("http://{host}:4243"), who_can_join: "" };
     let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
     app.open_room(phones_with_addresses(room(), move || found.borrow().iter().map(address).collect()));
     assert!(screen(&app, 120, 40).contains("If phones cannot connect, k tries http://10.8.0.6:4243"));

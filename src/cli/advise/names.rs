@@ -50,7 +50,7 @@ pub(super) fn answer_name<'a>(question: &Question, answer: &'a Answer) -> &'a st
 }
 
 /// The answers to a question, as help and errors list them.
-pub(super) fn choices(question: &Question) -> Vec<&str> {
+pub(super) fn list_answer_names(question: &Question) -> Vec<&str> {
     if question.id == RETENTION {
         return vec!["a time such as 5m, 24h or 30d", "forever", "not-sure"];
     }
@@ -78,7 +78,7 @@ pub(super) fn parse(questions: &[Question], argument: &str) -> Result<Answer, St
     }
 
     let limit = if question.id == RETENTION { " (a time is at most 366d)" } else { "" };
-    Err(format!("--answer {name}: found {}, allowed: {}{limit}", quote(value), choices(question).join(", ")))
+    Err(format!("--answer {name}: found {}, allowed: {}{limit}", quote(value), list_answer_names(question).join(", ")))
 }
 
 #[cfg(test)]

@@ -85,17 +85,17 @@ fn solve_level(level: &ChallengeSpec) -> Result<String, String> {
     let stated_par = level.rules().par;
     let par_with_any_delay = level.best_moves().map(|moves| moves.count());
     let par = match level.play_every_game() {
-        GameSearchResult::Won { tricks } => tricks,
+        GameSearchResult::Winnable { tricks } => tricks,
         GameSearchResult::Incomplete => {
             return Err("it has too many games to try them all; lower rules.moves".to_owned());
         }
-        GameSearchResult::Lost { .. } if par_with_any_delay.is_some() => {
+        GameSearchResult::Unwinnable { .. } if par_with_any_delay.is_some() => {
             return Err("it has a solution, but none that can be played with its tricks and stops".to_owned());
         }
-        GameSearchResult::Lost { .. } if stated_par.is_some() => {
+        GameSearchResult::Unwinnable { .. } if stated_par.is_some() => {
             return Err("no game wins, so remove rules.par".to_owned());
         }
-        GameSearchResult::Lost { .. } => return claim_unbreakable(level),
+        GameSearchResult::Unwinnable { .. } => return claim_unbreakable(level),
     };
 
     if par == 0 {

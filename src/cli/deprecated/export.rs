@@ -122,15 +122,15 @@ pub fn export(options: &Export) -> Result<(), Failure> {
 
 #[deprecated = "use `export::page::run` and write the result"]
 pub fn keep(run: &Trace, ascii: bool) -> Result<String, String> {
-    quick_save::run(run, ascii)
+    quick_save::save_run(run, ascii)
 }
 
 #[deprecated = "use `report::json::pretty` and write the result"]
 pub fn keep_scenario(scenario: &Scenario) -> Result<String, String> {
-    quick_save::scenario(&RunSpec::from_scenario(scenario.clone()))
+    quick_save::save_scenario(&RunSpec::from_scenario(scenario.clone()))
 }
 
 #[deprecated = "use `report::advise::markdown` and write the result"]
 pub fn keep_advice(advice: &Advice) -> Result<String, String> {
-    quick_save::advice(&advice.into())
+    quick_save::save_advice(&advice.into())
 }

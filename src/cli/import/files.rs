@@ -45,17 +45,17 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
     for path in paths {
         listing.add_argument(&input::expand_home(path));
     }
-    let Listing { files, mut errors, non_json_count, tool_results, .. } = listing;
+    let Listing { files, mut errors, non_json_count, tool_result_files, .. } = listing;
     // An agent may save long tool results in files of their own. Those are skipped without being read.
-    let mut files_without_log: Vec<&Path> = tool_results.iter().map(PathBuf::as_path).collect();
+    let mut files_without_log: Vec<&Path> = tool_result_files.iter().map(PathBuf::as_path).collect();
 
     // With `--trace ID`, the importer keeps only the entries with that trace ID, so the file may have any size.
     let size_limit = if options.selection.trace.is_some() { u64::MAX } else { FILE_BYTES_MAX };
     let mut analysis = progress::with_bar("import", |progress| {
-        let mut meter = Meter { progress, done: 0, total: files.iter().map(|file| file.bytes).sum() };
+        let mut meter = ByteCounter { progress, bytes_read: 0, total: files.iter().map(|file| file.bytes).sum() };
         let mut importer = Importer::new(options);
         for file in &files {
-            let done_after = meter.done + file.bytes;
+            let done_after = meter.bytes_read + file.bytes;
             let result = if file.bytes > size_limit {
                 Err(FileError::new(&file.path, ImportError::FileTooLarge))
             } else {
@@ -67,7 +67,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
                 Err(error) => errors.push(error),
             }
             // Count the whole file as done, even if reading it stopped early.
-            meter.done = done_after;
+            meter.bytes_read = done_after;
         }
         importer.finish()
     });
@@ -102,16 +102,16 @@ enum ReadOutcome {
     NotALog,
 }
 
-fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> Result<ReadOutcome, FileError> {
+fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut ByteCounter<'_>) -> Result<ReadOutcome, FileError> {
     let path = listed.path.as_path();
     let file_error = |error: ImportError| FileError::new(path, error);
     let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
     // `decode` decompresses the file if necessary, and converts it to UTF-8.
-    let mut text = match import::decode(MeteredReader { reader: file, meter }) {
+    let mut text = match import::decode(CountingReader { reader: file, meter }) {
         // A directory also holds unrelated files, which must not fail the import. So the importer takes a second look.
         // It reports an error if the file may be a log in an unsupported format, and otherwise skips the file.
         // `decode` has consumed the reader, so the file is opened again.
-        Err(ImportError::Unsupported { .. }) if !listed.is_argument => {
+        Err(ImportError::Unsupported { .. }) if !listed.is_named_by_user => {
             let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
             return read_if_log(path, file, importer);
         }
@@ -130,7 +130,7 @@ fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut Meter<'_>) -> 
         let record = input::read_record(BufReader::new(text)).map_err(|problem| FileError::new(path, problem))?;
         importer.add_record(&name, record);
         Ok(ReadOutcome::Imported)
-    } else if listed.is_argument {
+    } else if listed.is_named_by_user {
         importer.read(&name, text).map_err(file_error)?;
         Ok(ReadOutcome::Imported)
     } else {
@@ -149,25 +149,25 @@ fn starts_with_run(head: &[u8]) -> bool {
 }
 
 /// Counts the bytes that were read from all files, for the progress bar.
-struct Meter<'a> {
+struct ByteCounter<'a> {
     progress: &'a Progress,
-    done: u64,
+    bytes_read: u64,
     total: u64,
 }
 
-struct MeteredReader<'a, 'b, R> {
+struct CountingReader<'a, 'b, R> {
     reader: R,
-    meter: &'a mut Meter<'b>,
+    meter: &'a mut ByteCounter<'b>,
 }
 
-impl<R: Read> Read for MeteredReader<'_, '_, R> {
+impl<R: Read> Read for CountingReader<'_, '_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.reader.read(buffer)?;
-        let Meter { progress, done, total } = self.meter;
-        *done += count as u64;
+        let ByteCounter { progress, bytes_read, total } = self.meter;
+        *bytes_read += count as u64;
         // Kilobytes fit in a `usize` on any machine.
         let kilobytes = |bytes: u64| usize::try_from(bytes / 1_000).unwrap_or(usize::MAX);
-        progress.set(kilobytes(*done.min(total)), kilobytes(*total));
+        progress.set(kilobytes(*bytes_read.min(total)), kilobytes(*total));
         Ok(count)
     }
 }

@@ -73,7 +73,7 @@ impl McpOptions {
     }
 
     /// The style of the errors that are not sent as an HTTP status.
-    pub(super) fn errors(&self) -> Errors {
+    pub(super) fn error_style(&self) -> Errors {
         if self.errors == ErrorStyle::Protocol { Errors::Protocol } else { Errors::Result }
     }
 

@@ -307,7 +307,7 @@ impl LabOptions {
         let lost = self.lost.unwrap_or_default();
         let time_scale = self.time_scale;
         let annotations = self.mcp.annotations;
-        let errors = self.mcp.errors();
+        let errors = self.mcp.error_style();
         Ok(Setup {
             scenario: scale::scaled(self.build_scenario()?, time_scale),
             when,
@@ -383,7 +383,7 @@ impl LabOptions {
         let command_options = CommandOptions {
             at_most_once: self.at_most_once,
             error_body: self.error_body.as_deref().map(text_or_file).transpose()?,
-            has_match: Some(!self.patterns.is_empty()),
+            has_match_option: Some(!self.patterns.is_empty()),
             contract: self.contract_choice(),
         };
         command_options.apply_to(&mut options);

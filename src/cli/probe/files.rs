@@ -11,7 +11,7 @@ use crate::probe::{Error, Options};
 
 /// Replaces each `@FILE` by its content. A file of headers has one header per line. Any other file is a single value,
 /// and loses its final line breaks.
-pub(super) fn expand(mut options: Options) -> Result<Options, String> {
+pub(super) fn expand_file_arguments(mut options: Options) -> Result<Options, String> {
     for headers in [&mut options.headers, &mut options.other_user, &mut options.count_headers] {
         for header in std::mem::take(headers) {
             let Some(file) = header.strip_prefix('@').map(Path::new) else {
@@ -33,7 +33,7 @@ pub(super) fn expand(mut options: Options) -> Result<Options, String> {
 }
 
 /// The message of an error, which starts with the file's name if the invalid body came from an `@FILE`.
-/// `arguments` are the options as they were before [`expand`].
+/// `arguments` are the options as they were before [`expand_file_arguments`].
 pub(super) fn message_with_file_name(error: &Error, arguments: &Options) -> String {
     let body = match error {
         Error::Invalid { option: "--data", .. } => arguments.data.as_deref(),

@@ -62,7 +62,7 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
 }
 
 fn pin_the_key() -> String {
-    recipe::SUMMARY.trim_end_matches('.').to_owned()
+    recipe::PINNING_SUMMARY.trim_end_matches('.').to_owned()
 }
 
 /// The instruction for a question whose answer differs between `before` and `after`.

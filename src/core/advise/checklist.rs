@@ -9,7 +9,7 @@
 use super::Advice;
 use super::spec::SpecAdvice;
 use crate::model::contract::{InProgress, ReadPath, Repeat, StoredOutcomes};
-use crate::model::spec::{HasSpec as _, Pin, RunSpec};
+use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
 use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{Contract, Scenario};
 use crate::recipe::fix::client::ClientChange;
@@ -32,7 +32,7 @@ impl SpecAdvice {
 
     /// General precautions that apply to the recommended run, and that the fix does not already state.
     pub fn precautions(&self) -> Vec<String> {
-        let run = self.recommended();
+        let run = self.recommended_spec();
         let scenario: &Scenario = run.settings();
         let Scenario { contract, strategy, .. } = scenario;
         let uses_key = uses_key(scenario);
@@ -85,7 +85,7 @@ impl SpecAdvice {
 
     fn fix_states_key_lifetime(&self) -> bool {
         let Some(changes) = self.changes() else { return false };
-        changes.client().iter().any(|change| matches!(change, ClientChange::ShortenLifetime(_)))
+        changes.client_changes().iter().any(|change| matches!(change, ClientChange::ShortenKeyLifetime(_)))
     }
 }
 
@@ -97,7 +97,7 @@ fn uses_key(scenario: &Scenario) -> bool {
 /// A key that belongs to the whole operation, not to one attempt, needs an ID for that operation.
 fn needs_operation_id(run: &RunSpec) -> bool {
     let scenario = run.settings();
-    run.key().pin().is_some() || (uses_key(scenario) && scenario.strategy.key != KeyPolicy::PerAttempt)
+    run.key_source().pin_options().is_some() || (uses_key(scenario) && scenario.strategy.key != KeyPolicy::PerAttempt)
 }
 
 /// How to set up the record that pins the key.
@@ -106,7 +106,7 @@ fn record_precautions(run: &RunSpec) -> Vec<String> {
         return Vec::new();
     }
     let [name_the_operation, pin_the_key, ..] = recipe::STEPS;
-    let Some(pin) = run.key().pin() else { return vec![name_the_operation.into(), pin_the_key.into()] };
+    let Some(pin) = run.key_source().pin_options() else { return vec![name_the_operation.into(), pin_the_key.into()] };
 
     let mut items = vec![name_the_operation.into()];
     let is_every_argument_material = pin.material.is_none();
@@ -120,7 +120,7 @@ fn record_precautions(run: &RunSpec) -> Vec<String> {
 fn harness_may_resend_key(run: &RunSpec) -> bool {
     let strategy = &run.settings().strategy;
     // If a pinned key is set to be sent only once, its record blocks a resend after a timeout.
-    if strategy.key == KeyPolicy::PerAttempt || run.key().pin().is_some_and(Pin::sends_once) {
+    if strategy.key == KeyPolicy::PerAttempt || run.key_source().pin_options().is_some_and(PinOptions::sends_once) {
         return false;
     }
 
@@ -142,7 +142,7 @@ fn key_expiry_precaution(run: &RunSpec) -> String {
         // The scenario keeps keys forever, which few real services do.
         return "Find out how long the service keeps a key, and stop resending well before it expires.".to_owned();
     };
-    let lifetime = match run.key().pin() {
+    let lifetime = match run.key_source().pin_options() {
         Some(pin) => pin.key_lifetime.min(longest_safe),
         None => longest_safe,
     };

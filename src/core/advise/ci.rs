@@ -5,7 +5,7 @@
 //! example, if the service takes no keys, no client survives a copied request, so the command gets `--no-copies`.
 
 use super::spec::SpecAdvice;
-use crate::model::spec::{Pin, RunSpec};
+use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
 use crate::search::extra::priority::{key_expiry_margin, runs_repeats_concurrently};
 use crate::search::safety::assumed::DUPLICATE_OR_FALSE_REPORT;
@@ -33,7 +33,7 @@ impl SpecAdvice {
             return Some(CiSearch { bounds: self.bounds(), skips_copies: false });
         }
 
-        let recommended_run = self.recommended();
+        let recommended_run = self.recommended_spec();
         let widest_first = [
             self.search_avoiding_service_weaknesses(&recommended_run),
             // `LOSSES` has no copies, so this search needs no `--no-copies`.
@@ -44,9 +44,9 @@ impl SpecAdvice {
 
     /// The full search, minus any long delays and copies that this service cannot handle.
     fn search_avoiding_service_weaknesses(&self, run: &RunSpec) -> CiSearch {
-        let never_resends = run.key().pin().is_some_and(Pin::sends_once);
+        let never_resends = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
         let must_keep_keys_longer =
-            self.changes().is_some_and(|changes| changes.service().contains(&ServiceChange::KeepKeys));
+            self.changes().is_some_and(|changes| changes.service_changes().contains(&ServiceChange::KeepKeysForever));
 
         let delays = match key_expiry_margin(run.settings()) {
             // If keys are kept for 24 h, the recommended client resends for 23 h, which leaves a margin of 1 h. A
@@ -84,7 +84,7 @@ impl CiSearch {
     }
 
     /// The options of the command.
-    pub fn options(&self) -> String {
+    pub fn command_options(&self) -> String {
         let mut options = vec![self.bounds.options()];
         if self.skips_copies {
             options.push("--no-copies".to_owned());
@@ -96,7 +96,7 @@ impl CiSearch {
     }
 
     /// A sentence that names the faults that this search leaves out. `None` if it leaves out none.
-    pub fn limits(&self) -> Option<String> {
+    pub fn describe_omitted_faults(&self) -> Option<String> {
         if self.bounds.kinds == LOSSES {
             // A full search adds runs with a crash, and runs with *ordinary events*, such as a 503. `explore` skips
             // those extra runs if it is restricted to a few kinds of fault, as it is here.

@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 
-pub use spec::{all_questions, answer_index_in, answer_text_in, answered_spec, is_same_spec, retention_answer};
+pub use spec::{all_questions, answer_index_in, answer_text_in, is_same_spec, retention_answer, spec_with_answers};
 
 use super::rewording;
 use crate::model::by_name::Preset;
@@ -95,7 +95,7 @@ pub fn default_scenario(contract: Contract) -> Scenario {
     let strategy = Strategy::preset("naive-retry");
     let fault = Fault::preset("none");
     Scenario {
-        task: usual_task(&contract),
+        task: default_task(&contract),
         contract,
         ..Scenario::new(strategy.expect("a preset"), fault.expect("a preset"))
     }
@@ -103,7 +103,7 @@ pub fn default_scenario(contract: Contract) -> Scenario {
 
 /// The task that the questions are about, if the user gives none. It is a charge, unless the service is a preset that
 /// takes no payments.
-pub fn usual_task(contract: &Contract) -> Task {
+pub fn default_task(contract: &Contract) -> Task {
     let mut tasks: BTreeMap<String, Task> =
         serde_json::from_str(include_str!("../assets/presets/tasks.json")).expect("the tasks are read in a test");
     let is_preset = Contract::named(&contract.name).as_ref() == Some(contract);
@@ -211,7 +211,7 @@ fn changed_arguments_text(strategy: &Strategy) -> Option<&'static str> {
     }
     // A `drift` says which arguments change in a retry. The listed answer `hashed` covers a reworded description.
     let drift = strategy.drift.as_ref()?;
-    let reworded_description = rewording::drift();
+    let reworded_description = rewording::rewording_drift();
     if *drift == reworded_description {
         return None;
     }
@@ -226,7 +226,7 @@ fn changed_arguments_text(strategy: &Strategy) -> Option<&'static str> {
 
 /// Applies all answers. Fails if they contradict each other or the scenario.
 pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
-    let run = answered_spec(&RunSpec::from_scenario(scenario.clone()), answers)?;
+    let run = spec_with_answers(&RunSpec::from_scenario(scenario.clone()), answers)?;
     Ok(run.to_scenario())
 }
 

@@ -32,11 +32,11 @@ pub(super) struct RecipeTrial {
     pub(super) stopgap: Option<CheckedPolicy>,
 }
 
-pub(super) fn try_out(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeTrial {
+pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeTrial {
     // 1. Only the client changes.
-    let client_only = run_safety_check(&fixed_client(spec), stop, progress);
+    let client_only = run_safety_check(&spec_with_fixed_client(spec), stop, progress);
     let changes = Changes::to_pass_safety_check(spec);
-    if changes.service().is_empty() {
+    if changes.service_changes().is_empty() {
         return if rules_out_harm(&client_only) && completes_without_faults(&client_only) {
             RecipeTrial { remedy: Remedy::Policy(client_only), stopgap: None }
         } else {
@@ -49,7 +49,7 @@ pub(super) fn try_out(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -
     let with_new_service = run_safety_check(&named_and_reworded(&spec_with_all_changes), stop, progress);
     // A change to the service counts as a remedy if it stops the harm, even if the client always has to ask a person.
     let remedy = if rules_out_harm(&with_new_service) {
-        service_remedy(spec, &spec_with_all_changes, changes.service(), with_new_service)
+        service_remedy(spec, &spec_with_all_changes, changes.service_changes(), with_new_service)
     } else {
         Remedy::None
     };
@@ -85,13 +85,13 @@ fn service_remedy(before: &RunSpec, after: &RunSpec, changes: &[ServiceChange], 
 }
 
 /// The run of step 1: the changed client against today's service. The user can also save it as a file.
-pub(super) fn fixed_client(spec: &RunSpec) -> RunSpec {
+pub(super) fn spec_with_fixed_client(spec: &RunSpec) -> RunSpec {
     named_and_reworded(&fix::with_client_following_recipe(spec))
 }
 
 /// Names the strategy "recipe", and rewords its retries. It also drops the run's fault, as the check injects its own.
 fn named_and_reworded(spec: &RunSpec) -> RunSpec {
-    let named = ready_for_fault_injection(spec).with(|parts| {
+    let named = ready_for_fault_injection(spec).edited(|parts| {
         parts.base_scenario.strategies_mut().for_each(|strategy| strategy.name = Text::new("recipe"));
     });
     try_add_rewording(&named).unwrap_or(named)
@@ -102,12 +102,13 @@ fn try_add_rewording(run: &RunSpec) -> Option<RunSpec> {
     if run.rewording().is_some() {
         return None;
     }
-    let reworded = run.with(|parts| parts.add(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
+    let reworded = run
+        .edited(|parts| parts.add_circumstance(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
 
     // Suppose that the user's record treats `description` as material. A call with a new description is then no retry,
     // and the harness would ask a person instead of resending. So such a run gets no rewording.
     for argument in reworded.rewording()?.retry_arguments().keys() {
-        let mut pins = run.agents().filter_map(|agent| run.key_of(agent).pin());
+        let mut pins = run.agent_ids().filter_map(|agent| run.key_source_of(agent).pin_options());
         if pins.any(|pin| pin.is_material(argument)) {
             return None;
         }
@@ -119,7 +120,7 @@ fn try_add_rewording(run: &RunSpec) -> Option<RunSpec> {
 
 /// The same run with a model that repeats its words exactly.
 pub(super) fn without_rewording(run: &RunSpec) -> RunSpec {
-    run.with(|parts| parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording))
+    run.edited(|parts| parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording))
 }
 
 /// Converts a run that follows the recipe to a `Scenario`, which the released types need.
@@ -139,7 +140,7 @@ pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
 /// A change to the service, as an answer that patches one field of the contract. For example, support for keys sets
 /// `{"contract": {"keys": "stored"}}`.
 fn as_answer(change: ServiceChange, before: &RunSpec, after: &RunSpec) -> Answer {
-    let field = change.field();
+    let field = change.contract_field();
     let value = json!(after.settings().contract)[field].take();
     let sentence = Text::new(&change.sentence(&before.settings().contract));
     Answer {

@@ -44,13 +44,13 @@ pub struct SpecAdvice {
 }
 
 /// The client and service of a run, without its fault and expectations.
-pub fn faultless(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
+pub fn without_fault_or_expectations(spec: &RunSpec) -> RunSpec {
+    spec.edited(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
 }
 
 /// Like [`faultless`], but it also lets requests overlap. The search injects its faults into this run.
 pub(super) fn ready_for_fault_injection(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
+    spec.edited(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
 }
 
 /// The current policy under the fault that the user's scenario file states.
@@ -96,7 +96,7 @@ impl SpecAdvice {
     /// If the policy was judged unsafe, works out a fix and tests it. It adds each simulated run to `progress`.
     pub fn with_fix(mut self, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         if !self.results.is_safe() && !stop.load(Ordering::Relaxed) {
-            let trial = recipe::try_out(&self.spec, stop, progress);
+            let trial = recipe::try_recipe(&self.spec, stop, progress);
             self.results.mend = trial.remedy;
             // If the service has to change too, the stopgap is the best that the client can do until then.
             self.results.meanwhile = trial.stopgap;
@@ -133,16 +133,16 @@ impl SpecAdvice {
         !matches!(self.results.mend, Remedy::Unneeded)
     }
 
-    /// The run of [`Self::failure`], named after its strategy and its service.
+    /// The run of [`Self::smallest_failure`], named after its strategy and its service.
     pub fn counterexample(&self) -> Option<RunSpec> {
         let Scenario { strategy, contract, .. } = self.spec.base_scenario();
         let name = Text::new(&format!("{} under {}", strategy.name, contract.name));
-        Some(self.failure()?.spec().with(|parts| parts.base_scenario.name = name))
+        Some(self.smallest_failure()?.spec().edited(|parts| parts.base_scenario.name = name))
     }
 
     /// The smallest failing run, if the policy is not safe.
     /// Each call rebuilds that run from the results of the search.
-    pub fn failure(&self) -> Option<Failure> {
+    pub fn smallest_failure(&self) -> Option<Failure> {
         sweep::rebuild_failure(&self.searched_spec(), &self.bounds(), &self.results.now)
     }
 
@@ -153,13 +153,13 @@ impl SpecAdvice {
 
         // A policy can fail the safety check without doing harm, if the service rejects all its requests. The search
         // does not record that case as a failure.
-        let shown_failure = self.failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
+        let shown_failure = self.smallest_failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
         extra_runs.judge_assumptions(&with_stated_fault(&self.spec), forbidden, shown_failure.as_ref())
     }
 
     /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
     pub fn example_run(&self) -> RunSpec {
-        let faultless = faultless(&self.spec);
+        let faultless = without_fault_or_expectations(&self.spec);
         if self.results.is_safe() {
             return faultless.with_fault(lost_response());
         }
@@ -172,12 +172,13 @@ impl SpecAdvice {
     }
 
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
-        self.extra_runs.get_or_init(|| ExtraRuns::of(&self.searched_spec(), &self.bounds()))
+        self.extra_runs.get_or_init(|| ExtraRuns::of_spec(&self.searched_spec(), &self.bounds()))
     }
 
     /// The run to save for CI: the fixed client, or else the current policy.
-    pub fn recommended(&self) -> RunSpec {
-        let policy = if self.has_tried_fix() { recipe::fixed_client(&self.spec) } else { self.searched_spec() };
+    pub fn recommended_spec(&self) -> RunSpec {
+        let policy =
+            if self.has_tried_fix() { recipe::spec_with_fixed_client(&self.spec) } else { self.searched_spec() };
         if self.results.is_recommendation_safe() {
             return policy;
         }
@@ -194,7 +195,7 @@ impl SpecAdvice {
 
     /// The `Scenario` that comes closest to [`Self::recommended`], without that run's fault.
     pub fn recommended_scenario(&self) -> Scenario {
-        let recommended = faultless(&self.recommended());
+        let recommended = without_fault_or_expectations(&self.recommended_spec());
         // A fixed client relies on a record, which a `Scenario` lacks. `closest_scenario` imitates the record by giving
         // every retry the first arguments.
         if self.has_tried_fix() { recipe::closest_scenario(&recommended) } else { recommended.to_scenario() }
@@ -231,7 +232,7 @@ fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec)
         return;
     }
     let client_can_prevent_shown_failure =
-        results.shown_failure().is_some_and(|(plan, _)| !needs_service_change(file_run.settings(), plan));
+        results.example_failure().is_some_and(|(plan, _)| !needs_service_change(file_run.settings(), plan));
     if client_can_prevent_shown_failure {
         return;
     }
@@ -247,7 +248,7 @@ fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec)
 
     // Count this plan only if it is certainly new. A search without failures cannot have tried it, but a search with
     // failures may have counted it already.
-    if results.shown_failure().is_none() {
+    if results.example_failure().is_none() {
         results.plans += 1;
         results.count_failing_plan();
     }

@@ -10,7 +10,7 @@ use super::Advice;
 use super::spec::SpecAdvice;
 use crate::model::Scenario;
 use crate::model::strategy::KeyPolicy;
-use crate::search::assumption::PERSON_WAITS;
+use crate::search::assumption::PERSON_MUST_WAIT_SENTENCE;
 use crate::search::fix::SweepResult;
 
 impl Advice {
@@ -53,7 +53,7 @@ fn general_caveats(scenario: &Scenario, results: &SweepResult) -> String {
     let some_runs_ask_person = results.escalations > 0;
     if some_runs_ask_person {
         caveats.push(' ');
-        caveats.push_str(PERSON_WAITS);
+        caveats.push_str(PERSON_MUST_WAIT_SENTENCE);
     }
     caveats
 }

@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 use super::spec::ChallengeSpec;
-use crate::lesson::retelling::retell;
+use crate::lesson::retelling::retell_for_effect;
 use crate::model::Task;
 use crate::model::gallery::files;
-use crate::model::spec::{KeySource, Parts, RunSpec};
+use crate::model::spec::{KeySource, RunSpec, SpecParts};
 
 /// The name and the JSON text of each file.
 const FILES: [(&str, &str); 14] = files! { "challenges":
@@ -39,15 +39,15 @@ fn read_built_in(text: &str, task: &Task) -> ChallengeSpec {
 fn read_with_task(text: &str, original_run: &RunSpec, task: &Task) -> Option<ChallengeSpec> {
     let mut file: Value = serde_json::from_str(text).ok()?;
     file["scenario"]["task"] = json!(task);
-    if let KeySource::Pinned(_) = original_run.key() {
+    if let KeySource::Pinned(_) = original_run.key_source() {
         // The material arguments must be those of the new task. Pinning the key again chooses them.
-        let pinned = original_run.with(|parts| parts.base_scenario.task = task.clone()).with(Parts::pin_key);
-        file["scenario"]["strategy"]["material"] = json!(pinned.key().pin()?.material);
+        let pinned = original_run.edited(|parts| parts.base_scenario.task = task.clone()).edited(SpecParts::pin_key);
+        file["scenario"]["strategy"]["material"] = json!(pinned.key_source().pin_options()?.material);
     }
 
     let mut retold = ChallengeSpec::from_json(&file.to_string()).ok()?;
     // Replace words such as "charge" with those of the new task.
     let texts = retold.challenge.texts_mut().chain(&mut retold.notes).chain(&mut retold.moral);
-    retell(texts, task.effect());
+    retell_for_effect(texts, task.effect());
     Some(retold)
 }

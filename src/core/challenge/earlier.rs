@@ -13,11 +13,11 @@ use super::exclusion::Exclusion;
 use super::rules::ChallengeRules;
 use super::spec::ChallengeSpec;
 use super::{Challenge, Kind};
-use crate::lesson::retelling::retell;
+use crate::lesson::retelling::retell_for_effect;
 use crate::model::Task;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::gallery::files;
-use crate::model::spec::{Parts, RunSpec};
+use crate::model::spec::{RunSpec, SpecParts};
 
 const FILES: [(&str, &str); 17] = files! { "earlier-challenges":
     "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-hashed-key"
@@ -32,7 +32,7 @@ pub(super) static ALL: LazyLock<Vec<Challenge>> =
 
 impl ChallengeSpec {
     /// A challenge that states no `rules`. It has the default rules, unless it is one of the 17.
-    pub fn of(challenge: Challenge) -> Self {
+    pub fn from_challenge(challenge: Challenge) -> Self {
         let mut spec = RunSpec::from_scenario(challenge.scenario.clone());
         let mut rules = ChallengeRules { move_limit: challenge.faults.get(), ..ChallengeRules::default() };
         let Some(file_name) = shipped_file_name(&challenge) else { return Self::new(challenge, spec, rules) };
@@ -46,7 +46,7 @@ impl ChallengeSpec {
             "03-new-key-each-time" | "16-two-agents" => rules.forbidden_faults = late_or_copied,
             "04-hashed-key" => {
                 rules.move_limit = 2;
-                rules.circumstances = vec![rewording.clone()];
+                rules.offered_circumstances = vec![rewording.clone()];
             }
             "06-fix-without-keys" => {
                 rules.forbidden_faults = vec![Exclusion::Copies];
@@ -59,11 +59,11 @@ impl ChallengeSpec {
 
         // A `Mend` challenge asks the player to fix a strategy. In the 17 files, the fix must survive a reworded retry.
         if challenge.kind == Kind::Mend {
-            spec = spec.with(|parts| parts.add(rewording));
+            spec = spec.edited(|parts| parts.add_circumstance(rewording));
             // These files write `per-intent` for "one key for all attempts". Such a key could be pinned or hashed, and
             // the difference matters once a retry is reworded. If the file leaves that open, pin the key.
-            if !spec.key().defines_reworded_retry(&challenge.scenario.strategy) {
-                spec = spec.with(Parts::pin_key);
+            if !spec.key_source().is_known_after_rewording(&challenge.scenario.strategy) {
+                spec = spec.edited(SpecParts::pin_key);
             }
         }
         Self::new(challenge, spec, rules)
@@ -91,7 +91,7 @@ fn is_copy_of(challenge: &Challenge, shipped: &Challenge) -> bool {
     if has_users_task {
         expected.scenario.task = task.clone();
         // Adapting a challenge can also change its name: "One try, two charges" becomes "One try, two e-mails".
-        retell(expected.texts_mut(), task.effect());
+        retell_for_effect(expected.texts_mut(), task.effect());
     }
 
     // Compare everything except the instructions (`ask`) and the hints.

@@ -80,31 +80,31 @@ impl ChallengeFile {
         scenario_validity.map_err(|errors| errors.under("scenario"))?;
 
         // Earlier releases had no rules, circumstances, or pinned or hashed keys. A file without them is wholly
-        // described by `challenge`, from which `ChallengeSpec::of` derives the spec and the rules.
+        // described by `challenge`, from which `ChallengeSpec::from_challenge` derives the spec and the rules.
         let fits_earlier_format = rules.is_none() && spec.is_bare_scenario();
         if fits_earlier_format {
             let circumstances_to_find = 0;
             challenge.check_solution_if_read_challenge(circumstances_to_find)?;
-            return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::of(challenge) });
+            return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::from_challenge(challenge) });
         }
 
         let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
         // In a `read` challenge, the player must find each circumstance that is both in the scenario and offered.
-        let circumstances_to_find = rules.chosen_in(&spec).count();
+        let circumstances_to_find = rules.chosen_circumstances_in(&spec).count();
         challenge.check_solution_if_read_challenge(circumstances_to_find)?;
 
-        let spec = with_record_if_needed_by(&spec, &rules.circumstances);
+        let spec = with_record_if_needed_by(&spec, &rules.offered_circumstances);
         Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::new(challenge, spec, rules) })
     }
 }
 
 /// Gives the agent a record (a saved key and arguments) from the start, if an `offered` circumstance would need one.
 ///
-/// The older strategy `pinned-intent-key` starts without a record. When a rewording is added to a spec, `RunSpec::with`
+/// The older strategy `pinned-intent-key` starts without a record. When a rewording is added to a spec, `RunSpec::edited`
 /// upgrades that strategy by giving it a record. If this happened in the middle of a game, it would change events that
 /// the player has already seen. So this function triggers the upgrade before the game starts.
 fn with_record_if_needed_by(spec: &RunSpec, offered: &[Circumstance]) -> RunSpec {
-    let upgraded = spec.with(|parts| parts.circumstances.extend(offered.iter().cloned()));
+    let upgraded = spec.edited(|parts| parts.circumstances.extend(offered.iter().cloned()));
     // The player has not chosen any circumstance yet, so restore the original list. This does not undo the upgrade.
-    upgraded.with(|parts| parts.circumstances = spec.circumstances().to_vec())
+    upgraded.edited(|parts| parts.circumstances = spec.circumstances().to_vec())
 }

@@ -23,12 +23,12 @@ mod stops;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use slot::{Fate, Slot};
+use slot::{MessageFate, PlanSlot};
 
 use super::spec::ChallengeSpec;
 use super::trick::Trick;
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{HasSpec as _, Parts, RunSpec};
+use crate::model::spec::{HasSpec as _, RunSpec, SpecParts};
 use crate::model::{AgentId, SimDuration, Text, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{Message, MessageId, Trace};
@@ -46,32 +46,32 @@ pub struct Game {
     start: RunSpec,
     /// The player's decision about each message so far. A slot names a message, so the slot `Response(1)` may have the
     /// fate `Lost`.
-    fates: BTreeMap<Slot, Fate>,
+    fates: BTreeMap<PlanSlot, MessageFate>,
     /// The held messages.
-    hands: [Option<Slot>; HANDS],
+    hands: [Option<PlanSlot>; HANDS],
     /// The circumstances that the moves have added.
     circumstances: Vec<Circumstance>,
     /// Whether the player has already decided if the model rewords its second call.
     has_decided_rewording: bool,
     /// The moves so far. Switching a circumstance off removes the move that switched it on.
-    played: Vec<PlayedMove>,
+    played_moves: Vec<PlayedMove>,
     now: Time,
     previous_stop_at: Time,
-    stop: Stop,
+    stop_reason: StopReason,
     /// The whole run, if the player keeps holding and makes no further trick.
     trace: Arc<Trace>,
 }
 
 /// The reason why the clock has stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stop {
+pub enum StopReason {
     /// Before the run, the player switches the offered circumstances on or off. The challenge's file decides when they
     /// happen.
     Opening,
     /// This message is halfway.
-    Message(MessageId),
+    MessageInFlight(MessageId),
     /// This agent's model is about to write the second call for its operation.
-    Call(AgentId),
+    BeforeSecondCall(AgentId),
     /// A chance to move between messages, as after a timeout, a report, an expiry, or the start or end of slow work.
     BetweenMessages,
     /// Nothing else happens until the player releases a message.
@@ -87,16 +87,16 @@ pub enum Move {
     /// Releases the message in the hand with this index.
     Release(usize),
     /// Switches the offered circumstance with this index on or off.
-    Switch(usize),
+    ToggleCircumstance(usize),
 }
 
 /// A move other than [`Move::Proceed`], as the player has made it.
 #[derive(Clone, Copy, Debug)]
 pub struct PlayedMove {
     pub at: Time,
-    pub made: Move,
+    pub player_move: Move,
     /// The message, such as `Request(2)`. A [`MessageId`] would go stale, because a copy renumbers the later messages.
-    slot: Option<Slot>,
+    slot: Option<PlanSlot>,
 }
 
 impl Game {
@@ -109,25 +109,25 @@ impl Game {
         // placeholder that says "March invoice" both times. The trick `Reword` then changes only the retry.
         if let Some(Circumstance::Rewording(rewording)) = rules.circumstance_of(Trick::Reword) {
             let placeholder = Circumstance::Rewording(rewording.with_same_words());
-            start = start.with(|parts| parts.add(placeholder));
+            start = start.edited(|parts| parts.add_circumstance(placeholder));
         }
 
         let mut game = Self {
             challenge: Arc::new(challenge.clone()),
-            trace: Arc::new(start.with(rename_fault_if_empty).simulate()?),
+            trace: Arc::new(start.edited(rename_fault_if_empty).simulate()?),
             start,
             fates: BTreeMap::new(),
             hands: [None; HANDS],
             circumstances: Vec::new(),
             has_decided_rewording: false,
-            played: Vec::new(),
+            played_moves: Vec::new(),
             now: Time::ZERO,
             previous_stop_at: Time::ZERO,
-            stop: Stop::Opening,
+            stop_reason: StopReason::Opening,
         };
 
         // If a challenge lists its tricks, the player adds circumstances through those instead of through switches.
-        let has_switches = !rules.lists_tricks() && !rules.circumstances.is_empty();
+        let has_switches = !rules.lists_tricks() && !rules.offered_circumstances.is_empty();
         if !has_switches {
             game.advance_to_next_choice()?;
         }
@@ -142,12 +142,12 @@ impl Game {
         self.now
     }
 
-    pub const fn stop(&self) -> Stop {
-        self.stop
+    pub const fn stop_reason(&self) -> StopReason {
+        self.stop_reason
     }
 
     pub fn is_over(&self) -> bool {
-        self.stop == Stop::End
+        self.stop_reason == StopReason::End
     }
 
     /// The run. Until the game is over, it may be shown only up to [`Game::now`].
@@ -155,18 +155,21 @@ impl Game {
         &self.trace
     }
 
-    pub fn played(&self) -> &[PlayedMove] {
-        &self.played
+    pub fn played_moves(&self) -> &[PlayedMove] {
+        &self.played_moves
     }
 
     /// The number of tricks so far. A circumstance that is switched on counts as one.
     pub fn trick_count(&self) -> usize {
-        self.played.iter().filter(|played| matches!(played.made, Move::Trick(_) | Move::Switch(_))).count()
+        self.played_moves
+            .iter()
+            .filter(|played| matches!(played.player_move, Move::Trick(_) | Move::ToggleCircumstance(_)))
+            .count()
     }
 
     /// Whether the player has made this move. For a switch: whether it is on.
     pub fn has_played(&self, made: Move) -> bool {
-        self.played.iter().any(|played| played.made == made)
+        self.played_moves.iter().any(|played| played.player_move == made)
     }
 
     /// The message that a move was about.
@@ -175,13 +178,13 @@ impl Game {
     }
 
     /// The message in the hand with this index.
-    pub fn held_in(&self, hand: usize) -> Option<&Message> {
+    pub fn message_in_hand(&self, hand: usize) -> Option<&Message> {
         let slot = self.hands.get(hand).copied().flatten()?;
         slot.message_in(&self.trace)
     }
 
-    pub fn held(&self) -> impl Iterator<Item = &Message> {
-        (0..HANDS).filter_map(|hand| self.held_in(hand))
+    pub fn held_messages(&self) -> impl Iterator<Item = &Message> {
+        (0..HANDS).filter_map(|hand| self.message_in_hand(hand))
     }
 
     /// The spec that replays the moves. In an unfinished game, the held messages are released now.
@@ -197,18 +200,18 @@ impl Game {
         if !self.challenge.rules().lists_tricks() {
             return self.trace.spec().clone();
         }
-        let circumstances = self.challenge.circumstances();
-        self.start.with(|parts| parts.circumstances = circumstances)
+        let circumstances = self.challenge.possible_circumstances();
+        self.start.edited(|parts| parts.circumstances = circumstances)
     }
 
     fn spec_with_moves(&self) -> RunSpec {
         let latency = self.latency();
-        self.start.with(|parts| {
+        self.start.edited(|parts| {
             for (slot, fate) in &self.fates {
                 slot.write_fate(*fate, latency, &mut parts.base_scenario.fault.plan);
             }
             for circumstance in &self.circumstances {
-                parts.add(circumstance.clone());
+                parts.add_circumstance(circumstance.clone());
             }
             rename_fault_if_empty(parts);
         })
@@ -238,7 +241,7 @@ impl Game {
 }
 
 /// Renames the fault from "yours" to "none" while the player has not injected any.
-fn rename_fault_if_empty(parts: &mut Parts) {
+fn rename_fault_if_empty(parts: &mut SpecParts) {
     if parts.base_scenario.fault.plan.is_empty() {
         parts.base_scenario.fault.name = Text::new("none");
     }

@@ -118,7 +118,7 @@ impl ChallengeSpec {
 
     /// Like [`Self::judge_run`], but the caller supplies the par, which can save the search.
     pub fn judge_run_against(&self, trace: &Trace, par: impl FnOnce() -> Option<usize>) -> Option<Grade> {
-        let moves = self.rules.moves_in(trace.spec());
+        let moves = self.rules.move_count_in(trace.spec());
         let Some(feedback) = self.describe_success(trace, moves) else { return self.judge_missed_goal(trace) };
 
         let plan = &trace.scenario().fault.plan;
@@ -180,7 +180,7 @@ impl ChallengeSpec {
         if self.rules.lists_tricks() {
             return counted(moves, "trick");
         }
-        counted(moves, if self.rules.circumstances.is_empty() { "fault" } else { "move" })
+        counted(moves, if self.rules.offered_circumstances.is_empty() { "fault" } else { "move" })
     }
 
     /// The target run of a `read` challenge. `None` if it has too many events.
@@ -195,7 +195,7 @@ impl ChallengeSpec {
             // The spec of a `read` challenge is the target run, so the moves in that run are the solution.
             Kind::Read => Some(Moves {
                 plan: self.spec.base_scenario().fault.plan.clone(),
-                circumstances: self.rules.chosen_in(&self.spec).cloned().collect(),
+                circumstances: self.rules.chosen_circumstances_in(&self.spec).cloned().collect(),
             }),
             Kind::Mend => None,
         }
@@ -227,7 +227,7 @@ fn worst_matching_outcome(trace: &Trace, matches: fn(OutcomeKind) -> bool) -> Op
 
 /// A wrong outcome as a noun phrase, which can follow "You caused".
 const fn harm(kind: OutcomeKind) -> &'static str {
-    words::of_outcome(kind).noun_phrase
+    words::outcome_words(kind).noun_phrase
 }
 
 /// The ledger entries and reports of a run, which the player of a `read` challenge has to reproduce.

@@ -19,7 +19,8 @@ impl ChallengeSpec {
         if !self.rules.lists_tricks() {
             return by_plans;
         }
-        let by_games = if let GameSearchResult::Won { tricks } = self.play_every_game() { Some(tricks) } else { None };
+        let by_games =
+            if let GameSearchResult::Winnable { tricks } = self.play_every_game() { Some(tricks) } else { None };
         [by_plans, by_games].into_iter().flatten().min()
     }
 

@@ -4,12 +4,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 /// The result of a cancelled search is incomplete, and must be discarded.
 #[derive(Debug, Default)]
-pub struct Monitor {
+pub struct SearchMonitor {
     pub(super) is_cancelled: AtomicBool,
-    runs: AtomicU64,
+    run_count: AtomicU64,
 }
 
-impl Monitor {
+impl SearchMonitor {
     pub fn cancel(&self) {
         self.is_cancelled.store(true, Ordering::Relaxed);
     }
@@ -19,17 +19,17 @@ impl Monitor {
     }
 
     /// The number of runs that have been simulated so far.
-    pub fn runs(&self) -> u64 {
-        self.runs.load(Ordering::Relaxed)
+    pub fn run_count(&self) -> u64 {
+        self.run_count.load(Ordering::Relaxed)
     }
 
     pub(super) fn add_runs(&self, runs: u64) {
-        self.runs.fetch_add(runs, Ordering::Relaxed);
+        self.run_count.fetch_add(runs, Ordering::Relaxed);
     }
 }
 
 /// All monitors are equal, so that comparing two challenges ignores the progress of their searches.
-impl PartialEq for Monitor {
+impl PartialEq for SearchMonitor {
     fn eq(&self, _: &Self) -> bool {
         true
     }

@@ -31,7 +31,7 @@ pub struct ChallengeRules {
     /// The fewest moves that solve the challenge, if the file states it. Otherwise a search finds it.
     pub par: Option<usize>,
     /// The circumstances that a move can add. If the file lists the trick `crash`, this includes `agent-restarts`.
-    pub circumstances: Vec<Circumstance>,
+    pub offered_circumstances: Vec<Circumstance>,
     /// The file's `without`. A run that uses one is disqualified, and a fix is not tested with them.
     pub forbidden_faults: Vec<Exclusion>,
     /// The file's `bestWithout`. A run that uses one can be a solution, but does not get the best grade.
@@ -67,26 +67,26 @@ impl ChallengeRules {
     }
 
     pub(super) const fn offers_circumstances_or_lifetimes(&self) -> bool {
-        !self.circumstances.is_empty() || !self.key_lifetimes.is_empty()
+        !self.offered_circumstances.is_empty() || !self.key_lifetimes.is_empty()
     }
 
     /// The circumstances that the player has added to this run. Any others are a fixed part of the challenge.
-    pub fn chosen_in<'a>(&'a self, run: &'a RunSpec) -> impl Iterator<Item = &'a Circumstance> {
+    pub fn chosen_circumstances_in<'a>(&'a self, run: &'a RunSpec) -> impl Iterator<Item = &'a Circumstance> {
         run.circumstances().iter().filter(|circumstance| self.offers(circumstance))
     }
 
     /// The number of faults and chosen circumstances in a run.
-    pub fn moves_in(&self, run: &RunSpec) -> usize {
-        run.base_scenario().fault.plan.len() + self.chosen_in(run).count()
+    pub fn move_count_in(&self, run: &RunSpec) -> usize {
+        run.base_scenario().fault.plan.len() + self.chosen_circumstances_in(run).count()
     }
 
     /// The same run without the circumstances that the player can choose to add.
     pub(super) fn without_optional_circumstances(&self, run: &RunSpec) -> RunSpec {
-        run.with(|parts| parts.circumstances.retain(|circumstance| !self.offers(circumstance)))
+        run.edited(|parts| parts.circumstances.retain(|circumstance| !self.offers(circumstance)))
     }
 
     fn offers(&self, circumstance: &Circumstance) -> bool {
-        self.circumstances.iter().any(|offered| offered.kind() == circumstance.kind())
+        self.offered_circumstances.iter().any(|offered| offered.kind() == circumstance.kind())
     }
 
     /// The function that says whether an outcome meets the goal.

@@ -18,7 +18,7 @@ use crate::model::circumstance::Circumstance;
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Task};
 use crate::search::bounds::Bounds;
-use crate::search::fix::{SweepResult, Until, is_wrong, run_plans};
+use crate::search::fix::{SweepResult, SweepUntil, is_wrong, run_plans};
 use crate::trace::OutcomeKind;
 
 /// Faults are injected only into the first two calls of a run, plus one more call for each additional agent.
@@ -63,8 +63,10 @@ pub(super) struct MoveSearch {
 impl ChallengeSpec {
     pub(super) fn search_all_moves(&self, run: &RunSpec) -> MoveSearch {
         let sets = self.circumstance_sets();
-        let sweeps: Vec<SweepResult> =
-            sets.par_iter().map(|chosen| self.sweep(run, chosen, self.rules.move_limit, Until::End)).collect();
+        let sweeps: Vec<SweepResult> = sets
+            .par_iter()
+            .map(|chosen| self.sweep(run, chosen, self.rules.move_limit, SweepUntil::LastPlan))
+            .collect();
 
         let mut search = MoveSearch::default();
         let mut failures = Vec::new();
@@ -92,7 +94,7 @@ impl ChallengeSpec {
     pub(super) fn survives_one_move(&self, run: &RunSpec) -> bool {
         let max_moves = self.rules.move_limit.min(1);
         let mut small_sets = self.circumstance_sets().into_iter().filter(|chosen| chosen.len() <= 1);
-        small_sets.all(|chosen| self.sweep(run, &chosen, max_moves, Until::FirstFailure).wrong.is_none())
+        small_sets.all(|chosen| self.sweep(run, &chosen, max_moves, SweepUntil::FirstFailure).wrong.is_none())
     }
 
     /// The fewest moves that solve a `break` challenge with the top grade, if any do.
@@ -112,19 +114,19 @@ impl ChallengeSpec {
     /// `run` in the challenge's fixed circumstances, and under these moves.
     pub fn run_with_moves(&self, run: &RunSpec, moves: &Moves) -> RunSpec {
         self.in_circumstances(run, &moves.circumstances)
-            .with(|parts| parts.base_scenario.fault.plan = moves.plan.clone())
+            .edited(|parts| parts.base_scenario.fault.plan = moves.plan.clone())
     }
 
     /// `run` in the challenge's fixed circumstances, which are free, and in the `chosen` ones, which cost a move each.
     pub(super) fn in_circumstances(&self, run: &RunSpec, chosen: &[Circumstance]) -> RunSpec {
         let circumstances = [self.initial_run().circumstances(), chosen].concat();
-        run.with(|parts| parts.circumstances = circumstances)
+        run.edited(|parts| parts.circumstances = circumstances)
     }
 
     /// Every set of offered circumstances that is within the limit on moves, smallest first: `[], [a], [b], [a, b]`.
     fn circumstance_sets(&self) -> Vec<Vec<Circumstance>> {
         let mut sets = vec![Vec::new()];
-        for offered in &self.rules.circumstances {
+        for offered in &self.rules.offered_circumstances {
             for mut set in sets.clone() {
                 if set.len() < self.rules.move_limit as usize {
                     set.push(offered.clone());
@@ -137,7 +139,7 @@ impl ChallengeSpec {
     }
 
     /// Adds the `chosen` circumstances to `run`, and spends the remaining moves on faults.
-    fn sweep(&self, run: &RunSpec, chosen: &[Circumstance], max_moves: u32, until: Until) -> SweepResult {
+    fn sweep(&self, run: &RunSpec, chosen: &[Circumstance], max_moves: u32, until: SweepUntil) -> SweepResult {
         let run = self.in_circumstances(run, chosen);
         self.simulate_plans(&run, &self.bounds_for(&run, chosen, max_moves), until)
     }
@@ -152,12 +154,12 @@ impl ChallengeSpec {
 
         bounds.kinds.retain(|kind| !self.rules.forbidden_faults.iter().any(|forbidden| forbidden.covers(*kind)));
         if self.rules.lists_tricks() {
-            bounds.kinds.retain(|kind| self.rules.tricks.iter().any(|trick| trick.causes(*kind)));
+            bounds.kinds.retain(|kind| self.rules.tricks.iter().any(|trick| trick.can_cause(*kind)));
         }
         bounds
     }
 
-    fn simulate_plans(&self, run: &RunSpec, bounds: &Bounds, until: Until) -> SweepResult {
+    fn simulate_plans(&self, run: &RunSpec, bounds: &Bounds, until: SweepUntil) -> SweepResult {
         // In a `mend` challenge, any duplicate or false report counts. Other challenges count only the harm that is
         // their goal.
         let breaks_policy = if self.challenge.kind == Kind::Mend { is_wrong } else { self.rules.goal_predicate() };

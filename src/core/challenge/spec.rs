@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::monitor::Monitor;
+use super::monitor::SearchMonitor;
 use super::rules::ChallengeRules;
 use super::{Challenge, Kind};
 use crate::model::circumstance::{Circumstance, CircumstanceKind};
@@ -20,7 +20,7 @@ pub struct ChallengeSpec {
     pub(super) rules: ChallengeRules,
     pub(super) notes: Vec<Text>,
     pub(super) moral: Option<Text>,
-    pub(super) monitor: Arc<Monitor>,
+    pub(super) monitor: Arc<SearchMonitor>,
 }
 
 impl ChallengeSpec {
@@ -29,7 +29,7 @@ impl ChallengeSpec {
     }
 
     /// A copy whose searches report to `monitor`, and stop if that is cancelled.
-    pub fn watched_by(&self, monitor: Arc<Monitor>) -> Self {
+    pub fn with_monitor(&self, monitor: Arc<SearchMonitor>) -> Self {
         Self { monitor, ..self.clone() }
     }
 
@@ -64,7 +64,7 @@ impl ChallengeSpec {
 
     /// The run that the player starts with. It has none of the circumstances that the player can choose to add.
     pub fn initial_run(&self) -> RunSpec {
-        self.rules.without_optional_circumstances(&self.spec).with(|parts| {
+        self.rules.without_optional_circumstances(&self.spec).edited(|parts| {
             let scenario = &mut parts.base_scenario;
             // A player who fixes a strategy first sees it under the file's fault. Other players inject their own.
             if self.challenge.kind != Kind::Mend {
@@ -77,14 +77,14 @@ impl ChallengeSpec {
     }
 
     /// Every circumstance that a run can have: first those that always hold, then those that the player can add.
-    pub fn circumstances(&self) -> Vec<Circumstance> {
+    pub fn possible_circumstances(&self) -> Vec<Circumstance> {
         let given = self.rules.without_optional_circumstances(&self.spec);
-        [given.circumstances(), &self.rules.circumstances].concat()
+        [given.circumstances(), &self.rules.offered_circumstances].concat()
     }
 
     /// Whether the model can reword its retries in this challenge.
     pub fn has_rewording(&self) -> bool {
-        self.circumstances().iter().any(|circumstance| circumstance.kind() == CircumstanceKind::Rewording)
+        self.possible_circumstances().iter().any(|circumstance| circumstance.kind() == CircumstanceKind::Rewording)
     }
 }
 

@@ -31,7 +31,7 @@ pub enum Trick {
 
 impl Trick {
     /// The kind of circumstance that it adds to a run. `None` if it is a fault.
-    pub const fn circumstance(self) -> Option<CircumstanceKind> {
+    pub const fn circumstance_kind(self) -> Option<CircumstanceKind> {
         match self {
             Self::Lose | Self::Hold | Self::Copy => None,
             Self::Crash => Some(CircumstanceKind::Restart),
@@ -42,7 +42,7 @@ impl Trick {
     }
 
     pub(super) const fn is_fault(self) -> bool {
-        self.circumstance().is_none()
+        self.circumstance_kind().is_none()
     }
 
     /// The circumstance of this trick at its default time, which grading uses. In a game, the player picks the time.
@@ -52,7 +52,7 @@ impl Trick {
         scenario: &Scenario,
         restart_after: Option<SimDuration>,
     ) -> Option<Circumstance> {
-        let mut usual = self.circumstance()?.with_default_options(scenario);
+        let mut usual = self.circumstance_kind()?.with_default_options(scenario);
         if let (Circumstance::Restart { crash, .. }, Some(after)) = (&mut usual, restart_after) {
             crash.resume_after = after;
         }
@@ -61,7 +61,7 @@ impl Trick {
 
     /// Whether a player can cause this fault with this trick. The search that grades a level tries only such faults.
     /// `Hold` can also delay a response, but that search never tries late responses.
-    pub(super) const fn causes(self, fault: FaultKind) -> bool {
+    pub(super) const fn can_cause(self, fault: FaultKind) -> bool {
         matches!(
             (self, fault),
             (Self::Lose, FaultKind::RequestLost | FaultKind::ResponseLost)
@@ -91,7 +91,7 @@ impl ChallengeRules {
         if !self.tricks.contains(&trick) {
             return None;
         }
-        let kind = trick.circumstance()?;
-        self.circumstances.iter().find(|circumstance| circumstance.kind() == kind)
+        let kind = trick.circumstance_kind()?;
+        self.offered_circumstances.iter().find(|circumstance| circumstance.kind() == kind)
     }
 }

@@ -28,7 +28,7 @@ pub enum Caveat {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LateRequest {
     /// A horizon, in whole hours, within which it arrives.
-    pub horizon: SimDuration,
+    pub sufficient_horizon: SimDuration,
     /// The outcome once the request has arrived. `None` if the longer run has too many events to tell.
     pub outcome: Option<OutcomeKind>,
 }
@@ -36,7 +36,7 @@ pub struct LateRequest {
 /// The caveat of a simulated run, if it has one. A run that is wrong anyway has none, and nor has an *observed* run,
 /// which was recorded from a real client.
 pub fn of_run(trace: &Trace) -> Option<Caveat> {
-    if trace.observed().is_some() || Judgement::of(trace.worst()) == Judgement::Wrong {
+    if trace.observed().is_some() || Judgement::of_outcome(trace.worst()) == Judgement::Wrong {
         return None;
     }
     if !trace.spec().unsimulated_circumstances().is_empty() {
@@ -68,12 +68,12 @@ pub fn late_request(trace: &Trace) -> Option<LateRequest> {
     }
 
     let Ok(uncut) = trace.spec().with_horizon_for(ENDLESS).simulate() else {
-        return Some(LateRequest { horizon: needed_horizon, outcome: None });
+        return Some(LateRequest { sufficient_horizon: needed_horizon, outcome: None });
     };
     if has_same_result(trace, &uncut) {
         return None;
     }
-    Some(LateRequest { horizon: horizon_needed(&uncut), outcome: Some(uncut.worst()) })
+    Some(LateRequest { sufficient_horizon: horizon_needed(&uncut), outcome: Some(uncut.worst()) })
 }
 
 /// Whether each task has the same verdict in both runs. Two charges and three are the same verdict, a duplicate. But if
@@ -135,7 +135,7 @@ impl Caveat {
         match self {
             Self::LateRequest(late) => late.sentences(),
             Self::CircumstanceNotSimulated => {
-                let reasons = trace.spec().setup().left_out.join("; ");
+                let reasons = trace.spec().describe_setup().left_out.join("; ");
                 ["This run lacks a part of its file.".to_owned(), capital(&reasons) + "."]
             }
             Self::OtherArguments(id) => {
@@ -160,12 +160,14 @@ impl LateRequest {
     pub fn sentences(self) -> [String; 2] {
         let consequence = match self.outcome {
             Some(OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate) => "would cause a duplicate".to_owned(),
-            Some(kind @ OutcomeKind::FalseFailure) => format!("would lead to {}", words::of_outcome(kind).noun_phrase),
+            Some(kind @ OutcomeKind::FalseFailure) => {
+                format!("would lead to {}", words::outcome_words(kind).noun_phrase)
+            }
             Some(_) => "would take effect".to_owned(),
             None => "may change the verdict".to_owned(),
         };
-        let remedy = if self.horizon <= SimDuration::MAX {
-            format!("Set \"horizon\": \"{}\" to include it.", self.horizon)
+        let remedy = if self.sufficient_horizon <= SimDuration::MAX {
+            format!("Set \"horizon\": \"{}\" to include it.", self.sufficient_horizon)
         } else {
             format!("It arrives after the longest horizon, which is {}.", SimDuration::MAX.human())
         };

@@ -335,7 +335,7 @@ impl Resolver {
     fn check_text(&mut self, path: impl Into<String>, text: &str, limit: Limit) {
         if let Some(message) = limits::text_error(text) {
             self.error(path, message);
-        } else if let Some(message) = limit.overflow(text) {
+        } else if let Some(message) = limit.overflow_warning(text) {
             self.warnings.push(Finding::at_path(path, message));
         }
     }

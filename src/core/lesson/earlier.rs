@@ -41,7 +41,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
 
     // An imitation always resends the same request. Its page also presents the key as pinned: either a caption shows
     // the model's retry, or the strategy is a preset such as `pinned-intent-key`.
-    let resends_same_request = *run.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
+    let resends_same_request = *run.key_source() == KeySource::PerIntent && scenario.strategy.drift.is_none();
     let has_retry_caption = captions.len() > 1;
     let imitates_pinned_key =
         resends_same_request && (has_retry_caption || Policy::is_pinned_key_preset(&scenario.strategy));
@@ -57,7 +57,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
         None
     };
     let upgraded =
-        run.with(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_pinned_key();
+        run.edited(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording))).with_pinned_key();
 
     // The page must still show the run that its author saw.
     if upgraded.check().is_ok()

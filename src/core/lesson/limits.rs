@@ -32,7 +32,7 @@ pub(super) const TEXT_PAGE: Limit = Limit { rows: 14, columns: 56 };
 /// One message of a chat.
 pub(super) const CHAT: Limit = Limit { rows: 2, columns: 50 };
 /// What one party, such as the harness, provides on a diagram slide.
-pub(super) const ROLE: Limit = Limit { rows: 2, columns: 48 };
+pub(super) const DIAGRAM_ROLE: Limit = Limit { rows: 2, columns: 48 };
 /// The name of a fix in the title row, such as "verify then retry", and the verb of a step.
 pub(super) const NAME: Limit = Limit { rows: 1, columns: 20 };
 /// The title of the ledger on a chat page, such as "Card statement", or of one of two runs on a page.
@@ -62,7 +62,7 @@ pub(crate) fn text_error(text: &str) -> Option<String> {
 impl Limit {
     /// Describes the problem if `text` is blank or does not fit.
     pub fn refuses(self, text: &str) -> Option<String> {
-        text_error(text).or_else(|| self.overflow(text))
+        text_error(text).or_else(|| self.overflow_warning(text))
     }
 
     /// The rows that `text` needs, if a word that is too wide continues on the next one.
@@ -71,7 +71,7 @@ impl Limit {
     }
 
     /// The warning for text that does not fit.
-    pub(crate) fn overflow(self, text: &str) -> Option<String> {
+    pub(crate) fn overflow_warning(self, text: &str) -> Option<String> {
         let Self { rows, columns } = self;
         let lines = wrap(text, columns);
         let problem = if rows == 1 && width(text) > columns {

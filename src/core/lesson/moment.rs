@@ -176,7 +176,7 @@ fn occurrences(trace: &Trace) -> impl Iterator<Item = Occurrence> {
     });
 
     // A person's decision is not among the events. The trace keeps it in a separate list of steps.
-    let decisions = steps::all(trace).iter().filter(|step| matches!(step.what, StepKind::PersonDecides { .. }));
+    let decisions = steps::all(trace).iter().filter(|step| matches!(step.kind, StepKind::PersonDecides { .. }));
     events.chain(decisions.map(|step| Occurrence {
         kind: LessonEvent::PersonDecides,
         at: step.at,

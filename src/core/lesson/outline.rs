@@ -8,7 +8,7 @@ use crate::recipe::STEPS;
 
 /// The recipe as code, from its page in the built-in lesson. It is only an outline, and leaves out much of what
 /// the real `once` does.
-pub fn outline() -> &'static Listing {
+pub fn code_outline() -> &'static Listing {
     static OUTLINE: LazyLock<Listing> = LazyLock::new(|| {
         // Only code that is written in the lesson file has a listing. Other code is generated from the run.
         let pages = Talk::built_in().staging.into_iter().map(|entry| entry.page);

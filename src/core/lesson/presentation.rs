@@ -11,7 +11,7 @@ use crate::model::{SimDuration, Task, Text, Time};
 use crate::trace::{Snapshot, Trace};
 
 /// The numbered steps of a page's code, in order. Generated code has none.
-pub fn steps(code: &Code) -> &[Step] {
+pub fn code_steps(code: &Code) -> &[Step] {
     match code {
         Code::Own(Listing { steps, .. }) => steps,
         Code::Harness | Code::Service => &[],
@@ -19,7 +19,7 @@ pub fn steps(code: &Code) -> &[Step] {
 }
 
 /// The table on the recipe's slide that says what follows each kind of response. Empty on any other page.
-pub fn decisions(page: &Staging) -> &[RecipeDecision] {
+pub fn recipe_decisions(page: &Staging) -> &[RecipeDecision] {
     match &page.code {
         Some(Code::Own(Listing { decisions, .. })) => decisions,
         _ => &[],
@@ -42,12 +42,12 @@ pub const fn comparison(page: &Staging) -> Option<Comparison> {
 }
 
 /// The name of the fix that the page's run tries, for the title row.
-pub const fn tried_fix(page: &Staging) -> Option<&Text> {
+pub const fn fix_name(page: &Staging) -> Option<&Text> {
     page.fix_name.as_ref()
 }
 
 /// The sentence that takes the headline's place while the page plays.
-pub const fn setup(page: &Staging) -> Option<&Text> {
+pub const fn headline_while_playing(page: &Staging) -> Option<&Text> {
     page.headline_while_playing.as_ref()
 }
 
@@ -96,6 +96,6 @@ pub const fn chapter_duration(beat: &BeatStaging) -> Option<SimDuration> {
 pub fn reworded_name_and_value(task: &Task) -> [String; 2] {
     // Derive the words from the task, instead of using the fixed "Bill for March" of a payment.
     let uses_payment_wording = false;
-    let Wordings { name, retry, .. } = Wordings::of(task, uses_payment_wording);
+    let Wordings { name, retry, .. } = Wordings::for_task(task, uses_payment_wording);
     [name, retry]
 }

@@ -28,7 +28,7 @@ pub fn quiz_about(task: &Task) -> Talk {
 
 /// Rewrites texts about a payment for another effect. "Make acme pay twice" first becomes "Cause a second charge", and
 /// then "charge" becomes the effect's noun.
-pub(crate) fn retell<'a>(texts: impl IntoIterator<Item = &'a mut Text>, effect: &Effect) {
+pub(crate) fn retell_for_effect<'a>(texts: impl IntoIterator<Item = &'a mut Text>, effect: &Effect) {
     for text in texts {
         let mut general = text.to_string();
         for (payment_phrase, general_phrase) in PAYMENT_PHRASES {

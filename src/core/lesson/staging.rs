@@ -73,7 +73,7 @@ pub struct PageStop {
     /// Where the run stops.
     pub point: StopPoint,
     /// The sentence that takes the headline's place there.
-    pub say: Text,
+    pub headline: Text,
 }
 
 /// The position of a [`PageStop`].
@@ -114,7 +114,7 @@ pub struct Bar {
 
 impl Bar {
     /// Its value as text, such as `0.3%`.
-    pub fn value(&self) -> String {
+    pub fn value_text(&self) -> String {
         format!("{}%", f64::from(self.thousandths) / 1_000.0)
     }
 }

@@ -16,9 +16,9 @@ mod subject;
 
 use std::borrow::Cow;
 
-use placeholders::{Filling, Placeholders, placeholders};
+use placeholders::{PlaceholderValue, Placeholders, placeholders};
 use serde_json::{Map, Value};
-use subject::Subject;
+use subject::TalkSubject;
 
 use super::Finding;
 use crate::model::Task;
@@ -50,14 +50,14 @@ pub fn full_text_with_rewording(task: &Task, drift: &Map<String, Value>) -> Adap
     let unused_arguments = drift.keys().filter(|name| Some(*name) != used_name).cloned().collect();
 
     // The lesson's subject is the task, with the two wordings of its call.
-    let subject = Subject::new(task, authors_rewording);
+    let subject = TalkSubject::new(task, authors_rewording);
     let text = fill(&conditions::pages_about(TEMPLATE, &subject), &placeholders(&subject), indented_json);
     AdaptedLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused_arguments }
 }
 
 /// A built-in file, with `task` in its placeholders.
 pub(super) fn fill_built_in(template: &str, task: &Task) -> String {
-    let values = placeholders(&Subject::new(task, None));
+    let values = placeholders(&TalkSubject::new(task, None));
     fill(template, &values, indented_json).expect("every placeholder of a built-in file has a value")
 }
 
@@ -70,14 +70,14 @@ pub(super) fn fill_if_template(text: &str) -> Result<Cow<'_, str>, Errors> {
         return Ok(text.into());
     }
 
-    let mut values = placeholders(&Subject::new(&Task::default(), None));
+    let mut values = placeholders(&TalkSubject::new(&Task::default(), None));
     values.extend(placeholders::of_earlier_releases());
     // A page can have a condition, such as `"onlyIf": "an argument is material"`. The default task meets them all.
     fill(&conditions::without_conditions(text), &values, one_line_json).map(Cow::Owned)
 }
 
 /// Replaces each placeholder in one pass, so that braces in a value stay as they are.
-fn fill(template: &str, values: &Placeholders, to_json: fn(&Filling) -> String) -> Result<String, Errors> {
+fn fill(template: &str, values: &Placeholders, to_json: fn(&PlaceholderValue) -> String) -> Result<String, Errors> {
     let mut text = String::with_capacity(template.len());
     let mut unread = template;
     while let Some((before, from_name)) = unread.split_once("{{") {
@@ -86,7 +86,7 @@ fn fill(template: &str, values: &Placeholders, to_json: fn(&Filling) -> String) 
             return Err(unknown_placeholder(&template[..name_offset], values));
         };
 
-        if matches!(value, Filling::Words(_)) {
+        if matches!(value, PlaceholderValue::Words(_)) {
             // Words go inside a JSON string, so they need its escapes but not its quotes.
             let quoted = one_line_json(value);
             text.extend([before, &quoted[1..quoted.len() - 1]]);
@@ -104,7 +104,7 @@ fn fill(template: &str, values: &Placeholders, to_json: fn(&Filling) -> String) 
 }
 
 /// Reads `name}}` from the start of `text`. Returns the value for that name, and the text after the braces.
-fn read_placeholder<'a>(text: &'a str, values: &'a Placeholders) -> Option<(&'a Filling, &'a str)> {
+fn read_placeholder<'a>(text: &'a str, values: &'a Placeholders) -> Option<(&'a PlaceholderValue, &'a str)> {
     let (name, after) = text.split_once("}}")?;
     let (_, value) = values.iter().find(|(known_name, _)| *known_name == name)?;
     Some((value, after))
@@ -120,12 +120,12 @@ fn unknown_placeholder(before: &str, values: &Placeholders) -> Errors {
     error.into()
 }
 
-fn one_line_json(value: &Filling) -> String {
+fn one_line_json(value: &PlaceholderValue) -> String {
     serde_json::to_string(value).expect("a task is valid JSON")
 }
 
 /// Indented JSON in which characters that could disturb a terminal are escaped, as in `\u202e`.
-fn indented_json(value: &Filling) -> String {
+fn indented_json(value: &PlaceholderValue) -> String {
     serde_json::to_string_pretty(value).expect("a task is valid JSON").chars().map(escape_if_hidden).collect()
 }
 

@@ -20,7 +20,7 @@ pub struct Currency(String);
 
 impl Currency {
     /// The currency of a call: dollars, unless it has a `currency` argument.
-    pub fn of(args: &Args) -> Self {
+    pub fn of_call(args: &Args) -> Self {
         let named = args.map().get("currency").and_then(|value| value.as_str()).map_or("", str::trim);
         let code: String = named.chars().take(CODE_COLUMNS).flat_map(char::to_uppercase).collect();
         // `fit` cuts the name a second time, because upper case and the escapes of `Text::new` can widen it.
@@ -28,7 +28,7 @@ impl Currency {
     }
 
     /// The sign, which is one column wide, if the currency has a well-known one.
-    pub fn sign(&self) -> Option<&'static str> {
+    pub fn symbol(&self) -> Option<&'static str> {
         SIGNS.into_iter().find(|(code, sign)| self.0 == *code || self.0 == *sign).map(|(_, sign)| sign)
     }
 
@@ -42,7 +42,7 @@ impl Currency {
         } else {
             format!("{}.{:02}", thousands(amount / 100), amount % 100)
         };
-        match self.sign() {
+        match self.symbol() {
             Some(sign) => format!("{sign}{number}"),
             None => format!("{code} {number}"),
         }

@@ -65,7 +65,7 @@ pub mod cast {
 
     /// Each set of arguments with its task and intent key, indexed by [`ArgsId`].
     pub fn arguments(scenario: &Scenario) -> Vec<(TaskId, Args, String)> {
-        let pairs = IdTable::of(scenario).args.into_iter().zip(participants::arguments(scenario));
+        let pairs = IdTable::from_scenario(scenario).args.into_iter().zip(participants::arguments(scenario));
         pairs.map(|((task, args), with_key)| (task, args, with_key.key().to_owned())).collect()
     }
 }

@@ -155,11 +155,14 @@ impl Effect {
 
     /// The displayed arguments, each truncated and sanitised: `acme`, `$49.00`.
     pub fn argument_texts(&self, args: &Args) -> Vec<String> {
-        self.shown_names(args).iter().map(|name| Self::truncated_value(name, args, SHOWN_COLUMNS)).collect()
+        self.displayed_argument_names(args)
+            .iter()
+            .map(|name| Self::truncated_value(name, args, SHOWN_COLUMNS))
+            .collect()
     }
 
     /// The names of the arguments to show. By default, a payment shows its amount, and its customer if it has one.
-    pub(crate) fn shown_names<'a>(&'a self, args: &'a Args) -> Vec<&'a str> {
+    pub(crate) fn displayed_argument_names<'a>(&'a self, args: &'a Args) -> Vec<&'a str> {
         let map = args.map();
         if !self.shows.is_empty() {
             return self.shows.iter().map(Text::as_str).filter(|name| map.contains_key(*name)).collect();
@@ -194,11 +197,11 @@ impl Effect {
         let text = if name == "amountCents"
             && let Some(amount) = args.amount_cents()
         {
-            Currency::of(args).format(amount)
+            Currency::of_call(args).format(amount)
         } else if value.is_number() {
             Self::whole(name, value)
         } else {
-            excerpt::start(value, columns)
+            excerpt::leading_text(value, columns)
         };
         fit(&text, columns, "...")
     }

@@ -64,12 +64,12 @@ impl OutcomeKind {
 
     /// The display name, such as `quiet duplicate`.
     pub const fn words(self) -> &'static str {
-        words::of_outcome(self).term
+        words::outcome_words(self).term
     }
 
     /// A one-sentence explanation.
     pub const fn meaning(self) -> &'static str {
-        words::of_outcome(self).meaning
+        words::outcome_words(self).meaning
     }
 }
 

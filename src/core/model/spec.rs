@@ -33,8 +33,8 @@ use std::sync::Arc;
 
 pub use describe::Setup;
 pub use key::KeySource;
-pub use parts::Parts;
-pub use pin::Pin;
+pub use parts::SpecParts;
+pub use pin::PinOptions;
 pub use policy::Policy;
 
 use super::by_name::Preset;
@@ -48,7 +48,7 @@ pub struct RunSpec {
     settings: Settings,
     /// The user's choices: the base scenario, the circumstances, and the pinned or hashed keys. `None` if there is
     /// only a scenario, which `settings` then holds unchanged.
-    parts: Option<Arc<Parts>>,
+    parts: Option<Arc<SpecParts>>,
 }
 
 /// A run's scenario with its circumstances applied, for reading only. Simulating it would lose a pinned key, so this
@@ -72,12 +72,12 @@ pub trait HasSpec {
 }
 
 impl RunSpec {
-    /// A spec with this scenario, and nothing else. To vary a run, use [`RunSpec::with`].
+    /// A spec with this scenario, and nothing else. To vary a run, use [`RunSpec::edited`].
     pub fn from_scenario(scenario: impl Into<Arc<Scenario>>) -> Self {
         Self { settings: Settings(scenario.into()), parts: None }
     }
 
-    fn of_parts(mut parts: Parts) -> Self {
+    fn of_parts(mut parts: SpecParts) -> Self {
         // An edit may have replaced a strategy or removed an agent.
         parts.reconcile_keys_with_scenario();
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
@@ -90,10 +90,10 @@ impl RunSpec {
     }
 
     /// A copy with some parts changed, and its settings derived again.
-    pub fn with(&self, change: impl FnOnce(&mut Parts)) -> Self {
+    pub fn edited(&self, change: impl FnOnce(&mut SpecParts)) -> Self {
         let mut parts = match self.parts() {
             Some(parts) => parts.clone(),
-            None => Parts::of(self.base_scenario().clone()),
+            None => SpecParts::from_scenario(self.base_scenario().clone()),
         };
         change(&mut parts);
         Self::of_parts(parts)
@@ -101,23 +101,23 @@ impl RunSpec {
 
     /// A copy under another fault.
     pub fn with_fault(&self, fault: Fault) -> Self {
-        self.with(|parts| parts.base_scenario.fault = fault)
+        self.edited(|parts| parts.base_scenario.fault = fault)
     }
 
     /// A copy that waits long enough after the last report (its *horizon*) for a message with this delay to arrive.
     pub fn with_horizon_for(&self, longest_delay: SimDuration) -> Self {
-        self.with(|parts| parts.base_scenario.horizon = parts.base_scenario.horizon.max(longest_delay))
+        self.edited(|parts| parts.base_scenario.horizon = parts.base_scenario.horizon.max(longest_delay))
     }
 
     /// The same run, with its circumstances written into its base scenario as far as possible. For example,
     /// `key-expires` becomes a `retention` of 20 s, which can then be varied like any other field.
-    pub fn flattened(&self) -> Self {
+    pub fn with_circumstances_inlined(&self) -> Self {
         let Some(parts) = self.parts() else { return self.clone() };
-        let mut flat = Parts::of(Scenario::clone(&self.settings));
+        let mut flat = SpecParts::from_scenario(Scenario::clone(&self.settings));
         rename_changed_presets(&mut flat.base_scenario);
         // The settings cannot say `pinned` or `hashed`, so copy the key of each agent that has its own strategy.
         for agent in flat.agents_with_own_policy() {
-            flat.set_key_of(agent, parts.key_of(agent).clone());
+            flat.set_key_of(agent, parts.key_source_of(agent).clone());
         }
 
         // A circumstance must stay in the list if the settings do not express it. Either no field can hold it, as with
@@ -150,25 +150,25 @@ impl RunSpec {
 
     /// The first agent's strategy without the circumstances, and its key.
     pub fn policy(&self) -> Policy {
-        Policy { strategy: self.base_scenario().strategy.clone(), key: self.key().clone() }
+        Policy { strategy: self.base_scenario().strategy.clone(), key: self.key_source().clone() }
     }
 
     /// Where the first agent gets its key.
-    pub fn key(&self) -> &KeySource {
-        self.key_of(AgentId::default())
+    pub fn key_source(&self) -> &KeySource {
+        self.key_source_of(AgentId::default())
     }
 
     /// Where an agent gets its key.
-    pub fn key_of(&self, agent: AgentId) -> &KeySource {
+    pub fn key_source_of(&self, agent: AgentId) -> &KeySource {
         if let Some(parts) = self.parts() {
-            return parts.key_of(agent.index());
+            return parts.key_source_of(agent.index());
         }
         let (_, strategy, _) = self.settings.agent_settings(agent.index());
         KeySource::of_strategy(strategy)
     }
 
     /// The IDs of all agents, including those that a circumstance adds.
-    pub fn agents(&self) -> impl Iterator<Item = AgentId> + use<> {
+    pub fn agent_ids(&self) -> impl Iterator<Item = AgentId> + use<> {
         let count = Scenario::AGENTS_MAX.min(1 + self.settings.others.len());
         (0..=u8::MAX).map(AgentId).take(count)
     }
@@ -183,13 +183,13 @@ impl RunSpec {
     pub fn unsimulated_circumstances(&self) -> Vec<&Circumstance> {
         let is_full = self.settings.others.len() + 1 >= Scenario::AGENTS_MAX;
         match self.parts() {
-            Some(parts) if is_full => parts.apply_circumstances().left_out,
+            Some(parts) if is_full => parts.apply_circumstances().unsimulated,
             _ => Vec::new(),
         }
     }
 
     /// How long after a report of unknown a person looks in the ledger. `None` if no person takes part.
-    pub fn person_waits(&self) -> Option<SimDuration> {
+    pub fn person_wait_time(&self) -> Option<SimDuration> {
         self.circumstances().iter().find_map(|circumstance| match circumstance {
             Circumstance::PersonDecides(after) => Some(*after),
             _ => None,
@@ -201,7 +201,7 @@ impl RunSpec {
         self.parts()?.rewording()
     }
 
-    pub(crate) fn parts(&self) -> Option<&Parts> {
+    pub(crate) fn parts(&self) -> Option<&SpecParts> {
         self.parts.as_deref()
     }
 
@@ -209,7 +209,7 @@ impl RunSpec {
     /// `parts`, so its spec is not rebuilt each time.
     pub(crate) fn change_scenario(&mut self, change: impl FnOnce(&mut Scenario)) {
         if self.parts.is_some() {
-            *self = self.with(|parts| change(&mut parts.base_scenario));
+            *self = self.edited(|parts| change(&mut parts.base_scenario));
         } else {
             change(Arc::make_mut(&mut self.settings.0));
         }

@@ -9,7 +9,7 @@ use super::by_name::{present, schema};
 pub use super::deprecated::Cents;
 use super::effect::Effect;
 use super::text::Text;
-pub(crate) use next_operation::successor;
+pub(crate) use next_operation::next_numbered_name;
 
 /// A tool call that an agent was asked to make, and that should take effect exactly once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

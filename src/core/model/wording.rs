@@ -35,7 +35,7 @@ const HEADING_NAMES: [&str; 12] = [
 ];
 
 /// The argument that a task without free text gets.
-const ADDED_NAME: &str = "description";
+const ADDED_ARGUMENT_NAME: &str = "description";
 
 /// Opening words that can be exchanged without changing the meaning. Each pair differs in its first letter and in its
 /// length, so that the two look different even on a distant projector.
@@ -64,14 +64,14 @@ pub(crate) struct Wordings {
 
 impl Wordings {
     /// Varies the task's longest free text. A task without any gets a description.
-    pub(crate) fn of(task: &Task, is_payment: bool) -> Self {
+    pub(crate) fn for_task(task: &Task, is_payment: bool) -> Self {
         let Some((name, text)) = longest_free_text(task) else { return Self::invented_description(task, is_payment) };
         Self { name: name.clone(), first: text.to_owned(), retry: reworded(name, text, last_word(&task.effect().noun)) }
     }
 
-    /// The name of the argument that [`Self::of`] varies.
+    /// The name of the argument that [`Self::for_task`] varies.
     pub(crate) fn free_text_argument(task: &Task) -> &str {
-        longest_free_text(task).map_or(ADDED_NAME, |(name, _)| name)
+        longest_free_text(task).map_or(ADDED_ARGUMENT_NAME, |(name, _)| name)
     }
 
     /// Two wordings of a description that the task lacks, such as `Lisbon booking` and `Booking for Lisbon`.
@@ -84,7 +84,7 @@ impl Wordings {
         } else {
             (format!("New {noun}"), format!("Requested {noun}"))
         };
-        Self { name: ADDED_NAME.to_owned(), first, retry }
+        Self { name: ADDED_ARGUMENT_NAME.to_owned(), first, retry }
     }
 
     /// The longest rewording in a strategy's `drift`: the arguments that a scenario file changes in a retry, such as

@@ -42,13 +42,13 @@ pub struct RunFix {
     /// The changes that correct this run, as sentences. It is empty only if nothing has to change.
     pub needed_changes: Vec<String>,
     /// The other changes in `spec`. This run does not need them, but other faults would.
-    pub further: Vec<String>,
+    pub precautionary_changes: Vec<String>,
     /// A closing remark. For a fix of the client alone, it is about keys: "The service already honours keys." If the
     /// service has to change, it names a stopgap for the client, or says "The client cannot fix this alone."
     pub closing_remark: &'static str,
     /// The changes that `spec` leaves out, because the client corrects this run alone. For example, the client sends
     /// once for now. Later, the service can store keys, and then the client can resend.
-    pub postponed: Vec<String>,
+    pub postponed_changes: Vec<String>,
     /// Whether the service has to change, because the client's recommended changes do not correct this run.
     pub changes_service: bool,
 }
@@ -74,13 +74,13 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     let sentences = |changes: Vec<FixChange>| changes.into_iter().map(|change| change.sentence(run)).collect();
     Some(RunFix {
         needed_changes: sentences(needed),
-        further: sentences(further),
+        precautionary_changes: sentences(further),
         closing_remark: if client_is_enough {
             describe_key_support(&recommended)
         } else {
             describe_stopgap(run, &recommended)
         },
-        postponed: sentences(postponed),
+        postponed_changes: sentences(postponed),
         changes_service: !client_is_enough,
         spec: with_fix(run, &applied),
     })
@@ -104,7 +104,7 @@ pub fn fails_because_of_key(trace: &Trace) -> bool {
 /// Whether a task is left undone only because the service replays a stored error.
 pub fn fails_because_of_stored_error(trace: &Trace) -> bool {
     let without_stored_errors =
-        trace.spec().with(|parts| parts.base_scenario.contract.stores = StoredOutcomes::Successes);
+        trace.spec().edited(|parts| parts.base_scenario.contract.stores = StoredOutcomes::Successes);
     let is_simulated = trace.observed().is_none();
     is_simulated
         && trace.worst() != OutcomeKind::Right
@@ -174,7 +174,7 @@ fn longer_timeout_is_enough(run: &RunSpec, recommended: &Changes) -> bool {
 
 /// Whether the run is right if every agent waits at least `timeout` for a response.
 fn is_right_with_timeout(run: &RunSpec, timeout: SimDuration) -> bool {
-    let changed = run.with(|parts| {
+    let changed = run.edited(|parts| {
         for strategy in parts.base_scenario.strategies_mut() {
             strategy.timeout = strategy.timeout.max(timeout);
         }

@@ -25,6 +25,9 @@ pub(crate) fn longest_safe_resend_period(run: &RunSpec) -> Option<SimDuration> {
 }
 
 /// Whether the first agent pins its key, and resends it for longer than [`longest_safe_resend_period`].
-pub(crate) fn lacks_margin(run: &RunSpec) -> bool {
-    run.key().pin().zip(longest_safe_resend_period(run)).is_some_and(|(pin, longest)| pin.key_lifetime > longest)
+pub(crate) fn key_lifetime_lacks_margin(run: &RunSpec) -> bool {
+    run.key_source()
+        .pin_options()
+        .zip(longest_safe_resend_period(run))
+        .is_some_and(|(pin, longest)| pin.key_lifetime > longest)
 }

@@ -32,11 +32,11 @@ use crate::model::SimDuration;
 use crate::model::spec::{HasSpec as _, KeySource, RunSpec};
 use crate::model::text::capital;
 use crate::trace::Trace;
-use profile::Profile;
+use profile::AgentProfile;
 use witness::Witness;
 
 /// The sentence that reports add for a policy that can report "unknown".
-pub const PERSON_WAITS: &str =
+pub const PERSON_MUST_WAIT_SENTENCE: &str =
     "If no response settles the outcome, a person must wait as long as a request can take, and then decide.";
 
 /// The subject of an assumption. Each has one row in the table of `docs/reference/explore.md`.
@@ -104,19 +104,19 @@ pub struct Assumption {
     /// The condition in the user's numbers, as a clause that can follow "if".
     pub clause: String,
     /// The time that the clause states, if it has one.
-    pub limit: Option<SimDuration>,
+    pub time_limit: Option<SimDuration>,
     /// The agents that depend on it.
-    profiles: Vec<Arc<Profile>>,
+    profiles: Vec<Arc<AgentProfile>>,
 }
 
 /// The assumptions of all agents of a run, each once.
 pub fn of(spec: &RunSpec) -> Vec<Assumption> {
     let mut all: Vec<Assumption> = Vec::new();
-    for profile in Profile::all_in(spec).into_iter().map(Arc::new) {
-        for table::Row { kind, clause, limit } in table::rows(&profile) {
+    for profile in AgentProfile::all_in(spec).into_iter().map(Arc::new) {
+        for table::AssumptionRow { kind, clause, time_limit } in table::rows(&profile) {
             match all.iter_mut().find(|known| known.kind == kind && known.clause == clause) {
                 Some(known) => known.profiles.push(Arc::clone(&profile)),
-                None => all.push(Assumption { kind, clause, limit, profiles: vec![Arc::clone(&profile)] }),
+                None => all.push(Assumption { kind, clause, time_limit, profiles: vec![Arc::clone(&profile)] }),
             }
         }
     }
@@ -156,12 +156,12 @@ impl Assumption {
     }
 
     pub(super) fn witnesses(&self) -> impl Iterator<Item = Witness> {
-        self.profiles.iter().flat_map(|profile| witnesses::of(self.kind, profile))
+        self.profiles.iter().flat_map(|profile| witnesses::for_assumption(self.kind, profile))
     }
 }
 
 /// The assumptions that have failed: one sentence for the first, and one for all others.
-pub fn wrongly_assumed<'a>(failed: impl IntoIterator<Item = &'a Assumption>) -> Vec<String> {
+pub fn describe_wrong_assumptions<'a>(failed: impl IntoIterator<Item = &'a Assumption>) -> Vec<String> {
     let clauses: Vec<&str> = failed.into_iter().map(|assumption| assumption.clause.as_str()).collect();
     let Some((first, others)) = clauses.split_first() else { return Vec::new() };
 
@@ -178,7 +178,7 @@ pub fn wrongly_assumed<'a>(failed: impl IntoIterator<Item = &'a Assumption>) -> 
 }
 
 /// The end of a claim that has these assumptions: `, if A, and if B`. It is empty if there are none.
-pub fn proviso(assumptions: &[Assumption]) -> String {
+pub fn if_clause_suffix(assumptions: &[Assumption]) -> String {
     let clauses: Vec<String> = assumptions.iter().map(|assumption| format!("if {}", assumption.clause)).collect();
     if clauses.is_empty() { String::new() } else { format!(", {}", clauses.join(", and ")) }
 }

@@ -35,7 +35,7 @@ pub enum Lateness {
 }
 
 /// Rounding tolerance for a sum of probabilities.
-pub(super) const ROUNDING: f64 = 1e-9;
+pub(super) const ROUNDING_TOLERANCE: f64 = 1e-9;
 
 // Calls and lookups have separate probabilities. `Chances::sum` and `Chances::likely` take a Boolean that selects
 // between them, and these constants name its values.

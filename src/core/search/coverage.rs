@@ -6,7 +6,7 @@
 //!
 //! There are two main texts:
 //!
-//! - [`tried`] writes "up to 3 faults in 4 calls (…); an agent crash".
+//! - [`describe_tested`] writes "up to 3 faults in 4 calls (…); an agent crash".
 //! - [`untested`] writes "more faults, other crashes, …". It goes on to name each kind of fault and each circumstance
 //!   that no run contained.
 
@@ -14,7 +14,7 @@ use strum::VariantArray as _;
 
 use super::bounds::{Bounds, Delays, FaultKind, delay_limit};
 use super::extra::{Trigger, ordinary};
-use super::hazard::{Hazard, single_fault};
+use super::hazard::{Hazard, single_fault_plan};
 use super::safety::ExtraRuns;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::fault::Call;
@@ -26,17 +26,17 @@ use crate::trace::OutcomeKind;
 
 /// The result of one group of extra runs.
 #[derive(Clone, Copy, Debug)]
-pub struct ExtraOutcome {
+pub struct ExtraRunOutcome {
     /// The trigger of the group's first run.
     pub trigger: Trigger,
     /// The trigger in words: `an agent crash`.
-    pub event: &'static str,
+    pub trigger_text: &'static str,
     /// The worst outcome in the group.
-    pub worst: OutcomeKind,
+    pub worst_outcome: OutcomeKind,
 }
 
 /// The trigger in words, as a noun phrase.
-pub const fn event_of(trigger: Trigger) -> &'static str {
+pub const fn describe_trigger(trigger: Trigger) -> &'static str {
     match trigger {
         Trigger::Faults => "a fault plan",
         Trigger::Crash(_) => "an agent crash",
@@ -52,16 +52,20 @@ pub const fn event_of(trigger: Trigger) -> &'static str {
 }
 
 /// The result of each group that has at least one run.
-pub fn extra_outcomes(extra: &ExtraRuns) -> Vec<ExtraOutcome> {
+pub fn extra_run_outcomes(extra: &ExtraRuns) -> Vec<ExtraRunOutcome> {
     extra
-        .outcomes()
+        .worst_outcome_by_trigger()
         .into_iter()
-        .map(|(trigger, worst)| ExtraOutcome { trigger, event: event_of(trigger), worst })
+        .map(|(trigger, worst_outcome)| ExtraRunOutcome {
+            trigger,
+            trigger_text: describe_trigger(trigger),
+            worst_outcome,
+        })
         .collect()
 }
 
 /// What a check with these extra runs has tried, as a phrase.
-pub fn tried(bounds: &Bounds, extra: &ExtraRuns) -> String {
+pub fn describe_tested(bounds: &Bounds, extra: &ExtraRuns) -> String {
     std::iter::once(describe_search(bounds)).chain(describe_extra_runs(extra)).collect::<Vec<_>>().join("; ")
 }
 
@@ -76,12 +80,12 @@ fn describe_search(bounds: &Bounds) -> String {
 
 /// A noun phrase for each group of extra runs.
 pub(crate) fn describe_extra_runs(extra: &ExtraRuns) -> Vec<String> {
-    let name = |outcome: ExtraOutcome| match outcome.trigger {
+    let name = |outcome: ExtraRunOutcome| match outcome.trigger {
         Trigger::OrdinaryEvent => counted(extra.ordinary_coverage.runs, "ordinary event"),
         Trigger::Witness => "tests of its assumptions".to_owned(),
-        _ => outcome.event.to_owned(),
+        _ => outcome.trigger_text.to_owned(),
     };
-    extra_outcomes(extra).into_iter().map(name).collect()
+    extra_run_outcomes(extra).into_iter().map(name).collect()
 }
 
 /// The complete bounds of a check: those of its search, and its extra runs.
@@ -99,7 +103,7 @@ pub fn describe_ordinary_events(spec: &RunSpec, extra: &ExtraRuns) -> Option<Str
     }
 
     let faults: Vec<&str> = coverage.hazards.iter().map(|hazard| hazard.name()).collect();
-    let slow = ordinary::slow_processing(spec.settings()).human();
+    let slow = ordinary::slow_processing_time(spec.settings()).human();
     let has_second = coverage.circumstances.contains(&CircumstanceKind::SecondOperation);
     let second = if has_second { ", and with a second operation" } else { "" };
     Some(format!("Ordinary events: {}. Each also ran with a service that takes {slow}{second}.", faults.join(", ")))
@@ -113,8 +117,8 @@ pub fn without_copies(mut bounds: Bounds) -> Bounds {
 }
 
 /// Everything that a check with these extra runs leaves out, as a comma-separated list.
-pub fn untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
-    untested_given_file_fault(FileFault::Ignored, spec, bounds, extra)
+pub fn describe_untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
+    untested_given_file_fault(FileFault::NotTested, spec, bounds, extra)
 }
 
 /// Whether the caller has also run the fault that the user's scenario file states. The safety check itself replaces
@@ -126,7 +130,7 @@ pub(crate) enum FileFault {
     /// The file's outage was run. The list of untested things says "outages beyond the file's own".
     Tested,
     /// No outage was run. The list says "outages", and names the command that would run the file's outage.
-    Ignored,
+    NotTested,
 }
 
 /// Like [`untested`], for a caller that may also have run the fault in the scenario file.
@@ -149,7 +153,7 @@ pub(crate) fn untested_given_file_fault(
     }
     // A service may lock a key for a limited time while it works on the request. If the contract says that the work is
     // shorter than the lock, the check trusts the contract, and tries no longer work.
-    if let Some(lock) = ordinary::trusted_lock(spec.settings()) {
+    if let Some(lock) = ordinary::trusted_lock_duration(spec.settings()) {
         names.push(format!("work that outlasts the lock of {}", lock.human()));
     }
     if bounds.faults > 0 {
@@ -167,7 +171,7 @@ fn name_of_fault(hazard: Hazard, spec: &RunSpec, file_fault: FileFault) -> Strin
     }
     match file_fault {
         FileFault::Tested => format!("{name} beyond the file's own"),
-        FileFault::Ignored => format!("{name} (`retryscope check` runs the file's own)"),
+        FileFault::NotTested => format!("{name} (`retryscope check` runs the file's own)"),
     }
 }
 
@@ -183,7 +187,7 @@ pub(crate) fn untested_in_brief(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRu
 /// The start of every list: more faults, crashes, and perhaps reworded retries.
 fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static str> {
     let strategy = &spec.settings().strategy;
-    let groups = extra_outcomes(extra);
+    let groups = extra_run_outcomes(extra);
 
     let tried_crash = groups.iter().any(|outcome| matches!(outcome.trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
         || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
@@ -209,7 +213,7 @@ fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl I
     let mut tested = extra.ordinary_coverage.hazards.clone();
     for kind in &bounds.kinds {
         // To convert a `FaultKind` to a `Hazard`, build a plan with one such fault, and ask which hazards it contains.
-        let example_plan = single_fault(*kind, Call::new(1), SimDuration::ZERO);
+        let example_plan = single_fault_plan(*kind, Call::new(1), SimDuration::ZERO);
         tested.extend(Hazard::all_in(&example_plan));
     }
     if !bounds.outages.is_empty() {
@@ -248,7 +252,7 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
         CircumstanceKind::TurnRepeats => Some("a repeated turn"),
         CircumstanceKind::Rejected => Some("rejections"),
         // A person decides about a record, which only a pinned key has.
-        CircumstanceKind::PersonDecides => spec.key().pin().map(|_| "a person's decision"),
+        CircumstanceKind::PersonDecides => spec.key_source().pin_options().map(|_| "a person's decision"),
         // These describe a different client or service from the one that is being checked.
         CircumstanceKind::LongerTimeout
         | CircumstanceKind::NoRetry
@@ -272,7 +276,7 @@ fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
 
 // Released forms of the two main texts, for a caller that has not simulated the extra runs.
 impl Bounds {
-    /// Like [`tried`], but names the usual extra runs, even if a given [safety check](super::safety) makes fewer.
+    /// Like [`describe_tested`], but names the usual extra runs, even if a given [safety check](super::safety) makes fewer.
     pub fn tested(&self) -> String {
         let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing; ordinary events" } else { "" };
         format!("{}{extra}", describe_search(self))
@@ -281,6 +285,6 @@ impl Bounds {
     /// What the check leaves out for this scenario, as a comma-separated list. A policy that passes the check can
     /// still fail in any of these cases.
     pub fn untested(&self, scenario: &Scenario) -> String {
-        RunSpec::from_scenario(scenario.clone()).untested(self)
+        RunSpec::from_scenario(scenario.clone()).describe_untested(self)
     }
 }

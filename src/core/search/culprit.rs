@@ -5,7 +5,7 @@
 //!
 //! A *lease* is the time that a queue waits for a response before it delivers the request again.
 
-use super::duplicate::{self, Origin};
+use super::duplicate::{self, DuplicateOrigin};
 use crate::model::fault::RequestDelivery;
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::{AgentId, Scenario, SimDuration};
@@ -13,24 +13,24 @@ use crate::trace::{OutcomeKind, Trace};
 
 /// A setting that led to a duplicate or a false report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Culprit {
+pub enum CulpritSetting {
     /// A queue's lease of this length expired.
-    Lease(SimDuration),
+    ExpiredLease(SimDuration),
     /// These two agents ran the same operation, or one's effect led to the other's false report.
-    Agents(AgentId, AgentId),
+    ConflictingAgents(AgentId, AgentId),
     /// This agent gives up before any response can arrive.
-    Timeout(AgentId),
+    TimeoutTooShort(AgentId),
 }
 
-impl Culprit {
+impl CulpritSetting {
     /// The setting behind the outcome `harm` of a simulated run. `None` if its faults or restarts explain it.
-    pub fn of(run: &Trace, harm: OutcomeKind) -> Option<Self> {
+    pub fn find(run: &Trace, harm: OutcomeKind) -> Option<Self> {
         let Some(first) = duplicate::all_in(run).into_iter().next() else { return Self::of_false_report(run, harm) };
         match first.origin {
-            Origin::Lease(lease) => Some(Self::Lease(lease)),
-            Origin::Workers(one, other) => Some(Self::Agents(one, other)),
-            Origin::Retry(agent) => Self::timeout_if_too_short(run.spec().settings(), agent),
-            Origin::Copy | Origin::Restart | Origin::Person => None,
+            DuplicateOrigin::ExpiredLease(lease) => Some(Self::ExpiredLease(lease)),
+            DuplicateOrigin::Workers(one, other) => Some(Self::ConflictingAgents(one, other)),
+            DuplicateOrigin::Retry(agent) => Self::timeout_if_too_short(run.spec().settings(), agent),
+            DuplicateOrigin::NetworkCopy | DuplicateOrigin::Restart | DuplicateOrigin::Person => None,
         }
     }
 
@@ -47,7 +47,7 @@ impl Culprit {
         if let Some(lease) = run.messages().find_map(|message| run.lease_of(message))
             && !ends_in(&without_leases(spec), harm)
         {
-            return Some(Self::Lease(lease));
+            return Some(Self::ExpiredLease(lease));
         }
 
         // Calls are numbered across all agents. Without the other agents, a fault on "call 2" would hit a different
@@ -58,26 +58,26 @@ impl Culprit {
         }
         // An effect without a task was in the ledger before the run.
         let others_effect = run.ledger().iter().find(|effect| effect.task.is_some() && effect.agent != agent)?;
-        Some(Self::Agents(others_effect.agent, agent))
+        Some(Self::ConflictingAgents(others_effect.agent, agent))
     }
 
     fn timeout_if_too_short(settings: &Scenario, agent: AgentId) -> Option<Self> {
-        if round_trip(settings) > timeout_of(settings, agent) { Some(Self::Timeout(agent)) } else { None }
+        if round_trip(settings) > timeout_of(settings, agent) { Some(Self::TimeoutTooShort(agent)) } else { None }
     }
 
     /// Whether the culprit exists only because of a circumstance, such as a slow service or a second worker.
     pub(super) fn comes_from_circumstance(self, spec: &RunSpec) -> bool {
         let without_circumstances = spec.base_scenario();
         match self {
-            Self::Lease(_) => false,
-            Self::Agents(one, other) => {
+            Self::ExpiredLease(_) => false,
+            Self::ConflictingAgents(one, other) => {
                 // An agent that a circumstance adds is numbered after those that the file states.
                 let stated_agents = 1 + without_circumstances.others.len();
                 one.max(other).index() >= stated_agents
             }
             // Take the timeout that the run really used. If a response would normally arrive within that time, a
             // circumstance must have slowed the response.
-            Self::Timeout(agent) => round_trip(without_circumstances) <= timeout_of(spec.settings(), agent),
+            Self::TimeoutTooShort(agent) => round_trip(without_circumstances) <= timeout_of(spec.settings(), agent),
         }
     }
 
@@ -85,9 +85,9 @@ impl Culprit {
     pub fn describe(self, spec: &RunSpec) -> String {
         let settings = spec.settings();
         match self {
-            Self::Lease(lease) => describe_lease(lease, settings.contract.processing),
-            Self::Agents(one, other) => describe_agents(settings, one, other),
-            Self::Timeout(agent) => {
+            Self::ExpiredLease(lease) => describe_lease(lease, settings.contract.processing),
+            Self::ConflictingAgents(one, other) => describe_agents(settings, one, other),
+            Self::TimeoutTooShort(agent) => {
                 let timeout = timeout_of(settings, agent).human();
                 format!("a response takes {}, but the client waits only {timeout}", round_trip(settings).human())
             }
@@ -128,7 +128,7 @@ fn ends_in(spec: &RunSpec, harm: OutcomeKind) -> bool {
 }
 
 fn without_leases(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| {
+    spec.edited(|parts| {
         for fault in &mut parts.base_scenario.fault.plan.calls {
             if let RequestDelivery::Leased { .. } = fault.request {
                 fault.request = RequestDelivery::default();
@@ -141,9 +141,9 @@ fn without_leases(spec: &RunSpec) -> RunSpec {
 fn without_other_agents(spec: &RunSpec, agent: AgentId) -> RunSpec {
     let (_task, strategy, _start) = spec.settings().agent_settings(agent.index());
     // Flattening writes the circumstances into the scenario, so that an agent which they add is removed too.
-    spec.flattened().with(|parts| {
+    spec.with_circumstances_inlined().edited(|parts| {
         parts.base_scenario.others.clear();
         parts.base_scenario.strategy = strategy.clone();
-        parts.set_key(spec.key_of(agent).clone());
+        parts.set_key_source(spec.key_source_of(agent).clone());
     })
 }

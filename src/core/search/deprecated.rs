@@ -8,7 +8,7 @@ pub mod risk;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::chances::ROUNDING;
+use super::chances::ROUNDING_TOLERANCE;
 use super::map::{Axis, KEYS, Map, PARAMETERS, Parameter, VERIFIES};
 use super::{Bounds, Chances, Exploration, FaultKind, Findings, Forbid, fix, instants, odds, table};
 use crate::model::by_name::Preset;
@@ -145,7 +145,7 @@ impl Chances {
         }
         self.by_kind[kind as usize] = probability;
         let sum = self.sum(kind.is_of_lookup());
-        if sum > 1.0 + ROUNDING {
+        if sum > 1.0 + ROUNDING_TOLERANCE {
             return Err(format!("{kind}: probabilities must sum to at most 1, found {sum}"));
         }
         Ok(())

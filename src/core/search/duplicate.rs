@@ -1,7 +1,7 @@
 //! Where each duplicate of a run came from, read from its ledger.
 //!
 //! For example, two workers each retry once, and all four requests take effect. The second worker's first effect has
-//! the origin [`Origin::Workers`], and each worker's second effect has the origin [`Origin::Retry`].
+//! the origin [`DuplicateOrigin::Workers`], and each worker's second effect has the origin [`DuplicateOrigin::Retry`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,18 +13,18 @@ use crate::trace::{EventKind, Message, Payload, Trace};
 /// An effect of an operation that already had one.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Duplicate {
-    pub(super) origin: Origin,
+    pub(super) origin: DuplicateOrigin,
     /// Whether the service stores keys, and had already applied this one.
     pub(super) key_was_already_applied: bool,
 }
 
 /// The reason why the service got an operation again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Origin {
+pub(super) enum DuplicateOrigin {
     /// The network copied a request.
-    Copy,
+    NetworkCopy,
     /// A queue delivered a request again, after waiting this long for a response.
-    Lease(SimDuration),
+    ExpiredLease(SimDuration),
     /// These two agents ran the same operation.
     Workers(AgentId, AgentId),
     /// The agent lost its state in a restart, or the model's whole turn ran again.
@@ -39,7 +39,7 @@ pub(super) enum Origin {
 struct NewStart {
     agent: AgentId,
     at: Time,
-    origin: Origin,
+    origin: DuplicateOrigin,
 }
 
 /// The duplicates of a simulated run, in the order of the ledger.
@@ -74,12 +74,12 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
 
         let origin = if !is_new_call {
             // One call has two effects, so it was delivered twice.
-            run.lease_of(request).map_or(Origin::Copy, Origin::Lease)
+            run.lease_of(request).map_or(DuplicateOrigin::NetworkCopy, DuplicateOrigin::ExpiredLease)
         } else if let Some(previous_request) = previous_request {
             origin_between(previous_request, request, &new_starts)
         } else {
             // This is the agent's first effect, so it repeats the work of another agent.
-            Origin::Workers(first_agent, effect.agent)
+            DuplicateOrigin::Workers(first_agent, effect.agent)
         };
         duplicates.push(Duplicate { origin, key_was_already_applied: stores_keys && !is_new_key });
     }
@@ -87,25 +87,25 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
 }
 
 /// Why one agent sent both requests: it started again between them, or else it retried. Either can be the earlier one.
-fn origin_between(one: &Message, other: &Message, new_starts: &[NewStart]) -> Origin {
+fn origin_between(one: &Message, other: &Message, new_starts: &[NewStart]) -> DuplicateOrigin {
     let earlier = one.sent_at.min(other.sent_at);
     let later = one.sent_at.max(other.sent_at);
     let between = new_starts.iter().find(|start| start.agent == one.agent && earlier < start.at && start.at <= later);
-    between.map_or(Origin::Retry(one.agent), |start| start.origin)
+    between.map_or(DuplicateOrigin::Retry(one.agent), |start| start.origin)
 }
 
 /// Each time that a person had the operation run again, or an agent resumed without its key or its progress.
 fn new_starts(run: &Trace) -> Vec<NewStart> {
-    let decisions = steps::all(run).iter().filter(|step| step.what == StepKind::RunsAgain);
+    let decisions = steps::all(run).iter().filter(|step| step.kind == StepKind::RunsAgain);
     let mut starts: Vec<NewStart> =
-        decisions.map(|step| NewStart { agent: step.agent, at: step.at, origin: Origin::Person }).collect();
+        decisions.map(|step| NewStart { agent: step.agent, at: step.at, origin: DuplicateOrigin::Person }).collect();
 
     for event in run.events() {
         let EventKind::HarnessResumed { key_kept, progress_kept } = event.what else { continue };
         // Only a `PerRun` key, which is random and held in memory, is replaced if it is lost.
-        let has_new_key = !key_kept && *run.spec().key_of(event.agent) == KeySource::PerRun;
+        let has_new_key = !key_kept && *run.spec().key_source_of(event.agent) == KeySource::PerRun;
         if has_new_key || !progress_kept {
-            starts.push(NewStart { agent: event.agent, at: event.at, origin: Origin::Restart });
+            starts.push(NewStart { agent: event.agent, at: event.at, origin: DuplicateOrigin::Restart });
         }
     }
     starts

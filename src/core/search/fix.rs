@@ -66,7 +66,7 @@ impl SweepResult {
     /// A sort key that puts the best baseline first, and then the fewest plans with a forbidden outcome.
     fn harm(&self) -> (Baseline, u64) {
         let Self { never_works: gave_up_with, does_nothing: lacks_effect, wrongs: forbidden_plans, .. } = *self;
-        let is_baseline_forbidden = self.shown_failure().is_some_and(|(plan, _)| plan.is_empty());
+        let is_baseline_forbidden = self.example_failure().is_some_and(|(plan, _)| plan.is_empty());
         if is_baseline_forbidden {
             return (Baseline::DoesHarmOrNothing, forbidden_plans);
         }
@@ -89,11 +89,11 @@ impl SweepResult {
 
     /// Whether the policy passes. An inconclusive sweep is not a pass.
     pub(crate) const fn passes(&self) -> bool {
-        self.shown_failure().is_none() && self.too_long == 0 && self.never_works.is_none()
+        self.example_failure().is_none() && self.too_long == 0 && self.never_works.is_none()
     }
 
     /// The plan that is shown to the user as an example of a forbidden outcome, with that outcome.
-    pub(crate) const fn shown_failure(&self) -> Option<&(FaultPlan, OutcomeKind)> {
+    pub(crate) const fn example_failure(&self) -> Option<&(FaultPlan, OutcomeKind)> {
         self.wrong.as_ref()
     }
 
@@ -153,9 +153,9 @@ pub static NEVER: AtomicBool = AtomicBool::new(false);
 
 /// How far a sweep goes.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Until {
+pub(crate) enum SweepUntil {
     /// Runs every plan.
-    End,
+    LastPlan,
     /// Stops at the first plan with a forbidden outcome.
     FirstFailure,
 }
@@ -167,7 +167,7 @@ pub fn sweep(
     is_forbidden: fn(OutcomeKind) -> bool,
     stop: &AtomicBool,
 ) -> SweepResult {
-    run_plans(&RunSpec::from_scenario(scenario.clone()), bounds, is_forbidden, Until::End, stop)
+    run_plans(&RunSpec::from_scenario(scenario.clone()), bounds, is_forbidden, SweepUntil::LastPlan, stop)
 }
 
 /// Like [`sweep`], for a [`RunSpec`].
@@ -175,7 +175,7 @@ pub(crate) fn run_plans(
     spec: &RunSpec,
     bounds: &Bounds,
     is_forbidden: fn(OutcomeKind) -> bool,
-    until: Until,
+    until: SweepUntil,
     stop: &AtomicBool,
 ) -> SweepResult {
     let equal_rank = |_: &FaultPlan, _| 0;
@@ -192,7 +192,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
     spec: &RunSpec,
     bounds: &Bounds,
     is_forbidden: fn(OutcomeKind) -> bool,
-    until: Until,
+    until: SweepUntil,
     should_stop: impl Fn() -> bool,
     rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
 ) -> SweepResult {
@@ -224,10 +224,10 @@ pub(super) fn run_ranked_plans<R: Ord>(
         swept.count_failing_plan();
 
         let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
-        if swept.shown_failure().is_none_or(|(shown, kind)| sort_key(plan, outcome) < sort_key(shown, *kind)) {
+        if swept.example_failure().is_none_or(|(shown, kind)| sort_key(plan, outcome) < sort_key(shown, *kind)) {
             swept.set_shown_failure(plan, outcome);
         }
-        if until == Until::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        if until == SweepUntil::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
     // A sweep can have several plans without faults, which differ only in the lengths of jittered backoffs. It is
@@ -287,10 +287,10 @@ pub(crate) fn passing_candidates(
     let passing_fixes = candidates(scenario).into_par_iter().filter_map(|strategy| {
         let candidate = RunSpec::from_scenario(Scenario { strategy: strategy.clone(), ..scenario.clone() });
         // One fault breaks most policies, so try that before the full search.
-        if !run_plans(&candidate, &one_fault, is_forbidden, Until::FirstFailure, stop).passes() {
+        if !run_plans(&candidate, &one_fault, is_forbidden, SweepUntil::FirstFailure, stop).passes() {
             return None;
         }
-        let swept = run_plans(&candidate, bounds, is_forbidden, Until::FirstFailure, stop);
+        let swept = run_plans(&candidate, bounds, is_forbidden, SweepUntil::FirstFailure, stop);
         swept.passes().then_some(Fix { strategy, swept })
     });
     passing_fixes.collect()

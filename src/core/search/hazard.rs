@@ -24,9 +24,9 @@ pub(super) enum Hazard {
     ResetResponse,
     LateResponse,
     /// A 500 before the effect.
-    ErrorBefore,
+    ErrorBeforeEffect,
     /// A 500 after the effect.
-    ErrorAfter,
+    ErrorAfterEffect,
     Unavailable,
     RateLimit,
     LostLookup,
@@ -35,7 +35,7 @@ pub(super) enum Hazard {
     ServiceCrash,
     Outage,
     /// A queue delivers the request again, because no response came in time.
-    Lease,
+    ExpiredLease,
 }
 
 impl Hazard {
@@ -50,8 +50,8 @@ impl Hazard {
             Self::LostResponse => FaultKind::ResponseLost,
             Self::ResetResponse => FaultKind::ResponseReset,
             Self::LateResponse => FaultKind::ResponseLate,
-            Self::ErrorBefore => FaultKind::ErrorBefore,
-            Self::ErrorAfter => FaultKind::ErrorAfter,
+            Self::ErrorBeforeEffect => FaultKind::ErrorBefore,
+            Self::ErrorAfterEffect => FaultKind::ErrorAfter,
             Self::Unavailable => FaultKind::Unavailable,
             Self::RateLimit => FaultKind::RateLimited,
             Self::LostLookup => FaultKind::LookupLost,
@@ -60,9 +60,9 @@ impl Hazard {
                 let refused = CallFault { request: RequestDelivery::Refused, ..CallFault::none(target) };
                 return Some(FaultPlan { calls: vec![refused], ..FaultPlan::default() });
             }
-            Self::OtherLookupFault | Self::ServiceCrash | Self::Outage | Self::Lease => return None,
+            Self::OtherLookupFault | Self::ServiceCrash | Self::Outage | Self::ExpiredLease => return None,
         };
-        Some(single_fault(kind, target, delay))
+        Some(single_fault_plan(kind, target, delay))
     }
 
     /// Its name under "Not tested".
@@ -76,8 +76,8 @@ impl Hazard {
             Self::LostResponse => "lost responses",
             Self::ResetResponse => "reset responses",
             Self::LateResponse => "late responses",
-            Self::ErrorBefore => "a 500 before the effect",
-            Self::ErrorAfter => "a 500 after the effect",
+            Self::ErrorBeforeEffect => "a 500 before the effect",
+            Self::ErrorAfterEffect => "a 500 after the effect",
             Self::Unavailable => "a 503",
             Self::RateLimit => "a 429",
             Self::LostLookup => "lost lookups",
@@ -85,7 +85,7 @@ impl Hazard {
             Self::OtherLookupFault => "other faults of lookups",
             Self::ServiceCrash => "crashes",
             Self::Outage => "outages",
-            Self::Lease => "expired leases",
+            Self::ExpiredLease => "expired leases",
         }
     }
 
@@ -111,13 +111,13 @@ impl Hazard {
                 MessageDelivery::Delayed(_) | MessageDelivery::Drawn { .. } => Some(Self::LateRequest),
             },
             RequestDelivery::Copied { .. } => Some(Self::Copy),
-            RequestDelivery::Leased { .. } => Some(Self::Lease),
+            RequestDelivery::Leased { .. } => Some(Self::ExpiredLease),
             RequestDelivery::Refused => Some(Self::RefusedConnection),
         };
         let service = match fault.service {
             ServiceOutcome::Works => None,
-            ServiceOutcome::ErrorBefore => Some(Self::ErrorBefore),
-            ServiceOutcome::ErrorAfter => Some(Self::ErrorAfter),
+            ServiceOutcome::ErrorBefore => Some(Self::ErrorBeforeEffect),
+            ServiceOutcome::ErrorAfter => Some(Self::ErrorAfterEffect),
             ServiceOutcome::Unavailable => Some(Self::Unavailable),
             ServiceOutcome::RateLimited { .. } => Some(Self::RateLimit),
             ServiceOutcome::Crash => Some(Self::ServiceCrash),
@@ -149,7 +149,7 @@ impl Hazard {
 }
 
 /// The plan with one fault on a call or a lookup. `delay` applies to a late message or a copy.
-pub(super) fn single_fault(kind: FaultKind, target: Call, delay: SimDuration) -> FaultPlan {
+pub(super) fn single_fault_plan(kind: FaultKind, target: Call, delay: SimDuration) -> FaultPlan {
     let late = MessageDelivery::Delayed(delay);
     if kind.is_of_lookup() {
         FaultPlan { lookups: vec![kind.of_lookup(target, late)], ..FaultPlan::default() }

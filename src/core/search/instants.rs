@@ -46,7 +46,7 @@ pub struct TimeRange {
 
 impl TimeRange {
     /// Both ends, or one if they are equal.
-    pub(super) fn ends(&self) -> impl Iterator<Item = Time> + use<> {
+    pub(super) fn endpoints(&self) -> impl Iterator<Item = Time> + use<> {
         [Some(self.first), (self.last > self.first).then_some(self.last)].into_iter().flatten()
     }
 }

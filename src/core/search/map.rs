@@ -250,7 +250,7 @@ impl Map {
             let column = index % columns;
             // For speed, copy the spec once for each row, and edit that copy for each cell.
             if index == first || column == 0 {
-                varied = spec.with(|parts| self.y.parameter.set(&mut parts.base_scenario, self.y.values[row]));
+                varied = spec.edited(|parts| self.y.parameter.set(&mut parts.base_scenario, self.y.values[row]));
                 row_backoff = varied.base_scenario().strategy.backoff;
             }
             varied.change_scenario(|scenario| {

@@ -234,7 +234,7 @@ struct Tree<'a> {
     simulator: Simulator,
     /// Splits the lengths of a delay into ranges with one order of events each.
     sweep: Sweep,
-    sums: Odds<Sum>,
+    sums: Odds<CompensatedSum>,
     last_run: Vec<Event>,
     problem: Option<TooManyEvents>,
     stop: &'a AtomicBool,
@@ -414,12 +414,12 @@ fn can_have_fault(target: Target, chances: &Chances) -> bool {
 
 /// A sum that keeps its rounding error, so that tiny weights are not lost (Neumaier 1974).
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Sum {
+pub(super) struct CompensatedSum {
     sum: f64,
     rounding_error: f64,
 }
 
-impl Sum {
+impl CompensatedSum {
     pub(super) fn add(&mut self, term: f64) {
         let sum = self.sum + term;
         self.rounding_error +=
@@ -432,7 +432,7 @@ impl Sum {
     }
 }
 
-impl Odds<Sum> {
+impl Odds<CompensatedSum> {
     #[expect(clippy::cast_precision_loss, reason = "times are below 2^53 ms")]
     fn add_run(&mut self, events: &[Event], participants: &Participants<'_>, weight: f64) {
         let tally = Tally::of(events);
@@ -453,8 +453,8 @@ impl Odds<Sum> {
 
     fn totals(&self) -> Odds {
         Odds {
-            kinds: self.kinds.map(Sum::value),
-            verdicts: self.verdicts.map(Sum::value),
+            kinds: self.kinds.map(CompensatedSum::value),
+            verdicts: self.verdicts.map(CompensatedSum::value),
             error: self.error.value(),
             reported_after_ms: self.reported_after_ms.value(),
             calls: self.calls.value(),

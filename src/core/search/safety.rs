@@ -30,7 +30,7 @@ use super::assumption::witness::JudgedRun;
 use super::assumption::{self, Assumption};
 use super::bounds::{Bounds, FaultKind, Forbid};
 use super::counterexample::Counterexample;
-use super::culprit::Culprit;
+use super::culprit::CulpritSetting;
 pub use super::extra::Trigger;
 use super::extra::exhaustion::{self, describe_abridged};
 use super::extra::ordinary::{self, OrdinaryCoverage};
@@ -54,7 +54,7 @@ pub struct Failure {
     /// The same run as a `RunSpec`, which can also hold a pinned key. `scenario` remains because it is released.
     spec: RunSpec,
     /// Whether the agent reports "completed" after one effect with the wrong arguments, such as another amount.
-    /// [`assumed::harm_of`] has a separate wording for that harm.
+    /// [`assumed::describe_harm`] has a separate wording for that harm.
     effect_has_wrong_arguments: bool,
 }
 
@@ -66,7 +66,7 @@ impl HasSpec for Failure {
 
 impl Failure {
     pub(super) fn new(trigger: Trigger, counterexample: Counterexample, base: &RunSpec) -> Self {
-        let spec = base.with(|parts| parts.base_scenario = counterexample.scenario(&parts.base_scenario));
+        let spec = base.edited(|parts| parts.base_scenario = counterexample.scenario(&parts.base_scenario));
         Self { trigger, scenario: spec.to_scenario(), counterexample, spec, effect_has_wrong_arguments: false }
     }
 
@@ -120,10 +120,10 @@ impl Failure {
     /// Describes the setting that has led to the harm, such as a short timeout. `None` if there is no such setting, or
     /// if the description of a fault or a circumstance already names it.
     fn describe_harmful_setting(&self) -> Option<String> {
-        let culprit = Culprit::of(&self.spec.simulate().ok()?, self.counterexample.kind)?;
+        let culprit = CulpritSetting::find(&self.spec.simulate().ok()?, self.counterexample.kind)?;
         // In one kind of fault, a message queue delivers a request again after a time limit, its *lease*. The
         // description of that fault already names the lease.
-        let is_described_as_fault = matches!(culprit, Culprit::Lease(_));
+        let is_described_as_fault = matches!(culprit, CulpritSetting::ExpiredLease(_));
         if is_described_as_fault || culprit.comes_from_circumstance(&self.spec) {
             return None;
         }
@@ -184,11 +184,11 @@ impl ExtraRun {
 impl ExtraRuns {
     /// Simulates the runs. There are none if `bounds` allows no fault, or leaves out one of [`FaultKind::USUAL`].
     pub fn new(scenario: &Scenario, bounds: &Bounds) -> Self {
-        Self::of(&RunSpec::from_scenario(scenario.clone()), bounds)
+        Self::of_spec(&RunSpec::from_scenario(scenario.clone()), bounds)
     }
 
     /// Like [`Self::new`], for a [`RunSpec`].
-    pub(crate) fn of(spec: &RunSpec, bounds: &Bounds) -> Self {
+    pub(crate) fn of_spec(spec: &RunSpec, bounds: &Bounds) -> Self {
         if bounds.has_extra_runs() {
             Self::simulate_all(spec, bounds)
         } else {
@@ -248,7 +248,7 @@ impl ExtraRuns {
         // There are many such runs, so only a few examples of each outcome are kept.
         let (examples, coverage) = ordinary::runs(spec, bounds);
         self.add(Trigger::OrdinaryEvent, examples);
-        self.is_partial |= coverage.is_partial;
+        self.is_partial |= coverage.has_skipped_runs;
         self.ordinary_coverage = coverage;
         self
     }
@@ -258,7 +258,7 @@ impl ExtraRuns {
     }
 
     /// Each trigger that was tried, with its worst outcome. The crashes of all agents count as one.
-    pub(crate) fn outcomes(&self) -> Vec<(Trigger, OutcomeKind)> {
+    pub(crate) fn worst_outcome_by_trigger(&self) -> Vec<(Trigger, OutcomeKind)> {
         let groups = self.runs.chunk_by(|one, next| one.trigger.is_same_kind(next.trigger));
         groups.filter_map(|runs| Some((runs[0].trigger, worst_of(runs.iter())?))).collect()
     }

@@ -18,7 +18,7 @@ use crate::sim::TooManyEvents;
 impl RunSpec {
     /// Prepares a search of every combination of faults within `bounds`, for an outcome in `forbid`.
     pub fn exploration(&self, bounds: Bounds, forbid: Vec<Forbid>) -> Exploration<'_> {
-        Exploration::of(self.clone(), self.participants(), bounds, forbid)
+        Exploration::of_spec(self.clone(), self.participants(), bounds, forbid)
     }
 
     /// Like [`Self::exploration`], but the network delivers no request twice.
@@ -38,8 +38,8 @@ impl RunSpec {
     }
 
     /// What `explore` leaves out, as a list such as "more faults, other crashes, reworded retries".
-    pub fn untested(&self, bounds: &Bounds) -> String {
-        coverage::untested(self, bounds, &ExtraRuns::of(self, bounds))
+    pub fn describe_untested(&self, bounds: &Bounds) -> String {
+        coverage::describe_untested(self, bounds, &ExtraRuns::of_spec(self, bounds))
     }
 
     /// The probability of each outcome. Combinations of faults that are less likely than `min_probability` are

@@ -53,8 +53,8 @@ pub(super) fn every_plan_while(
     mut visit: impl FnMut(&FaultPlan, &Tally, &[Event]) -> ControlFlow<()>,
 ) -> u64 {
     let never_cancelled = || false;
-    let mut walk = Walk::new(participants, bounds, &never_cancelled);
-    let mut stack = vec![Node::default()];
+    let mut walk = PlanWalk::new(participants, bounds, &never_cancelled);
+    let mut stack = vec![PlanNode::default()];
     let mut too_long = 0;
     while let Some((node, result)) = walk.visit_top_of(&mut stack) {
         match result {
@@ -64,7 +64,7 @@ pub(super) fn every_plan_while(
                     break;
                 }
             }
-            NodeResult::TooLong => too_long += 1,
+            NodeResult::OverLimit => too_long += 1,
             NodeResult::Undecided | NodeResult::Redundant => {}
         }
     }
@@ -80,7 +80,7 @@ pub(super) enum NodeResult {
     /// Removing one of the faults gives the same run.
     Redundant,
     /// The run has too many events, or too many delays to try.
-    TooLong,
+    OverLimit,
 }
 
 /// A late message or a pause has so many delays to try that only some of them became children.
@@ -88,7 +88,7 @@ struct TooManyDelays;
 
 /// A partial plan. The root is empty.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Node {
+pub(super) struct PlanNode {
     pub(super) plan: FaultPlan,
     /// Late messages whose delay is undecided. They stay in flight beyond the end of the run.
     undecided_delays: Vec<(Target, FaultKind)>,
@@ -97,7 +97,7 @@ pub(super) struct Node {
 }
 
 /// Simulates nodes and finds their children. The caller keeps the nodes that are still to be visited.
-pub(super) struct Walk<'a> {
+pub(super) struct PlanWalk<'a> {
     pub(super) participants: &'a Participants<'a>,
     bounds: &'a Bounds,
     simulator: Simulator,
@@ -111,7 +111,7 @@ pub(super) struct Walk<'a> {
     is_cancelled: &'a (dyn Fn() -> bool + Sync),
 }
 
-impl<'a> Walk<'a> {
+impl<'a> PlanWalk<'a> {
     pub(super) fn new(
         participants: &'a Participants<'a>,
         bounds: &'a Bounds,
@@ -129,7 +129,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Pops and simulates a node, then pushes its children with the first on top.
-    pub(super) fn visit_top_of(&mut self, stack: &mut Vec<Node>) -> Option<(Node, NodeResult)> {
+    pub(super) fn visit_top_of(&mut self, stack: &mut Vec<PlanNode>) -> Option<(PlanNode, NodeResult)> {
         let node = stack.pop()?;
         let first_child = stack.len();
         let result = self.visit(&node, stack);
@@ -138,11 +138,11 @@ impl<'a> Walk<'a> {
     }
 
     /// Simulates a node, and appends a child for each decision that can come next.
-    pub(super) fn visit(&mut self, node: &Node, children: &mut Vec<Node>) -> NodeResult {
+    pub(super) fn visit(&mut self, node: &PlanNode, children: &mut Vec<PlanNode>) -> NodeResult {
         self.node_events.clear();
         let seed = self.participants.scenario.seed;
         if self.simulator.run_under(self.participants, &node.plan, seed, &mut self.node_events).is_err() {
-            return NodeResult::TooLong;
+            return NodeResult::OverLimit;
         }
 
         // The length of a pause shifts every later event. While that length is undecided, faults and arrivals are
@@ -164,12 +164,12 @@ impl<'a> Walk<'a> {
 
         match arrivals.and(pause_lengths) {
             Ok(()) => result,
-            Err(TooManyDelays) => NodeResult::TooLong,
+            Err(TooManyDelays) => NodeResult::OverLimit,
         }
     }
 
     /// Whether the search should count the node's plan, which has just been simulated.
-    fn classify(&mut self, node: &Node, undecided_pause: Option<JitteredPause>) -> NodeResult {
+    fn classify(&mut self, node: &PlanNode, undecided_pause: Option<JitteredPause>) -> NodeResult {
         if undecided_pause.is_some() || node.has_unfinished_outage() || !node.undecided_delays.is_empty() {
             NodeResult::Undecided
         } else if self.every_fault_matters(&node.plan) {
@@ -180,7 +180,7 @@ impl<'a> Walk<'a> {
     }
 
     /// The first pause of the last run whose length is still random, if the bounds allow another pause to be decided.
-    fn next_pause_to_decide(&self, node: &Node) -> Option<JitteredPause> {
+    fn next_pause_to_decide(&self, node: &PlanNode) -> Option<JitteredPause> {
         let decided = node.plan.pauses.len();
         if decided < self.bounds.pauses as usize {
             self.simulator.jittered_pauses().get(decided).copied()
@@ -213,7 +213,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Adds a child for each fault on each message that is sent after the last decision and before event `end_index`.
-    fn branch_on_faults(&self, node: &Node, end_index: usize, children: &mut Vec<Node>) {
+    fn branch_on_faults(&self, node: &PlanNode, end_index: usize, children: &mut Vec<PlanNode>) {
         for target in node.frontier.later_targets(&self.node_events[..end_index]) {
             if target.has_fault_in(&node.plan) || target.number() > self.bounds.calls {
                 continue;
@@ -227,7 +227,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn add_children_with_fault(&self, node: &Node, target: Target, kind: FaultKind, children: &mut Vec<Node>) {
+    fn add_children_with_fault(&self, node: &PlanNode, target: Target, kind: FaultKind, children: &mut Vec<PlanNode>) {
         if !kind.is_late() {
             children.push(node.child_with_fault(target, kind, SimDuration::ZERO));
             return;
@@ -247,7 +247,7 @@ impl<'a> Walk<'a> {
     }
 }
 
-impl Node {
+impl PlanNode {
     fn child(&self, frontier: Frontier) -> Self {
         Self { plan: self.plan.clone(), undecided_delays: self.undecided_delays.clone(), frontier }
     }

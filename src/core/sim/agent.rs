@@ -25,7 +25,7 @@ pub(super) struct Agent {
     /// The start of the first attempt that it remembers.
     pub(super) first_attempt_at: Time,
     /// The end of the current attempt's backoff, once that has started.
-    pub(super) pauses_until: Option<Time>,
+    pub(super) backoff_ends_at: Option<Time>,
     /// The time of the transport's next resend.
     pub(super) resends_at: Time,
     /// Which key it has under the key policy `per-run`: 1 at first, and one more after each restart that loses the key.
@@ -43,7 +43,7 @@ pub(super) enum Phase {
     /// The transport is backing off before a resend.
     WaitingToResend,
     /// Backing off before its next lookup or attempt.
-    Pausing,
+    BackingOff,
     /// Waiting for the result of this lookup.
     LookingUp(MessageId),
     /// The record of its pinned key shows an attempt that is still in flight, so the agent waits for that result.
@@ -70,7 +70,7 @@ impl Agent {
 
     /// Enters a phase and sets its timer. A crash that comes sooner wakes the agent first.
     #[inline]
-    pub(super) fn wait(&mut self, phase: Phase, until: Time) {
+    pub(super) fn enter_phase(&mut self, phase: Phase, until: Time) {
         self.phase = phase;
         self.wakes_at = until.min(self.crashes_at);
     }

@@ -71,7 +71,7 @@ pub fn alternatives(trace: &Trace, message: MessageId) -> Result<Vec<Alternative
             return Ok(Alternative::current(trace, words));
         }
         let run =
-            trace.spec().with_fault(named_fault(plan)).trace_with(simulator).map_err(AlternativesError::TooMany)?;
+            trace.spec().with_fault(named_fault(plan)).simulate_with(simulator).map_err(AlternativesError::TooMany)?;
         Ok(Alternative::changed(trace, run, words))
     });
     let mut all = results.collect::<Result<Vec<Alternative>, AlternativesError>>()?;

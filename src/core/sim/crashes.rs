@@ -38,7 +38,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// The crash that the current agent is having, or resuming from.
     fn current_crash(&self) -> Option<&'a Crash> {
         if let Some(crash) = self.additional_crash(self.agent_id) {
-            let downtime = Time::ZERO + crash.at..=Time::ZERO + crash.ends_at();
+            let downtime = Time::ZERO + crash.at..=Time::ZERO + crash.restarts_at();
             if downtime.contains(&self.now) {
                 return Some(crash);
             }
@@ -48,7 +48,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// The time of the current agent's next crash, or [`Agent::NEVER`].
     #[cold]
-    pub(super) fn next_crash(&self) -> Time {
+    pub(super) fn next_crash_time(&self) -> Time {
         self.next_crash_that(|_| true)
     }
 
@@ -74,16 +74,16 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// Undoes `skip_harmless_crashes` for an agent that has work again, so that every planned crash counts.
     pub(super) fn reschedule_crashes(&mut self) {
-        // `next_crash` finds only later crashes. `min` keeps a crash that is due at this very instant.
-        self.agent.crashes_at = self.agent.crashes_at.min(self.next_crash());
+        // `next_crash_time` finds only later crashes. `min` keeps a crash that is due at this very instant.
+        self.agent.crashes_at = self.agent.crashes_at.min(self.next_crash_time());
     }
 
     #[cold]
     pub(super) fn crash_harness(&mut self) {
         let Some(crash) = self.current_crash() else { return };
         let until = self.now + crash.resume_after;
-        self.agent.crashes_at = self.next_crash();
-        self.agent.wait(Phase::Down, until);
+        self.agent.crashes_at = self.next_crash_time();
+        self.agent.enter_phase(Phase::Down, until);
         // A crash ends the agent's *invocation*, its current execution of the tool. Only a run with rules tracks that.
         if self.rules.is_some() {
             self.end_invocation_and_log(StepKind::Restarts);

@@ -54,7 +54,7 @@ impl<R: Recorder> Run<'_, R> {
             // The transport may not resend, so its timeout ends the attempt.
             Phase::Attempting(_) => self.time_out(),
             Phase::WaitingToResend => self.send_again(),
-            Phase::Pausing => self.verify_or_retry(),
+            Phase::BackingOff => self.verify_or_retry(),
             Phase::LookingUp(lookup) => {
                 self.log_event(self.agent_id, EventKind::LookupTimedOut { lookup });
                 self.on_unverified();
@@ -122,7 +122,7 @@ impl<R: Recorder> Run<'_, R> {
         agent.resend_count = 0;
         agent.attempt_started_at = now;
         // Forget the previous attempt's waits, which `resume_with` would continue after a crash.
-        agent.pauses_until = None;
+        agent.backoff_ends_at = None;
         agent.resends_at = Time::ZERO;
 
         let ends_at = self.attempt_ends_at();
@@ -145,7 +145,7 @@ impl<R: Recorder> Run<'_, R> {
             None => ends_at,
             Some(transport) => ends_at.min(self.now + transport.timeout),
         };
-        self.agent.wait(Phase::Attempting(call), deadline);
+        self.agent.enter_phase(Phase::Attempting(call), deadline);
 
         let sent = SentCall { attempt: self.agent.attempt, call, key, args: self.agent.args, fault_index };
         self.state.calls.push(sent);
@@ -250,8 +250,8 @@ impl<R: Recorder> Run<'_, R> {
 
     #[inline]
     fn pause_until(&mut self, until: Time) {
-        self.agent.pauses_until = Some(until);
-        self.agent.wait(Phase::Pausing, until);
+        self.agent.backoff_ends_at = Some(until);
+        self.agent.enter_phase(Phase::BackingOff, until);
         self.log_event(self.agent_id, EventKind::Paused { until });
     }
 
@@ -274,7 +274,7 @@ impl<R: Recorder> Run<'_, R> {
         let has_lookup = self.scenario.contract.reads.path != ReadPath::None;
         if has_lookup && let Some(query) = query {
             let lookup = self.send_lookup(self.agent_id, attempt, query);
-            self.agent.wait(Phase::LookingUp(lookup), self.now + self.agent_spec.strategy.timeout);
+            self.agent.enter_phase(Phase::LookingUp(lookup), self.now + self.agent_spec.strategy.timeout);
         } else {
             self.log_event(self.agent_id, EventKind::NothingToRead { attempt });
             self.on_unverified();
@@ -344,7 +344,7 @@ impl<R: Recorder> Run<'_, R> {
             // A later crash is harmless if the agent will still remember that it has finished.
             self.skip_harmless_crashes();
         }
-        self.agent.wait(Phase::Reported, starts_again_at);
+        self.agent.enter_phase(Phase::Reported, starts_again_at);
         if self.agent.is_inactive() {
             self.active_agents -= 1;
         }
@@ -421,7 +421,7 @@ impl<R: Recorder> Run<'_, R> {
         }
 
         // Waits that were pending before the crash still apply.
-        let until = match self.agent.pauses_until {
+        let until = match self.agent.backoff_ends_at {
             Some(end_of_backoff) => end_of_backoff,
             // The crash came during an attempt, perhaps while the transport was waiting to resend.
             None => self.end_of_pause(self.now.max(self.agent.resends_at)),

@@ -16,7 +16,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::queue::SentCall;
-use super::store::{LedgerRow, Store};
+use super::store::{LedgerRow, ServiceStore};
 use super::{Run, Simulator};
 use crate::model::contract::PriorCharge;
 use crate::model::task::Args;
@@ -39,13 +39,13 @@ mod upstream;
 
 pub use deprecated::aliases::*;
 pub use faults::FaultSchedule;
-use faults::Faults;
+use faults::LiveFaults;
 pub use intents::CONFIRMATION;
 use interner::Interner;
 pub use interner::{Newest, Query};
 use journal::Journal;
 pub use journal::{Charge, Entry};
-use tasks::TaskName;
+use tasks::TaskIdentity;
 pub use upstream::UpstreamOutcome;
 
 /// The maximum number of requests and lookups in a run.
@@ -171,7 +171,7 @@ struct ChargeRef<'a> {
 #[derive(Debug)]
 pub struct Live {
     scenario: Scenario,
-    faults: Faults,
+    faults: LiveFaults,
     /// The simulator's state between steps: the queue, the service's store, and the calls and lookups so far.
     state: Simulator,
     now: Time,
@@ -188,7 +188,7 @@ pub struct Live {
     open_lookups: BTreeMap<MessageId, OpenLookup>,
     faulted_calls: BTreeSet<u32>,
     /// Which calls belong to which task.
-    grouping: tasks::Grouping,
+    grouping: tasks::TaskGrouping,
     outgoing: VecDeque<Outgoing>,
 
     // The mock service.
@@ -212,10 +212,10 @@ impl Live {
         let mut trace = Trace::new(std::sync::Arc::new(scenario.clone()));
         // Start by assuming that the run can observe everything: the ledger, the contract and the client's report.
         trace.observe(Observed::whole(Text::new("an external client")));
-        let faults = Faults::new(&scenario, fault_schedule);
+        let faults = LiveFaults::new(&scenario, fault_schedule);
         let mut live = Self {
             faults,
-            state: Simulator { store: Store::indexed_by_key(), ..Simulator::default() },
+            state: Simulator { store: ServiceStore::indexed_by_key(), ..Simulator::default() },
             interner: Interner::new(scenario.task.effect().clone()),
             journal: Journal::new(trace, events_kept),
             attempts: [0; Scenario::AGENTS_MAX],
@@ -225,7 +225,7 @@ impl Live {
             upstream: None,
             upstream_charges: BTreeMap::new(),
             heuristics: deprecated::Heuristics::default(),
-            grouping: tasks::Grouping::default(),
+            grouping: tasks::TaskGrouping::default(),
             faulted_calls: BTreeSet::new(),
             closed_intents: BTreeMap::new(),
             resources: overwrites::Resources::default(),
@@ -251,7 +251,7 @@ impl Live {
             let PriorCharge(args) = &self.scenario.contract.ledger[n];
             // Charges that a lookup cannot tell apart share this number, such as two charges of $49.00 to `acme`.
             let look_alike_class = Some(self.interner.intern_look_alike(args));
-            let charge = self.state.store.commit(LedgerRow { look_alike_class, at: None, key: None });
+            let charge = self.state.store.commit(LedgerRow { look_alike_class, committed_at: None, key: None });
             let existed_before_run = EventKind::Stood { charge };
             self.log_event(AgentId(0), existed_before_run);
         }

@@ -1,6 +1,6 @@
 //! The simulated network. A message's delivery is decided when it is sent.
 //!
-//! For example, a request that is sent at 00:00 with a latency of 2 s queues `Scheduled::Request` for 00:02.
+//! For example, a request that is sent at 00:00 with a latency of 2 s queues `ScheduledAction::Request` for 00:02.
 //! The event loop then passes that to `dispatch`. A lost message is recorded as sent, but nothing is queued for it.
 //!
 //! A *call* is one request of a client, numbered from 1. Three types describe how a message travels:
@@ -12,7 +12,7 @@
 //! - A `Delivery` is the result for a message that has been sent, such as "arrives at 01:30".
 
 use super::Run;
-use super::queue::{LookupQuery, LookupResult, Scheduled, ScheduledEvent, SentCall};
+use super::queue::{LookupQuery, LookupResult, ScheduledAction, ScheduledEvent, SentCall};
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{MessageDelivery, RequestDelivery};
 use crate::model::{AgentId, SimDuration};
@@ -26,21 +26,27 @@ impl<R: Recorder> Run<'_, R> {
         match what {
             // The service looks at a request when it arrives, when an earlier request with its key has ended, and when
             // its own processing ends. One arm handles all three, so that `serve` is inlined only once.
-            Scheduled::Request(call) | Scheduled::HoldEnds(call) | Scheduled::ProcessingEnds(call) => {
-                if let Scheduled::Request(_) = what {
+            ScheduledAction::Request(call)
+            | ScheduledAction::KeyWaitEnds(call)
+            | ScheduledAction::ProcessingEnds(call) => {
+                if let ScheduledAction::Request(_) = what {
                     self.log_event(agent, EventKind::Arrived(message));
                 }
-                let has_finished_processing = matches!(what, Scheduled::ProcessingEnds(_));
+                let has_finished_processing = matches!(what, ScheduledAction::ProcessingEnds(_));
                 self.serve(agent, message, call, has_finished_processing);
             }
-            Scheduled::Response { call, answer } => {
+            ScheduledAction::Response { call, answer } => {
                 self.acknowledge(call, answer);
                 self.on_response(message, call, answer);
             }
-            Scheduled::Lookup(number) => self.serve_lookup(agent, message, number),
-            Scheduled::LookupResult { to: in_reply_to, result } => self.on_lookup_result(message, in_reply_to, result),
-            Scheduled::LeaseEnds { call, deliveries_left } => self.deliver_again(agent, message, call, deliveries_left),
-            Scheduled::PersonLooks => self.let_person_decide(),
+            ScheduledAction::Lookup(number) => self.serve_lookup(agent, message, number),
+            ScheduledAction::LookupResult { to: in_reply_to, result } => {
+                self.on_lookup_result(message, in_reply_to, result);
+            }
+            ScheduledAction::LeaseEnds { call, deliveries_left } => {
+                self.deliver_again(agent, message, call, deliveries_left);
+            }
+            ScheduledAction::PersonChecksLedger => self.let_person_decide(),
         }
     }
 
@@ -51,7 +57,7 @@ impl<R: Recorder> Run<'_, R> {
 
     #[expect(clippy::inline_always, reason = "events that a recorder ignores are optimised away: twice as fast")]
     #[inline(always)]
-    fn send(&mut self, agent: AgentId, payload: Payload, delivery: Delivery, on_arrival: Scheduled) -> MessageId {
+    fn send(&mut self, agent: AgentId, payload: Payload, delivery: Delivery, on_arrival: ScheduledAction) -> MessageId {
         let id = MessageId::from_index(self.message_count);
         self.message_count += 1;
         if let Delivery::Arrives(at) = delivery {
@@ -72,7 +78,7 @@ impl<R: Recorder> Run<'_, R> {
         let SentCall { attempt, call, key, args, .. } = sent;
         let request = Payload::Request { attempt, call, copy_of: None, key, args };
         let delivery = self.delivery(planned, Stream::Request, call);
-        self.send(agent, request, delivery, Scheduled::Request(call));
+        self.send(agent, request, delivery, ScheduledAction::Request(call));
     }
 
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
@@ -86,7 +92,7 @@ impl<R: Recorder> Run<'_, R> {
         }
         let delivery = self.delivery(planned, Stream::Response, in_reply_to.number());
         let payload = Payload::Response { to: in_reply_to, attempt, call, answer };
-        self.send(agent, payload, delivery, Scheduled::Response { call, answer });
+        self.send(agent, payload, delivery, ScheduledAction::Response { call, answer });
     }
 
     pub(super) fn send_lookup(&mut self, agent: AgentId, attempt: u32, query: LookupQuery) -> MessageId {
@@ -95,12 +101,12 @@ impl<R: Recorder> Run<'_, R> {
         let planned = self.faults.lookup(number).map_or(MessageDelivery::Delivered, |fault| fault.request);
         let is_reset = planned == MessageDelivery::Reset;
         let delivery = if is_reset { Delivery::Lost } else { self.delivery(planned, Stream::Lookup, number) };
-        let lookup = self.send(agent, Payload::Lookup { attempt, number }, delivery, Scheduled::Lookup(number));
+        let lookup = self.send(agent, Payload::Lookup { attempt, number }, delivery, ScheduledAction::Lookup(number));
 
         // After a reset, the service never sees the lookup, and the client gets an error.
         if is_reset {
             let delivery = Delivery::Arrives(self.now + self.scenario.network.latency);
-            let what = Scheduled::LookupResult { to: lookup, result: LookupResult::Failed };
+            let what = ScheduledAction::LookupResult { to: lookup, result: LookupResult::Failed };
             self.send(agent, Payload::LookupFailed { to: lookup }, delivery, what);
         }
         lookup
@@ -127,7 +133,7 @@ impl<R: Recorder> Run<'_, R> {
             LookupResult::Saw(found) => Payload::Finding { to: in_reply_to, found, more: false },
             LookupResult::Failed => Payload::LookupFailed { to: in_reply_to },
         };
-        self.send(agent, payload, delivery, Scheduled::LookupResult { to: in_reply_to, result });
+        self.send(agent, payload, delivery, ScheduledAction::LookupResult { to: in_reply_to, result });
     }
 
     /// The delivery of a response: as `planned`, unless the circumstance `no-responses` loses them all.
@@ -171,7 +177,7 @@ impl<R: Recorder> Run<'_, R> {
             RequestDelivery::Once(_) | RequestDelivery::Refused => Delivery::Lost,
             RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. } => Delivery::Arrives(on_time),
         };
-        let original = self.send(agent, request(None), first_delivery, Scheduled::Request(call));
+        let original = self.send(agent, request(None), first_delivery, ScheduledAction::Request(call));
 
         match planned {
             RequestDelivery::Copied { copies, apart } => {
@@ -179,11 +185,11 @@ impl<R: Recorder> Run<'_, R> {
                 for _ in 1..copies.get() {
                     delay = delay + apart;
                     let delivery = Delivery::Arrives(on_time + delay);
-                    self.send(agent, request(Some(original)), delivery, Scheduled::Request(call));
+                    self.send(agent, request(Some(original)), delivery, ScheduledAction::Request(call));
                 }
             }
             RequestDelivery::Leased { lease, deliveries } => {
-                let what = Scheduled::LeaseEnds { call, deliveries_left: deliveries.get() - 1 };
+                let what = ScheduledAction::LeaseEnds { call, deliveries_left: deliveries.get() - 1 };
                 self.state.queue.push(ScheduledEvent { at: on_time + lease, agent, message: original, what });
             }
             RequestDelivery::Once(_) => self.send_connection_error(agent, original, call, ConnectionError::Reset),
@@ -210,13 +216,13 @@ impl<R: Recorder> Run<'_, R> {
         let SentCall { attempt, call, key, args, fault_index } = self.sent_call(call);
         let arrives = self.now + self.scenario.network.latency;
         let copy = Payload::Request { attempt, call, copy_of: Some(original), key, args };
-        self.send(agent, copy, Delivery::Arrives(arrives), Scheduled::Request(call));
+        self.send(agent, copy, Delivery::Arrives(arrives), ScheduledAction::Request(call));
 
         if let Some(fault) = self.faults.call_at_index(fault_index)
             && let RequestDelivery::Leased { lease, .. } = fault.request
             && deliveries_left > 1
         {
-            let what = Scheduled::LeaseEnds { call, deliveries_left: deliveries_left - 1 };
+            let what = ScheduledAction::LeaseEnds { call, deliveries_left: deliveries_left - 1 };
             self.state.queue.push(ScheduledEvent { at: arrives + lease, agent, message: original, what });
         }
     }
@@ -233,7 +239,7 @@ impl<R: Recorder> Run<'_, R> {
         };
         let answer = Response::Broken { refused: error == ConnectionError::Refused };
         let payload = Payload::Response { to: in_reply_to, attempt, call, answer };
-        self.send(agent, payload, Delivery::Arrives(arrives), Scheduled::Response { call, answer });
+        self.send(agent, payload, Delivery::Arrives(arrives), ScheduledAction::Response { call, answer });
     }
 }
 

@@ -8,7 +8,7 @@
 
 use super::Run;
 use super::agent::Phase;
-use super::queue::{Scheduled, ScheduledEvent};
+use super::queue::{ScheduledAction, ScheduledEvent};
 use super::record::Resolution;
 use crate::trace::steps::StepKind;
 use crate::trace::{MessageId, Recorder};
@@ -19,22 +19,22 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn ask_person(&mut self) {
         // `rules` holds the run's circumstances, if it has any. Only the circumstance `person-decides` adds a person.
         let Some(rules) = self.rules else { return };
-        let Some(wait) = rules.person_waits else { return };
+        let Some(wait) = rules.person_wait_time else { return };
         // Only a pinned key has a record to resolve.
-        if rules.for_agent(self.agent_id).key.pin().is_none() {
+        if rules.for_agent(self.agent_id).key_source.pin_options().is_none() {
             return;
         }
 
         // The harness also reports unknown if it refuses a retry with another amount. The simulated person is not asked
         // then, because neither "completed" nor "failed" says which amount is right.
         let last_step = self.state.rules_state.harness_steps.last();
-        if last_step.is_some_and(|step| matches!(step.what, StepKind::BlocksChangedCall(_))) {
+        if last_step.is_some_and(|step| matches!(step.kind, StepKind::BlocksChangedCall(_))) {
             return;
         }
 
         // A person is asked only once about each operation.
         let now = self.now;
-        let operation = self.operation();
+        let operation = self.operation_mut();
         if operation.version_seen_by_person.is_some() {
             return;
         }
@@ -49,14 +49,19 @@ impl<R: Recorder> Run<'_, R> {
         self.active_agents += 1;
         // Every queued event needs a message id, but this one does not use it.
         let message = MessageId::from_index(0);
-        self.state.queue.push(ScheduledEvent { at, agent: self.agent_id, message, what: Scheduled::PersonLooks });
+        self.state.queue.push(ScheduledEvent {
+            at,
+            agent: self.agent_id,
+            message,
+            what: ScheduledAction::PersonChecksLedger,
+        });
     }
 
     #[cold]
     pub(super) fn let_person_decide(&mut self) {
         self.active_agents -= 1;
         let now = self.now;
-        let operation = self.operation();
+        let operation = self.operation_mut();
         let effect = operation.first_effect;
         let (Some(record), Some(version_seen)) = (&mut operation.record, operation.version_seen_by_person) else {
             return;
@@ -86,6 +91,6 @@ impl<R: Recorder> Run<'_, R> {
         self.agent.forget_attempts();
         // The report cancelled any planned crash that could not affect a finished agent. The agent now has work again.
         self.reschedule_crashes();
-        self.agent.wait(Phase::Starting, self.now);
+        self.agent.enter_phase(Phase::Starting, self.now);
     }
 }

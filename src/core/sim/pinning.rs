@@ -1,6 +1,6 @@
 //! A harness with a pinned key.
 //!
-//! The strategy decides whether and when to try again. The [`Record`] decides whether that attempt is sent, and with
+//! The strategy decides whether and when to try again. The [`OperationRecord`] decides whether that attempt is sent, and with
 //! which key and arguments.
 //!
 //! For example, attempt 1 saves a key and the arguments in the record, and times out. The model rewords the arguments
@@ -15,16 +15,16 @@ mod results;
 
 use super::Run;
 use super::agent::Phase;
-use super::record::{Invocation, PendingAttempt, Record, RecordDecision, wait_before_resend};
+use super::record::{Invocation, OperationRecord, PendingAttempt, RecordDecision, wait_before_resend};
 use crate::model::ArgsId;
-use crate::model::spec::Pin;
+use crate::model::spec::PinOptions;
 use crate::trace::steps::{RecordState, StepKind};
 use crate::trace::{EventKind, Key, Recorder, Report};
 
 impl<'a, R: Recorder> Run<'a, R> {
     /// The options of the current agent's pinned key. `None` if it does not pin its key.
-    fn pin_options(&self) -> Option<&'a Pin> {
-        self.rules?.for_agent(self.agent_id).key.pin()
+    fn pin_options(&self) -> Option<&'a PinOptions> {
+        self.rules?.for_agent(self.agent_id).key_source.pin_options()
     }
 
     /// Asks the record whether the next attempt may be sent, and acts on the answer.
@@ -36,11 +36,11 @@ impl<'a, R: Recorder> Run<'a, R> {
         let wait_before_resend = wait_before_resend(self.agent_spec.strategy.timeout);
         let new_args = rules.args(self.agent.args);
         // A write is the same if its material arguments, such as the amount, are unchanged.
-        let is_same_write = |saved: ArgsId| pin.changed_argument(rules.args(saved), new_args).is_none();
+        let is_same_write = |saved: ArgsId| pin.changed_material_argument(rules.args(saved), new_args).is_none();
 
         let invocation = self.invocation().unwrap_or(Invocation::starting_at(now));
         let record = self.load_or_create_record(invocation, is_same_write);
-        let Record { key, args: saved_args, state, .. } = *record;
+        let OperationRecord { key, args: saved_args, state, .. } = *record;
 
         // A charge of $99 cannot be a retry of a charge of $49, so a person has to decide.
         if !is_same_write(saved_args) {
@@ -51,9 +51,9 @@ impl<'a, R: Recorder> Run<'a, R> {
         match record.decide(invocation, pin.key_lifetime, wait_before_resend, now) {
             RecordDecision::Send => self.send_saved_request(pin, key, saved_args),
             // An earlier attempt is still in flight, and its result may settle the operation.
-            RecordDecision::Wait(until) => {
+            RecordDecision::WaitUntil(until) => {
                 self.log_step(StepKind::Waits(until));
-                self.agent.wait(Phase::WaitingForRecord, until);
+                self.agent.enter_phase(Phase::WaitingForRecord, until);
             }
             RecordDecision::ReturnStoredResult if state == RecordState::Completed => {
                 self.log_step(StepKind::ReturnsStoredResult(state));
@@ -77,8 +77,12 @@ impl<'a, R: Recorder> Run<'a, R> {
     /// Suppose that the service has rejected the request. A retry must report that failure, but a restarted agent may
     /// try again with a new key. `needs_new_key` tells the two cases apart by `invocation.known_key`: a retry knows the
     /// record's key, and a restarted agent knows no key.
-    fn load_or_create_record(&mut self, invocation: Invocation, is_same_write: impl Fn(ArgsId) -> bool) -> &Record {
-        let record = match self.operation().record.take() {
+    fn load_or_create_record(
+        &mut self,
+        invocation: Invocation,
+        is_same_write: impl Fn(ArgsId) -> bool,
+    ) -> &OperationRecord {
+        let record = match self.operation_mut().record.take() {
             None => self.pin_new_key(self.first_key()),
             // Under the old key, the service might only replay its rejection, or refuse corrected arguments.
             Some(old) if old.needs_new_key(invocation, is_same_write(old.args)) => self.pin_new_key(self.unused_key()),
@@ -86,7 +90,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         };
 
         *self.invocation_mut() = Some(Invocation { known_key: Some(record.key), ..invocation });
-        self.operation().record.insert(record)
+        self.operation_mut().record.insert(record)
     }
 
     /// The key for an operation that has no record yet.
@@ -104,20 +108,20 @@ impl<'a, R: Recorder> Run<'a, R> {
         Key::Attempt(self.agent_id, self.agent.attempt + 1)
     }
 
-    fn pin_new_key(&mut self, key: Key) -> Record {
+    fn pin_new_key(&mut self, key: Key) -> OperationRecord {
         self.log_step(StepKind::Saves(key));
-        Record::new(key, self.agent.args)
+        OperationRecord::new(key, self.agent.args)
     }
 
-    fn send_saved_request(&mut self, pin: &Pin, key: Key, args: ArgsId) {
+    fn send_saved_request(&mut self, pin: &PinOptions, key: Key, args: ArgsId) {
         let attempt = PendingAttempt {
             agent: self.agent_id,
             number: self.agent.attempt + 1,
             started_at: self.now,
             in_flight_until: self.now + self.agent_spec.strategy.timeout,
         };
-        if let Some(record) = &mut self.operation().record {
-            record.begin(attempt);
+        if let Some(record) = &mut self.operation_mut().record {
+            record.begin_attempt(attempt);
         }
         self.log_step(StepKind::Sends(key, args));
 
@@ -135,7 +139,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         for (agent, spec) in self.state.agents.iter_mut().zip(self.participants.agents()) {
             if agent.phase == Phase::WaitingForRecord && spec.task == task {
                 // A wait that ends now wakes the agent.
-                agent.wait(Phase::WaitingForRecord, self.now);
+                agent.enter_phase(Phase::WaitingForRecord, self.now);
             }
         }
         // Every agent but the current one is *parked*. The event loop caches their earliest timer, so refresh that.

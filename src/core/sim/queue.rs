@@ -13,13 +13,13 @@ pub(super) struct ScheduledEvent {
     pub(super) agent: AgentId,
     /// The message that arrives or is being processed.
     pub(super) message: MessageId,
-    pub(super) what: Scheduled,
+    pub(super) what: ScheduledAction,
 }
 
 /// A scheduled action. Calls and lookups are identified by number. `repr(u8)` keeps the tag cheap to read at each step.
 #[derive(Clone, Copy, Debug)]
 #[repr(u8)]
-pub(super) enum Scheduled {
+pub(super) enum ScheduledAction {
     /// The request of this call reaches the service.
     Request(u32),
     /// This lookup reaches the service.
@@ -33,13 +33,13 @@ pub(super) enum Scheduled {
         result: LookupResult,
     },
     /// The service re-examines a request that had to wait for an earlier one with the same key.
-    HoldEnds(u32),
+    KeyWaitEnds(u32),
     /// The service finishes processing a request.
     ProcessingEnds(u32),
     /// A request's lease expires.
     LeaseEnds { call: u32, deliveries_left: u32 },
     /// A person reads the ledger, and decides about the agent's operation.
-    PersonLooks,
+    PersonChecksLedger,
 }
 
 /// A request as its client sent it. All copies of the request share this.
@@ -80,14 +80,14 @@ pub(super) enum LookupQuery {
 ///
 /// The queue is short, so a sorted list is faster than a heap. The earliest event is last.
 #[derive(Debug, Default)]
-pub(super) struct Queue {
+pub(super) struct EventQueue {
     latest_first: Vec<ScheduledEvent>,
 }
 
 impl ScheduledEvent {
     /// Whether this is internal to the service rather than a message.
     pub(super) const fn is_service_work(&self) -> bool {
-        matches!(self.what, Scheduled::HoldEnds(_) | Scheduled::ProcessingEnds(_))
+        matches!(self.what, ScheduledAction::KeyWaitEnds(_) | ScheduledAction::ProcessingEnds(_))
     }
 
     /// The sort key. At the same instant, work finishes first, then messages arrive, then lookups read and leases
@@ -95,20 +95,20 @@ impl ScheduledEvent {
     #[inline]
     const fn rank(&self) -> u64 {
         let order_in_instant = match self.what {
-            Scheduled::ProcessingEnds(_) => 0,
+            ScheduledAction::ProcessingEnds(_) => 0,
             // A held request must see the result of the work that it waited for, so it counts as a new arrival.
-            Scheduled::Request(_)
-            | Scheduled::HoldEnds(_)
-            | Scheduled::Response { .. }
-            | Scheduled::LookupResult { .. } => 1,
-            Scheduled::Lookup(_) | Scheduled::LeaseEnds { .. } | Scheduled::PersonLooks => 2,
+            ScheduledAction::Request(_)
+            | ScheduledAction::KeyWaitEnds(_)
+            | ScheduledAction::Response { .. }
+            | ScheduledAction::LookupResult { .. } => 1,
+            ScheduledAction::Lookup(_) | ScheduledAction::LeaseEnds { .. } | ScheduledAction::PersonChecksLedger => 2,
         };
         // The order is below 4, so it fits in the two lowest bits.
         self.at.as_ms() << 2 | order_in_instant
     }
 }
 
-impl Queue {
+impl EventQueue {
     pub(super) fn clear(&mut self) {
         self.latest_first.clear();
     }
@@ -125,21 +125,24 @@ impl Queue {
     pub(super) fn has_event_for_call(&self, call: u32) -> bool {
         self.latest_first.iter().any(|event| match event.what {
             // An expiring lease counts, because it redelivers the request.
-            Scheduled::Request(number)
-            | Scheduled::HoldEnds(number)
-            | Scheduled::ProcessingEnds(number)
-            | Scheduled::Response { call: number, .. }
-            | Scheduled::LeaseEnds { call: number, .. } => number == call,
-            Scheduled::Lookup(_) | Scheduled::LookupResult { .. } | Scheduled::PersonLooks => false,
+            ScheduledAction::Request(number)
+            | ScheduledAction::KeyWaitEnds(number)
+            | ScheduledAction::ProcessingEnds(number)
+            | ScheduledAction::Response { call: number, .. }
+            | ScheduledAction::LeaseEnds { call: number, .. } => number == call,
+            ScheduledAction::Lookup(_) | ScheduledAction::LookupResult { .. } | ScheduledAction::PersonChecksLedger => {
+                false
+            }
         })
     }
 
     /// At the end of a run, keeps only the service's internal work. Returns the number of in-flight messages dropped.
     #[cold]
     pub(super) fn drop_messages(&mut self) -> u32 {
-        // `PersonLooks` cannot be queued now, because a run does not end before its person has decided.
-        let is_message =
-            |event: &&ScheduledEvent| !event.is_service_work() && !matches!(event.what, Scheduled::LeaseEnds { .. });
+        // `PersonChecksLedger` cannot be queued now, because a run does not end before its person has decided.
+        let is_message = |event: &&ScheduledEvent| {
+            !event.is_service_work() && !matches!(event.what, ScheduledAction::LeaseEnds { .. })
+        };
         let messages = self.latest_first.iter().filter(is_message).count();
         self.latest_first.retain(ScheduledEvent::is_service_work);
         u32::try_from(messages).unwrap_or(u32::MAX)
@@ -170,7 +173,7 @@ impl Queue {
     #[cold]
     pub(super) fn end_lease(&mut self, call: u32) {
         self.latest_first
-            .retain(|event| !matches!(event.what, Scheduled::LeaseEnds { call: number, .. } if number == call));
+            .retain(|event| !matches!(event.what, ScheduledAction::LeaseEnds { call: number, .. } if number == call));
     }
 
     #[inline]

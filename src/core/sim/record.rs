@@ -15,7 +15,7 @@ use crate::trace::Key;
 use crate::trace::steps::RecordState;
 
 #[derive(Clone, Debug)]
-pub(super) struct Record {
+pub(super) struct OperationRecord {
     pub(super) key: Key,
     pub(super) args: ArgsId,
     pub(super) state: RecordState,
@@ -31,7 +31,7 @@ pub(super) struct Record {
 
 /// Shows whether a record has changed since a person saw it: an attempt has begun, ended or stopped being in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Version {
+pub(super) struct RecordVersion {
     key: Key,
     revision: u32,
     in_flight: usize,
@@ -64,7 +64,7 @@ impl Invocation {
 pub(super) enum RecordDecision {
     Send,
     /// The invocation asks again at this time, or when the record changes.
-    Wait(Time),
+    WaitUntil(Time),
     /// The record is completed or failed, so the invocation reports that and sends nothing.
     ReturnStoredResult,
     /// The service may have forgotten the key, so a resend could charge again. The invocation reports unknown.
@@ -99,7 +99,7 @@ pub const fn wait_before_resend(timeout: SimDuration) -> SimDuration {
 /// An invocation stops waiting at least this long before its key expires, so that it can still send the key.
 pub(crate) const SENDING_MARGIN: SimDuration = SimDuration::secs(1);
 
-impl Record {
+impl OperationRecord {
     /// A record with a new key, which has not been sent (S2).
     pub(super) const fn new(key: Key, args: ArgsId) -> Self {
         Self {
@@ -145,7 +145,7 @@ impl Record {
         if now >= expires_at {
             // S6: a resend could take effect again, so only an attempt in flight can still settle the outcome.
             return match self.in_flight(now).map(|attempt| attempt.in_flight_until).max() {
-                Some(until) => RecordDecision::Wait(until),
+                Some(until) => RecordDecision::WaitUntil(until),
                 None => RecordDecision::KeyExpired,
             };
         }
@@ -158,7 +158,7 @@ impl Record {
             let until = attempt_deadline.min(invocation_deadline);
             let leaves_time_to_send = until + SENDING_MARGIN < expires_at;
             if now < until && leaves_time_to_send {
-                return RecordDecision::Wait(until);
+                return RecordDecision::WaitUntil(until);
             }
         }
         RecordDecision::Send // S8
@@ -169,7 +169,7 @@ impl Record {
         self.pending.iter().filter(move |attempt| now < attempt.in_flight_until)
     }
 
-    pub(super) fn begin(&mut self, attempt: PendingAttempt) {
+    pub(super) fn begin_attempt(&mut self, attempt: PendingAttempt) {
         if self.state == RecordState::Ready {
             self.key_first_sent_at = attempt.started_at;
         }
@@ -179,7 +179,7 @@ impl Record {
     }
 
     /// Stores what an attempt has proved. F4, for a result that comes after the record has failed, is not simulated.
-    pub(super) fn finish(&mut self, agent: AgentId, number: u32, result: AttemptResult) {
+    pub(super) fn finish_attempt(&mut self, agent: AgentId, number: u32, result: AttemptResult) {
         self.pending.retain(|attempt| (attempt.agent, attempt.number) != (agent, number));
         self.revision += 1;
         self.has_possible_effect |= matches!(result, AttemptResult::Success | AttemptResult::Unclear);
@@ -198,14 +198,14 @@ impl Record {
         };
     }
 
-    pub(super) fn version(&self, now: Time) -> Version {
-        Version { key: self.key, revision: self.revision, in_flight: self.in_flight(now).count() }
+    pub(super) fn version(&self, now: Time) -> RecordVersion {
+        RecordVersion { key: self.key, revision: self.revision, in_flight: self.in_flight(now).count() }
     }
 
     /// Applies a person's decision about the version that they saw. Returns whether it is accepted.
     ///
     /// "Failed" is never accepted while an attempt is in flight, because that attempt may still succeed.
-    pub(super) fn resolve(&mut self, resolution: Resolution, version_seen: Version, now: Time) -> bool {
+    pub(super) fn resolve(&mut self, resolution: Resolution, version_seen: RecordVersion, now: Time) -> bool {
         if version_seen.key != self.key {
             return false; // R1: the decision is about a key that has been replaced.
         }

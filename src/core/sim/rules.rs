@@ -8,7 +8,7 @@
 
 use super::Run;
 use super::agent::Phase;
-use super::record::{Invocation, Record, Version};
+use super::record::{Invocation, OperationRecord, RecordVersion};
 use crate::model::participants::rules::RunRules;
 use crate::model::spec::KeySource;
 use crate::model::strategy::KeyPolicy;
@@ -20,7 +20,7 @@ use crate::trace::{ChargeId, EventKind, Key, KeyId, Recorder};
 #[derive(Debug, Default)]
 pub(super) struct RulesState {
     /// Indexed by task. An operation's state survives an agent's restart.
-    pub(super) operations: Vec<Operation>,
+    pub(super) operations: Vec<OperationState>,
     /// Each agent's current *invocation*: one execution of the tool, with all its retries. A restart ends it. Only an
     /// agent that pins its key has an invocation.
     invocations: Vec<Option<Invocation>>,
@@ -29,13 +29,13 @@ pub(super) struct RulesState {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Operation {
+pub(super) struct OperationState {
     has_been_called: bool,
-    pub(super) record: Option<Record>,
+    pub(super) record: Option<OperationRecord>,
     /// The first effect in the ledger, which a person can find.
     pub(super) first_effect: Option<ChargeId>,
     /// The version of the record when a person was asked. They are asked only once.
-    pub(super) version_seen_by_person: Option<Version>,
+    pub(super) version_seen_by_person: Option<RecordVersion>,
 }
 
 impl RulesState {
@@ -43,7 +43,7 @@ impl RulesState {
     pub(super) fn reset(&mut self, agents: usize) {
         // Each agent has one task, so there are at most as many operations as agents.
         self.operations.clear();
-        self.operations.resize_with(agents, Operation::default);
+        self.operations.resize_with(agents, OperationState::default);
         self.invocations.clear();
         self.invocations.resize(agents, None);
         self.has_repeated_turn = false;
@@ -59,7 +59,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
         // The model may reword any call that repeats the operation. The attempt number cannot show a repeat, because an
         // agent that has lost its memory in a restart counts from 1 again.
-        let is_repeat = std::mem::replace(&mut self.operation().has_been_called, true);
+        let is_repeat = std::mem::replace(&mut self.operation_mut().has_been_called, true);
         let next_attempt = self.agent.remembered_attempts() + 1;
         self.agent.args = agent_rules.args_for_attempt(next_attempt, is_repeat);
         self.log_step(StepKind::Called(self.agent.args));
@@ -67,7 +67,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             return;
         }
 
-        match agent_rules.key {
+        match agent_rules.key_source {
             // These keys need no rule, and are made as in any other run.
             KeySource::None
             | KeySource::PerAttempt
@@ -102,8 +102,8 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.state.rules_state.has_repeated_turn = true;
         self.end_invocation_and_log(StepKind::RepeatsTurn);
         // The agent's report may have cancelled a planned crash. The agent has work again, so restore that crash.
-        self.agent.crashes_at = self.next_crash();
-        self.agent.wait(Phase::Down, self.now);
+        self.agent.crashes_at = self.next_crash_time();
+        self.agent.enter_phase(Phase::Down, self.now);
         self.log_event(self.agent_id, EventKind::HarnessCrashed { until: self.now });
 
         // A `per-run` key is generated each time that the agent starts its work, so a repeated turn loses that key.
@@ -119,7 +119,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.log_step(why);
     }
 
-    pub(super) fn operation(&mut self) -> &mut Operation {
+    pub(super) fn operation_mut(&mut self) -> &mut OperationState {
         &mut self.state.rules_state.operations[self.agent_spec.task.index()]
     }
 
@@ -132,12 +132,12 @@ impl<'a, R: Recorder> Run<'a, R> {
     }
 
     /// Logs a step of the harness, which the trace keeps beside its events.
-    pub(super) fn log_step(&mut self, what: StepKind) {
+    pub(super) fn log_step(&mut self, kind: StepKind) {
         self.state.rules_state.harness_steps.push(HarnessStep {
             at: self.now,
             agent: self.agent_id,
             events_before: self.event_count,
-            what,
+            kind,
         });
     }
 }

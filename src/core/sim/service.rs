@@ -16,7 +16,7 @@
 //! The lab also uses this service, as the mock that real clients talk to.
 
 use super::Run;
-use super::queue::{LookupQuery, LookupResult, Scheduled, ScheduledEvent, SentCall};
+use super::queue::{LookupQuery, LookupResult, ScheduledAction, ScheduledEvent, SentCall};
 use super::store::{KeyEntry, KeyState, LedgerRow, StoreDecision};
 use crate::model::contract::{KeyRecording, ReadPath, StoredOutcomes};
 use crate::model::fault::{LookupOutcome, OutageResponse, ServiceOutcome};
@@ -79,10 +79,10 @@ impl<R: Recorder> Run<'_, R> {
         // Requests have the same fingerprint if they have the same tool and arguments.
         let fingerprint = self.args_classes.of(sent.args).fingerprint;
         match self.state.store.decide(&self.scenario.contract, self.now, sent.key, fingerprint) {
-            StoreDecision::Run if self.scenario.contract.processing == SimDuration::ZERO => {
+            StoreDecision::Process if self.scenario.contract.processing == SimDuration::ZERO => {
                 return Admission::CommitNow;
             }
-            StoreDecision::Run => {
+            StoreDecision::Process => {
                 self.begin_processing(agent, request, call);
                 return Admission::Waiting;
             }
@@ -95,10 +95,10 @@ impl<R: Recorder> Run<'_, R> {
                 self.send_replay_or_error(agent, request, call, Response::Error { replayed: true });
             }
             StoreDecision::Refuse(refusal) => self.refuse(agent, request, call, refusal),
-            StoreDecision::Hold(until) => {
+            StoreDecision::WaitForKey(until) => {
                 // `None` if the earlier request has crashed and its lock never expires. This one then waits forever.
                 if let Some(at) = until {
-                    let what = Scheduled::HoldEnds(call);
+                    let what = ScheduledAction::KeyWaitEnds(call);
                     self.state.queue.push(ScheduledEvent { at, agent, message: request, what });
                 }
                 self.log_event(agent, EventKind::Held { request, until });
@@ -122,8 +122,11 @@ impl<R: Recorder> Run<'_, R> {
         let look_alike_class = self.args_classes.of(sent.args).look_alike;
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(sent);
-        let charge =
-            self.state.store.commit(LedgerRow { look_alike_class: Some(look_alike_class), at: Some(self.now), key });
+        let charge = self.state.store.commit(LedgerRow {
+            look_alike_class: Some(look_alike_class),
+            committed_at: Some(self.now),
+            key,
+        });
 
         // If the run tracks its operations, note the effect for a simulated person who may check the ledger later.
         if let Some(operation) = self.state.rules_state.operations.get_mut(task.index()) {
@@ -149,7 +152,13 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     fn key_entry(&self, key: Key, request: MessageId, sent: SentCall, state: KeyState) -> KeyEntry {
-        KeyEntry { key, request, fingerprint: self.args_classes.of(sent.args).fingerprint, at: self.now, state }
+        KeyEntry {
+            key,
+            request,
+            args_fingerprint: self.args_classes.of(sent.args).fingerprint,
+            stored_at: self.now,
+            state,
+        }
     }
 
     /// Starts processing a request that takes time.
@@ -159,7 +168,7 @@ impl<R: Recorder> Run<'_, R> {
         if let Some(key) = self.key_to_store(sent) {
             self.state.store.insert_key(self.key_entry(key, request, sent, KeyState::Running { until }));
         }
-        let what = Scheduled::ProcessingEnds(call);
+        let what = ScheduledAction::ProcessingEnds(call);
         self.state.queue.push(ScheduledEvent { at: until, agent, message: request, what });
         self.log_event(agent, EventKind::Began { request, until });
     }
@@ -180,7 +189,7 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn record_prior_charges(&mut self) {
         // A lookup can mistake such a charge for the agent's own if both have the same `look_alike_class`.
         for &look_alike_class in self.participants.priors() {
-            let charge = self.state.store.commit(LedgerRow { look_alike_class, at: None, key: None });
+            let charge = self.state.store.commit(LedgerRow { look_alike_class, committed_at: None, key: None });
             self.log_event(AgentId(0), EventKind::Stood { charge });
         }
     }
@@ -236,7 +245,7 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn outcome_at_commit(&self, planned: ServiceOutcome) -> ServiceOutcome {
         let is_error_due = planned == ServiceOutcome::Works
-            && self.rules.is_some_and(|rules| rules.fails_first_effect)
+            && self.rules.is_some_and(|rules| rules.errors_after_first_effect)
             && !self.state.store.has_new_effect();
         if is_error_due { ServiceOutcome::ErrorAfter } else { planned }
     }
@@ -302,7 +311,7 @@ impl<R: Recorder> Run<'_, R> {
     fn crash(&mut self, agent: AgentId, request: MessageId, sent: SentCall) {
         let key_recorded = self.scenario.contract.recorded == KeyRecording::Before && self.key_to_store(sent).is_some();
         if key_recorded {
-            self.store_result(request, sent, KeyState::Stuck);
+            self.store_result(request, sent, KeyState::CrashedBeforeEffect);
         } else {
             self.state.store.release_key(self.key_to_store(sent), request);
         }

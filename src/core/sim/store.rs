@@ -1,6 +1,6 @@
 //! The service's storage: the ledger and the idempotency key store.
 //!
-//! `Store::decide` applies the contract to a request. Under the default contract, a new key runs. A known key is
+//! `ServiceStore::decide` applies the contract to a request. Under the default contract, a new key runs. A known key is
 //! replayed if the request has the same *fingerprint*, which is a number for its tool and arguments, and else refused.
 //!
 //! A contract sets two time limits. Its *retention* is how long the service remembers a key. Its *lock* is how long an
@@ -18,7 +18,7 @@ use crate::model::{SimDuration, Time};
 use crate::trace::{ChargeId, Key, MessageId, Refusal};
 
 #[derive(Debug, Default)]
-pub(super) struct Store {
+pub(super) struct ServiceStore {
     charges: Vec<LedgerRow>,
     keys: Vec<KeyEntry>,
     /// Replaces `keys` in a run with real clients, which can send too many keys for a linear search.
@@ -32,14 +32,14 @@ pub(super) struct LedgerRow {
     /// pre-existing charge that resembles no task.
     pub(super) look_alike_class: Option<u32>,
     /// The commit time, or `None` for a pre-existing charge.
-    pub(super) at: Option<Time>,
+    pub(super) committed_at: Option<Time>,
     pub(super) key: Option<Key>,
 }
 
 impl LedgerRow {
     #[inline]
     fn is_committed_since(&self, since: Time) -> bool {
-        self.at.is_some_and(|at| at >= since)
+        self.committed_at.is_some_and(|at| at >= since)
     }
 }
 
@@ -49,8 +49,8 @@ pub(super) struct KeyEntry {
     pub(super) key: Key,
     pub(super) request: MessageId,
     /// The fingerprint of that request's arguments.
-    pub(super) fingerprint: u32,
-    pub(super) at: Time,
+    pub(super) args_fingerprint: u32,
+    pub(super) stored_at: Time,
     pub(super) state: KeyState,
 }
 
@@ -61,7 +61,7 @@ pub(super) enum KeyState {
         until: Time,
     },
     /// The key is recorded, and the service crashed before the effect.
-    Stuck,
+    CrashedBeforeEffect,
     Charged(ChargeId),
     /// A stored server error.
     Failed,
@@ -69,14 +69,14 @@ pub(super) enum KeyState {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StoreDecision {
-    Run,
+    Process,
     /// Replay the stored success. It has no charge if a crash left the key without one.
     Replay(Option<ChargeId>),
     /// Replay the stored error.
     ReplayError,
     Refuse(Refusal),
     /// Hold the request until this time, or forever if the first request never finishes.
-    Hold(Option<Time>),
+    WaitForKey(Option<Time>),
 }
 
 impl KeyEntry {
@@ -85,7 +85,7 @@ impl KeyEntry {
     fn is_in_progress(&self, contract: &Contract) -> bool {
         match self.state {
             KeyState::Running { .. } => true,
-            KeyState::Stuck => contract.unfinished == UnfinishedKey::InProgress,
+            KeyState::CrashedBeforeEffect => contract.unfinished == UnfinishedKey::InProgress,
             KeyState::Charged(_) | KeyState::Failed => false,
         }
     }
@@ -93,7 +93,7 @@ impl KeyEntry {
     /// Whether the key has outlived its retention, or its request is in progress and has outlived its lock.
     #[inline]
     fn has_expired(&self, contract: &Contract, now: Time) -> bool {
-        let age = now.since(self.at);
+        let age = now.since(self.stored_at);
         if !contract.retention.holds(age) {
             return true;
         }
@@ -102,7 +102,7 @@ impl KeyEntry {
     }
 }
 
-impl Store {
+impl ServiceStore {
     /// Prepares for the next simulated run. A store with `by_key` is never reused.
     pub(super) fn clear(&mut self) {
         self.charges.clear();
@@ -111,7 +111,7 @@ impl Store {
 
     /// Whether anything has taken effect in this run. Pre-existing charges come first, so the last row shows that.
     pub(super) fn has_new_effect(&self) -> bool {
-        self.charges.last().is_some_and(|row| row.at.is_some())
+        self.charges.last().is_some_and(|row| row.committed_at.is_some())
     }
 
     /// A store that stays fast with many keys.
@@ -130,21 +130,21 @@ impl Store {
             (None, _) | (_, Keys::Ignored) => None,
             (Some(key), Keys::Stored | Keys::Required) => self.unexpired_entry(contract, now, key),
         };
-        let Some(known) = known else { return StoreDecision::Run };
+        let Some(known) = known else { return StoreDecision::Process };
 
-        if known.fingerprint != fingerprint && contract.mismatch == Mismatch::Refuse {
+        if known.args_fingerprint != fingerprint && contract.mismatch == Mismatch::Refuse {
             return StoreDecision::Refuse(Refusal::KeyReused);
         }
         match (known.state, contract.repeat) {
             (KeyState::Running { until }, _) => Self::decide_in_progress(contract, known, Some(until)),
-            (KeyState::Stuck, _) if contract.unfinished == UnfinishedKey::InProgress => {
+            (KeyState::CrashedBeforeEffect, _) if contract.unfinished == UnfinishedKey::InProgress => {
                 Self::decide_in_progress(contract, known, None)
             }
             (KeyState::Charged(charge), Repeat::Replay) => StoreDecision::Replay(Some(charge)),
             // The request crashed, but this service treats it as finished.
-            (KeyState::Stuck, Repeat::Replay) => StoreDecision::Replay(None),
+            (KeyState::CrashedBeforeEffect, Repeat::Replay) => StoreDecision::Replay(None),
             (KeyState::Failed, Repeat::Replay) => StoreDecision::ReplayError,
-            (KeyState::Charged(_) | KeyState::Stuck | KeyState::Failed, Repeat::Conflict) => {
+            (KeyState::Charged(_) | KeyState::CrashedBeforeEffect | KeyState::Failed, Repeat::Conflict) => {
                 StoreDecision::Refuse(Refusal::AlreadyUsed)
             }
         }
@@ -155,11 +155,11 @@ impl Store {
     #[inline(always)]
     fn decide_in_progress(contract: &Contract, known: &KeyEntry, ends_at: Option<Time>) -> StoreDecision {
         // A held request is re-examined when the first finishes or its lock expires.
-        let lock_expires_at = contract.lock.limit().map(|duration| known.at + duration);
+        let lock_expires_at = contract.lock.limit().map(|duration| known.stored_at + duration);
         match contract.in_progress {
             InProgress::Conflict => StoreDecision::Refuse(Refusal::InProgress),
-            InProgress::Wait => StoreDecision::Hold(ends_at.into_iter().chain(lock_expires_at).min()),
-            InProgress::BothRun => StoreDecision::Run,
+            InProgress::Wait => StoreDecision::WaitForKey(ends_at.into_iter().chain(lock_expires_at).min()),
+            InProgress::BothRun => StoreDecision::Process,
         }
     }
 
@@ -179,7 +179,7 @@ impl Store {
     /// Stores a key, replacing any entry that a crash left behind.
     pub(super) fn insert_key(&mut self, entry: KeyEntry) {
         let keys = self.bucket_mut(entry.key);
-        keys.retain(|old| old.key != entry.key || !matches!(old.state, KeyState::Stuck));
+        keys.retain(|old| old.key != entry.key || !matches!(old.state, KeyState::CrashedBeforeEffect));
         keys.push(entry);
     }
 
@@ -213,7 +213,7 @@ impl Store {
 
     /// The number of charges visible to a read that lags by `lag`.
     pub(super) fn visible_count(&self, now: Time, lag: SimDuration) -> u32 {
-        let seen = self.charges.partition_point(|row| row.at.is_none_or(|at| at + lag <= now));
+        let seen = self.charges.partition_point(|row| row.committed_at.is_none_or(|at| at + lag <= now));
         u32::try_from(seen).unwrap_or(u32::MAX)
     }
 

@@ -28,7 +28,7 @@ impl Trace {
 
     /// Whether any request of an agent carries a key.
     pub fn has_keys(&self, agent: AgentId) -> bool {
-        self.timeline().keyed_attempts(agent, self.end()) > 0
+        self.timeline().keyed_attempt_count(agent, self.end()) > 0
     }
 
     /// The service's actions up to and including `until`.
@@ -59,7 +59,7 @@ impl Trace {
 
     /// The longest periods without events.
     pub fn idle(&self) -> &IdlePeriods {
-        &self.timeline().idle
+        &self.timeline().idle_periods
     }
 
     /// The run's counts.

@@ -3,7 +3,7 @@
 //! For example, `naive-retry` and `verify-then-retry` behave alike under `lost-ack` until 00:31, when one retries and
 //! the other sends a lookup.
 //!
-//! Each event is first reduced to an `Observable`, which leaves out ids, keys and deadlines. Two simulated runs must
+//! Each event is first reduced to an `ObservableEvent`, which leaves out ids, keys and deadlines. Two simulated runs must
 //! then match exactly. If either run was recorded from real systems, the comparison is approximate.
 
 mod approximate;
@@ -94,7 +94,7 @@ fn with_observables<'a>(
     trace: &'a Trace,
     events: &'a [Event],
     args_ids_from: &Trace,
-) -> impl Iterator<Item = (&'a Event, Observable)> + use<'a> {
+) -> impl Iterator<Item = (&'a Event, ObservableEvent)> + use<'a> {
     const NOT_SHARED: ArgsId = ArgsId(u32::MAX);
 
     let shared_ids: Vec<Option<ArgsId>> = all_args(trace).map(|args| find_args_id(args_ids_from, args)).collect();
@@ -118,14 +118,14 @@ fn find_args_id(trace: &Trace, args: &Args) -> Option<ArgsId> {
 
 /// What can be seen of an event when it happens. Every other detail has a fixed value, so that `==` ignores it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Observable {
+pub(crate) struct ObservableEvent {
     agent: AgentId,
     kind: EventKind,
     /// The contents of the message, if the event is an arrival. The event itself has only the message's id.
     arriving_payload: Option<Payload>,
 }
 
-impl Observable {
+impl ObservableEvent {
     /// The contents of the message that is sent or arrives.
     const fn payload_mut(&mut self) -> Option<&mut Payload> {
         match &mut self.kind {
@@ -136,7 +136,7 @@ impl Observable {
 }
 
 /// The observable form of an event, or `None` if it has no observable effect.
-pub(crate) fn observable(event: &Event, payload_of: impl Fn(MessageId) -> Payload) -> Option<Observable> {
+pub(crate) fn observable(event: &Event, payload_of: impl Fn(MessageId) -> Payload) -> Option<ObservableEvent> {
     let mut kind = event.what;
     let mut arriving_payload = None;
     match &mut kind {
@@ -173,7 +173,7 @@ pub(crate) fn observable(event: &Event, payload_of: impl Fn(MessageId) -> Payloa
     if let Some(id) = kind.message_mut() {
         *id = BLANK_ID;
     }
-    Some(Observable { agent: event.agent, kind, arriving_payload })
+    Some(ObservableEvent { agent: event.agent, kind, arriving_payload })
 }
 
 /// Replaces every message id.

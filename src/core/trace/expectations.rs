@@ -19,7 +19,7 @@ impl Trace {
         // A circumstance is not simulated if it would exceed the limit on agents. Such a run never passes.
         if !self.spec.unsimulated_circumstances().is_empty() {
             // `left_out` has one clause for each unsimulated circumstance, which gives the reason.
-            return self.spec.setup().left_out;
+            return self.spec.describe_setup().left_out;
         }
 
         let tasks = self.task_results();

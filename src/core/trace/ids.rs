@@ -10,7 +10,7 @@ use crate::model::{AgentId, ArgsId, Text};
 impl Trace {
     pub(super) fn id_tables(&self) -> &IdTables {
         self.id_tables.get_or_init(|| IdTables {
-            args: self.spec.arguments(),
+            args: self.spec.argument_sets(),
             task_by_agent: self.spec.participants().agents().map(|agent| agent.task).collect(),
         })
     }

@@ -18,7 +18,7 @@ impl Trace {
 
     /// Whether the transport layer sent this request, as a further try within one attempt.
     pub(super) fn is_resend(&self, id: MessageId) -> bool {
-        self.timeline().repeats.by_message[id.index()].resend > 0
+        self.timeline().repeat_numbering.by_message[id.index()].resend > 0
     }
 
     /// The number shown for a message: its attempt or, for a lookup and its result, the lookup's number.
@@ -38,17 +38,17 @@ impl Trace {
     /// `request 1 (resend)`; further ones are numbered, as in `(copy 2)`. A response has its request's suffix.
     pub fn message_label(&self, id: MessageId) -> String {
         let message = self.message(id);
-        let noun = names::noun(message.payload).long;
+        let noun = names::of_message_kind(message.payload).long;
         let in_reply_to = message.answers();
         let request = in_reply_to.unwrap_or(id);
-        let suffix = self.timeline().repeats.suffix(request);
+        let suffix = self.timeline().repeat_numbering.suffix(request);
         format!("{noun} {}{suffix}", self.message_number(id))
     }
 
     /// Ever shorter forms of a request's label: `req 1 (resend 2, copy)`, `1 (resend 2, copy)` and `1r2c`.
     pub(crate) fn request_abbreviations(&self, id: MessageId) -> Vec<String> {
         let number = self.message_number(id);
-        let repeats = &self.timeline().repeats;
+        let repeats = &self.timeline().repeat_numbering;
         let suffix = repeats.suffix(id);
         let mut forms = vec![format!("{} {number}{suffix}", names::REQUEST.short)];
         if !suffix.is_empty() {
@@ -61,7 +61,7 @@ impl Trace {
 
 /// Numbers the resends and copies of each request as messages are recorded.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Repeats {
+pub(super) struct RepeatNumbering {
     by_message: Vec<Repeat>,
     /// For each agent, its attempts in the order of their numbers.
     by_agent: Vec<Vec<AttemptRequests>>,
@@ -84,7 +84,7 @@ struct Repeat {
     copies_made: u32,
 }
 
-impl Repeats {
+impl RepeatNumbering {
     pub(super) fn record(&mut self, message: &Message) {
         let mut repeat = Repeat::default();
         match message.payload {

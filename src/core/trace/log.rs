@@ -13,13 +13,13 @@ const MESSAGES_PER_ATTEMPT: usize = 4;
 
 /// The events so far. Each message is stored once, in its `Sent` event.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Log {
+pub(super) struct TraceLog {
     pub(super) events: Vec<Event>,
     /// The index of each message's `Sent` event.
     sent_event_indices: Vec<u32>,
 }
 
-impl Log {
+impl TraceLog {
     /// Preallocates for a typical run, because growing a long log costs more than simulating it.
     pub(super) fn with_capacity_for_attempts(attempts: usize) -> Self {
         Self {

@@ -2,9 +2,9 @@
 //!
 //! A message is named in three ways:
 //!
-//! - Its [`noun`] gives only its kind: `response`.
+//! - Its [`of_message_kind`] gives only its kind: `response`.
 //! - Its *label* is the noun with a number, and a suffix if it is a repeat: `response 2`, `request 1 (copy)`.
-//! - [`of_message`] gives its content: `conflict`.
+//! - [`of_message_content`] gives its content: `conflict`.
 //!
 //! Each name has several lengths, and a screen picks the longest that fits.
 
@@ -13,7 +13,7 @@ use crate::trace::{Message, MessageId, Notice, Payload, Refusal, Report, Respons
 
 /// The words for one kind of message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Names {
+pub struct MessageNames {
     /// Longer forms that add an explanation, longest first, such as `conflict: still in progress`.
     pub explained: &'static [&'static str],
     /// The ordinary name, such as `rate limited`.
@@ -22,7 +22,7 @@ pub struct Names {
     pub short: &'static str,
 }
 
-impl Names {
+impl MessageNames {
     /// Every form, from the one that says most to the shortest.
     pub fn forms(self) -> Vec<&'static str> {
         let mut forms = [self.explained, &[self.long, self.short]].concat();
@@ -31,33 +31,37 @@ impl Names {
     }
 }
 
-const fn names(long: &'static str, short: &'static str) -> Names {
-    Names { explained: &[], long, short }
+const fn names(long: &'static str, short: &'static str) -> MessageNames {
+    MessageNames { explained: &[], long, short }
 }
 
-pub const REQUEST: Names = names("request", "req");
-pub const COPY: Names = names("copy", "copy");
-pub const RESEND: Names = names("resend", "resend");
-pub const SUCCESS: Names = names("success", "success");
-pub const REFUSED: Names = names("refused", "refused");
-pub const CONFLICT: Names = names("conflict", "conflict");
-pub const UNAVAILABLE: Names = names("unavailable", "503");
-pub const RATE_LIMITED: Names = names("rate limited", "429");
-pub const SERVER_ERROR: Names =
-    Names { long: "server error", short: "error", explained: &["server error: outcome unknown", "error: unknown"] };
-pub const RESET: Names = Names {
+pub const REQUEST: MessageNames = names("request", "req");
+pub const COPY: MessageNames = names("copy", "copy");
+pub const RESEND: MessageNames = names("resend", "resend");
+pub const SUCCESS: MessageNames = names("success", "success");
+pub const REFUSED: MessageNames = names("refused", "refused");
+pub const CONFLICT: MessageNames = names("conflict", "conflict");
+pub const UNAVAILABLE: MessageNames = names("unavailable", "503");
+pub const RATE_LIMITED: MessageNames = names("rate limited", "429");
+pub const SERVER_ERROR: MessageNames = MessageNames {
+    long: "server error",
+    short: "error",
+    explained: &["server error: outcome unknown", "error: unknown"],
+};
+pub const RESET: MessageNames = MessageNames {
     long: "reset",
     short: "reset",
     explained: &["connection reset: outcome unknown", "reset: outcome unknown", "connection reset"],
 };
-pub const NO_CONNECTION: Names = names("no connection", "no conn");
-const LOOKUP: Names = names("lookup", "read");
-const LOOKUP_ERROR: Names = names("lookup error", "error");
-const PROGRESS: Names = Names { long: "progress", short: "progress", explained: &["progress: keeps waiting"] };
-const CANCELLATION: Names = names("cancellation", "cancel");
+pub const NO_CONNECTION: MessageNames = names("no connection", "no conn");
+const LOOKUP: MessageNames = names("lookup", "read");
+const LOOKUP_ERROR: MessageNames = names("lookup error", "error");
+const PROGRESS: MessageNames =
+    MessageNames { long: "progress", short: "progress", explained: &["progress: keeps waiting"] };
+const CANCELLATION: MessageNames = names("cancellation", "cancel");
 
 /// The kind of a message.
-pub const fn noun(payload: Payload) -> Names {
+pub const fn of_message_kind(payload: Payload) -> MessageNames {
     match payload {
         Payload::Request { copy_of: None, .. } => names("request", "request"),
         // In little space, `request 1 (copy) is lost` becomes `copy lost`.
@@ -73,7 +77,7 @@ pub const fn noun(payload: Payload) -> Names {
 }
 
 /// The content of a message, such as `success` or `not found`.
-pub const fn of_message(payload: Payload) -> Names {
+pub const fn of_message_content(payload: Payload) -> MessageNames {
     match payload {
         Payload::Request { copy_of: None, .. } => REQUEST,
         Payload::Request { copy_of: Some(_), .. } => COPY,
@@ -87,7 +91,7 @@ pub const fn of_message(payload: Payload) -> Names {
     }
 }
 
-pub const fn of_response(response: Response) -> Names {
+pub const fn of_response(response: Response) -> MessageNames {
     match response {
         Response::Success { .. } => SUCCESS,
         Response::Refused(refusal) => of_refusal(refusal),
@@ -126,7 +130,7 @@ impl RefusalKind {
     }
 }
 
-pub const fn of_refusal(refusal: Refusal) -> Names {
+pub const fn of_refusal(refusal: Refusal) -> MessageNames {
     let of_kind = match RefusalKind::of(refusal) {
         RefusalKind::InvalidRequest => REFUSED,
         RefusalKind::Conflict => CONFLICT,
@@ -142,11 +146,11 @@ pub const fn of_refusal(refusal: Refusal) -> Names {
         Refusal::AlreadyUsed => &["conflict: key already used", "conflict: key used"],
         Refusal::Unavailable | Refusal::RateLimited { .. } | Refusal::Status { .. } => &[],
     };
-    Names { explained, ..of_kind }
+    MessageNames { explained, ..of_kind }
 }
 
 /// A reported status in one word, without its reason.
-pub const fn of_report(report: Report) -> &'static str {
+pub const fn status_word(report: Report) -> &'static str {
     match report {
         Report::Completed => "completed",
         Report::Failed | Report::FailedBecause(_) => "failed",
@@ -155,7 +159,7 @@ pub const fn of_report(report: Report) -> &'static str {
 }
 
 /// Whether a request is an SDK's resend or the network's copy, which its label says in a suffix.
-pub fn is_repeat(trace: &Trace, request: MessageId) -> bool {
+pub fn is_resend_or_copy(trace: &Trace, request: MessageId) -> bool {
     trace.is_resend(request) || matches!(trace.message(request).payload, Payload::Request { copy_of: Some(_), .. })
 }
 
@@ -164,7 +168,7 @@ pub fn is_repeat(trace: &Trace, request: MessageId) -> bool {
 pub fn label_forms(trace: &Trace, message: &Message) -> Vec<String> {
     let abbreviations = match message.payload {
         Payload::Request { .. } => trace.request_abbreviations(message.id),
-        payload => vec![format!("{} {}", of_message(payload).short, trace.message_number(message.id))],
+        payload => vec![format!("{} {}", of_message_content(payload).short, trace.message_number(message.id))],
     };
     [vec![trace.message_label(message.id)], abbreviations].concat()
 }
@@ -175,7 +179,7 @@ pub fn loss_captions(trace: &Trace, message: &Message) -> [String; 4] {
     [
         format!("{label} is lost"),
         format!("{label} lost"),
-        format!("{} lost", noun(message.payload).short),
+        format!("{} lost", of_message_kind(message.payload).short),
         "lost".to_owned(),
     ]
 }
@@ -197,19 +201,19 @@ pub fn refusal_clause(refusal: Refusal, request: &str) -> String {
 
 /// A strategy's title on a screen. That is normally its name with spaces, such as `naive retry`. A preset can state
 /// another title: `pinned-intent-key` is shown as `pinned key`.
-pub fn of_strategy(strategy: &Strategy) -> String {
+pub fn strategy_title(strategy: &Strategy) -> String {
     strategy.preset_title().map_or_else(|| strategy.title(), str::to_owned)
 }
 
 /// The title of the first agent's strategy. A run that was observed on real systems is named after its source instead,
 /// such as the name of a log file.
-pub fn of_client(trace: &Trace) -> String {
-    if trace.observed().is_some() { trace.client_name() } else { of_strategy(&trace.scenario().strategy) }
+pub fn client_title(trace: &Trace) -> String {
+    if trace.observed().is_some() { trace.client_name() } else { strategy_title(&trace.scenario().strategy) }
 }
 
 /// A title such as `naive retry under lost-ack`.
-pub fn of_run(trace: &Trace) -> String {
-    format!("{} under {}", of_client(trace), trace.scenario().fault.name)
+pub fn run_title(trace: &Trace) -> String {
+    format!("{} under {}", client_title(trace), trace.scenario().fault.name)
 }
 
 /// The verb that takes an effect as its object: a retry `makes` a charge, and `sends` an e-mail.

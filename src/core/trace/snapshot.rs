@@ -2,7 +2,7 @@
 
 #[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{Doing, OnWire};
-use super::state::State;
+use super::state::TraceState;
 use super::timeline::Timeline;
 pub use super::world::{Activity, Attempt, Belief, Charge, Gap, InFlight, Lookup};
 use super::{Report, Trace};
@@ -26,7 +26,7 @@ pub struct Snapshot<'a> {
     /// The number of events applied.
     pub(super) event_count: usize,
     timeline: &'a Timeline,
-    state: State,
+    state: TraceState,
 }
 
 impl<'a> Snapshot<'a> {
@@ -102,12 +102,12 @@ impl<'a> Snapshot<'a> {
 
     /// How an agent's belief differs from the ledger. There is no gap before its first attempt.
     pub fn gap_of(&self, agent: AgentId) -> Gap {
-        self.state.gap_of(agent)
+        self.state.belief_gap_of(agent)
     }
 
     /// The number of charges so far, excluding pre-existing ones.
     pub fn charged(&self) -> usize {
-        self.state.new_charges
+        self.state.new_charge_count
     }
 
     /// How many charges were made for an agent's task.
@@ -121,7 +121,7 @@ impl<'a> Snapshot<'a> {
         if task_count > 1 {
             self.state.charges_by_task[..task_count].to_vec()
         } else {
-            vec![u32::try_from(self.state.new_charges).unwrap_or(u32::MAX)]
+            vec![u32::try_from(self.state.new_charge_count).unwrap_or(u32::MAX)]
         }
     }
 

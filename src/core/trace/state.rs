@@ -17,14 +17,14 @@
 //! | Attempt 2 succeeds. | `Done`, which means one charge | 2 | `Wrong` |
 
 use super::event::{ChargeId, Event, EventKind, Message, MessageId, Payload, Report, Response, service_event};
-use super::log::Log;
+use super::log::TraceLog;
 use super::world::{Activity, AttemptEnd, Belief, Gap, InFlight, LookupEnd};
 use crate::model::{AgentId, Scenario, TaskId, Time};
 
 /// The state after some number of events. The lists of attempts, lookups and charges only grow, so the run's
 /// *timeline* holds them once, and a state holds only their lengths.
 #[derive(Clone, Debug, Default)]
-pub(super) struct State {
+pub(super) struct TraceState {
     pub(super) attempt_count: usize,
     pub(super) lookup_count: usize,
     pub(super) ledger_len: usize,
@@ -33,7 +33,7 @@ pub(super) struct State {
     open_attempts: Vec<OpenAttempt>,
     pending_lookups: Vec<PendingLookup>,
     /// The number of charges without the pre-existing ones.
-    pub(super) new_charges: usize,
+    pub(super) new_charge_count: usize,
     /// The charges per task. A real client can have more tasks than fit here, so its run uses only entry 0, for the
     /// highest count. Three tasks with 1, 2 and 1 charges then give `[2, 0, 0, …]`.
     pub(super) charges_by_task: [u32; Scenario::AGENTS_MAX],
@@ -43,7 +43,7 @@ pub(super) struct State {
     lost_but_awaited: Vec<MessageId>,
     pub(super) ended: bool,
     /// False for a run of real systems whose ledger was not fully observed.
-    pub(super) knows_ledger: bool,
+    pub(super) is_ledger_complete: bool,
 }
 
 /// An attempt or a lookup that has just ended, with its index in the timeline.
@@ -81,14 +81,14 @@ pub(super) struct AgentState {
     last_charge_seen: Option<ChargeId>,
 }
 
-impl State {
-    pub(super) fn initial(task_by_agent: &[TaskId], knows_ledger: bool) -> Self {
+impl TraceState {
+    pub(super) fn initial(task_by_agent: &[TaskId], is_ledger_complete: bool) -> Self {
         let agents = task_by_agent.iter().map(|task| AgentState { task: *task, ..AgentState::default() });
-        Self { agents: agents.collect(), knows_ledger, ..Self::default() }
+        Self { agents: agents.collect(), is_ledger_complete, ..Self::default() }
     }
 
     /// Applies an event, calling `on_end` for each attempt or lookup that it ends.
-    pub(super) fn apply(&mut self, log: &Log, event: &Event, on_end: impl FnMut(EndedWait)) {
+    pub(super) fn apply(&mut self, log: &TraceLog, event: &Event, on_end: impl FnMut(EndedWait)) {
         let agent = event.agent;
         let agent_state = &mut self.agents[agent.index()];
         match event.what {
@@ -149,7 +149,7 @@ impl State {
     /// Only a real client's run states `number_in_task`. It is 1 for a task's first charge, and 2 for a duplicate.
     fn count_charge(&mut self, task: TaskId, number_in_task: Option<u32>) {
         self.ledger_len += 1;
-        self.new_charges += 1;
+        self.new_charge_count += 1;
         match number_in_task {
             None => self.charges_by_task[task.index()] += 1,
             // A real client's tasks may not fit in the array. The highest count is enough to show a duplicate.
@@ -159,7 +159,7 @@ impl State {
 
     /// For a real client, `charges_by_task` counts only one task. Any further charge must belong to another task.
     fn has_real_client_charged_several_tasks(&self) -> bool {
-        (self.charges_by_task.iter().sum::<u32>() as usize) < self.new_charges
+        (self.charges_by_task.iter().sum::<u32>() as usize) < self.new_charge_count
     }
 
     fn on_sent(&mut self, message: &Message) {
@@ -246,7 +246,7 @@ impl State {
     }
 
     /// The messages in flight, in sending order.
-    pub(super) fn in_flight(&self, log: &Log) -> Vec<InFlight> {
+    pub(super) fn in_flight(&self, log: &TraceLog) -> Vec<InFlight> {
         let mut all: Vec<&Message> =
             self.arriving.iter().chain(&self.lost_but_awaited).map(|id| log.message(*id)).collect();
         all.sort_unstable_by_key(|message| message.id);
@@ -326,8 +326,8 @@ impl State {
     }
 
     /// How an agent's belief differs from the number of charges that its task has.
-    pub(super) fn gap_of(&self, agent: AgentId) -> Gap {
-        if !self.knows_ledger {
+    pub(super) fn belief_gap_of(&self, agent: AgentId) -> Gap {
+        if !self.is_ledger_complete {
             return Gap::None;
         }
 

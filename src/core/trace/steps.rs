@@ -9,7 +9,7 @@ use serde::Serialize;
 use strum::IntoStaticStr;
 
 use super::{ChargeId, Key, Response, Trace};
-use crate::model::spec::{HasSpec as _, Pin};
+use crate::model::spec::{HasSpec as _, PinOptions};
 use crate::model::text::truncated_name;
 use crate::model::{AgentId, ArgsId, Text, Time};
 
@@ -23,7 +23,7 @@ pub struct HarnessStep {
     /// How many events precede this step. This gives the order of a step and an event at the same instant.
     pub events_before: u32,
     /// What happened.
-    pub what: StepKind,
+    pub kind: StepKind,
 }
 
 /// The kind of a [`HarnessStep`]. A code such as (S2) is only a cross-reference to the same rule in
@@ -103,32 +103,32 @@ pub fn at(trace: &Trace, agent: AgentId, instant: Time) -> impl DoubleEndedItera
 }
 
 /// The step at this instant with which a harness ended its call without sending it.
-pub fn unsent_call(trace: &Trace, agent: AgentId, instant: Time) -> Option<&HarnessStep> {
+pub fn call_ended_unsent(trace: &Trace, agent: AgentId, instant: Time) -> Option<&HarnessStep> {
     at(trace, agent, instant).rfind(|step| {
-        matches!(step.what, StepKind::BlocksChangedCall(_) | StepKind::ReturnsStoredResult(_) | StepKind::BlocksRepeat)
+        matches!(step.kind, StepKind::BlocksChangedCall(_) | StepKind::ReturnsStoredResult(_) | StepKind::BlocksRepeat)
     })
 }
 
 /// Whether an agent's restart at this instant is a repeated turn, and not a crash.
 pub fn repeats_turn(trace: &Trace, agent: AgentId, instant: Time) -> bool {
-    at(trace, agent, instant).any(|step| step.what == StepKind::RepeatsTurn)
+    at(trace, agent, instant).any(|step| step.kind == StepKind::RepeatsTurn)
 }
 
 /// The latest decision of a person about an agent's operation, up to a time.
 pub fn latest_person_decision(trace: &Trace, agent: AgentId, until: Time) -> Option<&HarnessStep> {
     // A screen calls this on every frame, so return `None` without a search if this run has no person.
-    let has_person = trace.spec().person_waits().is_some();
+    let has_person = trace.spec().person_wait_time().is_some();
     if !has_person {
         return None;
     }
     steps_until(trace, until)
         .iter()
-        .rfind(|step| step.agent == agent && matches!(step.what, StepKind::PersonDecides { .. }))
+        .rfind(|step| step.agent == agent && matches!(step.kind, StepKind::PersonDecides { .. }))
 }
 
 /// Whether an agent runs its operation again at this instant, because a person has chosen "failed".
-pub fn runs_again(trace: &Trace, agent: AgentId, instant: Time) -> bool {
-    at(trace, agent, instant).any(|step| step.what == StepKind::RunsAgain)
+pub fn is_rerun_by_person(trace: &Trace, agent: AgentId, instant: Time) -> bool {
+    at(trace, agent, instant).any(|step| step.kind == StepKind::RunsAgain)
 }
 
 /// A narration is in the present tense, and an explanation in the past tense.
@@ -149,18 +149,18 @@ impl Tense {
 
 impl HarnessStep {
     /// What the harness does, as a clause in the present tense. `None` if an event says it already.
-    pub fn clause(&self, trace: &Trace) -> Option<String> {
+    pub fn present_tense_clause(&self, trace: &Trace) -> Option<String> {
         self.clause_in(Tense::Present, trace)
     }
 
-    /// Like [`HarnessStep::clause`], in the past tense.
-    pub fn past_clause(&self, trace: &Trace) -> Option<String> {
+    /// Like [`HarnessStep::present_tense_clause`], in the past tense.
+    pub fn past_tense_clause(&self, trace: &Trace) -> Option<String> {
         self.clause_in(Tense::Past, trace)
     }
 
     fn clause_in(&self, tense: Tense, trace: &Trace) -> Option<String> {
         let id = truncated_name(&trace.task_of(self.agent).id);
-        let pin = trace.spec().key_of(self.agent).pin();
+        let pin = trace.spec().key_source_of(self.agent).pin_options();
 
         let is = tense.choose("is", "was");
         let has = tense.choose("has", "had");
@@ -171,11 +171,11 @@ impl HarnessStep {
         let sends = tense.choose("sends", "sent");
         let blocks = tense.choose("blocks", "blocked");
 
-        Some(match self.what {
+        Some(match self.kind {
             StepKind::Saves(_) => format!("the harness {saves} the call under {id}"),
             StepKind::Waits(_) => format!("the harness {finds} an attempt for {id} in flight, and {waits}"),
             StepKind::BlocksChangedCall(_) => {
-                let name = self.changed_argument(trace).unwrap_or_default();
+                let name = self.changed_material_argument(trace).unwrap_or_default();
                 format!("\"{name}\" {has} changed since the call was saved under {id}, so the harness {sends} nothing")
             }
             StepKind::ReturnsStoredResult(RecordState::Completed) => {
@@ -185,7 +185,7 @@ impl HarnessStep {
                 format!("the record {shows} that {id} {has} failed, so the harness {sends} nothing")
             }
             // The harness sends only once if it knows that the service does not support keys.
-            StepKind::BlocksRepeat if pin.is_some_and(Pin::sends_once) => {
+            StepKind::BlocksRepeat if pin.is_some_and(PinOptions::sends_once) => {
                 format!("the harness {finds} that {id} was already sent, and {blocks} the repeat")
             }
             StepKind::BlocksRepeat => {
@@ -222,13 +222,17 @@ impl HarnessStep {
     }
 
     /// For a refused call, the material argument that it changes. `amountCents` is shown as `amount`.
-    pub fn changed_argument(&self, trace: &Trace) -> Option<String> {
-        let StepKind::BlocksChangedCall(saved) = self.what else { return None };
-        let called = steps_until(trace, self.at).iter().rev().find_map(|step| match step.what {
+    pub fn changed_material_argument(&self, trace: &Trace) -> Option<String> {
+        let StepKind::BlocksChangedCall(saved) = self.kind else { return None };
+        let called = steps_until(trace, self.at).iter().rev().find_map(|step| match step.kind {
             StepKind::Called(args) if step.agent == self.agent => Some(args),
             _ => None,
         })?;
-        let name = trace.spec().key_of(self.agent).pin()?.changed_argument(trace.args(saved), trace.args(called))?;
+        let name = trace
+            .spec()
+            .key_source_of(self.agent)
+            .pin_options()?
+            .changed_material_argument(trace.args(saved), trace.args(called))?;
         Some(if name == "amountCents" { "amount".to_owned() } else { truncated_name(&Text::new(name)) })
     }
 }

@@ -319,7 +319,9 @@ fn narrate_service_crash(trace: &Trace, event: &Event, request: MessageId, key_r
 /// Narrates a success without a request. It comes from the record of a pinned key, or else from the client's cache.
 fn narrate_saved_success(trace: &Trace, event: &Event) -> String {
     // For example: "The record shows that task-42 is completed, so the harness sends nothing."
-    if let Some(clause) = steps::unsent_call(trace, event.agent, event.at).and_then(|step| step.clause(trace)) {
+    if let Some(clause) =
+        steps::call_ended_unsent(trace, event.agent, event.at).and_then(|step| step.present_tense_clause(trace))
+    {
         return capital(&clause) + ".";
     }
     let subject = match trace.strategy_of(event.agent).memo {
@@ -330,7 +332,7 @@ fn narrate_saved_success(trace: &Trace, event: &Event) -> String {
 }
 
 fn narrate_resume(trace: &Trace, event: &Event, key_kept: bool, progress_kept: bool) -> String {
-    let key = match trace.spec().key_of(event.agent) {
+    let key = match trace.spec().key_source_of(event.agent) {
         KeySource::PerIntent | KeySource::HashedWithId => "derives the same idempotency key and ",
         KeySource::Pinned(_) => "still has its record and ",
         KeySource::PerRun if key_kept => "still has its idempotency key and ",

@@ -12,10 +12,10 @@ mod expiries;
 pub use super::deprecated::{Act, Books, Done};
 use super::event::{Event, EventKind, Key, Message, MessageId, Payload, Recorder, any_event};
 use super::idle::IdlePeriods;
-use super::label::Repeats;
-use super::log::{Log, count_work};
+use super::label::RepeatNumbering;
+use super::log::{TraceLog, count_work};
 use super::outcome::Tally;
-use super::state::{EndedWait, State};
+use super::state::{EndedWait, TraceState};
 use super::world::{Attempt, Belief, Charge, Gap, Lookup};
 use crate::model::contract::{Contract, StoredOutcomes, UnfinishedKey};
 use crate::model::{AgentId, ArgsId, SimDuration, TaskId, Time};
@@ -42,13 +42,13 @@ pub(super) struct Timeline {
     /// Messages that were lost or did not take the normal latency, in sending order.
     pub(super) irregular_messages: Vec<MessageId>,
     /// Which requests are resends or copies.
-    pub(super) repeats: Repeats,
+    pub(super) repeat_numbering: RepeatNumbering,
     pub(super) tally: Tally,
     /// The periods in which nothing happens.
-    pub(super) idle: IdlePeriods,
+    pub(super) idle_periods: IdlePeriods,
     /// Entry `n` is the state after `n * CHECKPOINT_INTERVAL` events.
-    checkpoints: Vec<State>,
-    latest_state: State,
+    checkpoints: Vec<TraceState>,
+    latest_state: TraceState,
 }
 
 /// An action of an agent or the service, with running totals that let a view scroll without scanning. The names of
@@ -122,7 +122,7 @@ enum Prominence {
 impl Timeline {
     /// An empty timeline, given each agent's task. `knows_ledger` is false if a real service was not fully observed.
     pub(super) fn new(tasks: &[TaskId], knows_ledger: bool) -> Self {
-        let initial = State::initial(tasks, knows_ledger);
+        let initial = TraceState::initial(tasks, knows_ledger);
         Self {
             agent_actions: vec![Vec::new(); tasks.len()],
             beliefs: vec![Vec::new(); tasks.len()],
@@ -133,7 +133,7 @@ impl Timeline {
     }
 
     /// Processes the events added since the previous call.
-    pub(super) fn catch_up(&mut self, log: &Log, contract: &Contract, latency: SimDuration) {
+    pub(super) fn catch_up(&mut self, log: &TraceLog, contract: &Contract, latency: SimDuration) {
         if self.events_processed == 0 {
             self.reserve(log.events.len());
         }
@@ -152,7 +152,7 @@ impl Timeline {
             }
             self.tally.record(*event);
             // This event ends the current idle period.
-            self.idle.until(event.at);
+            self.idle_periods.until(event.at);
 
             self.events_processed += 1;
             if self.events_processed.is_multiple_of(CHECKPOINT_INTERVAL) {
@@ -176,14 +176,14 @@ impl Timeline {
     }
 
     /// How many attempts of an agent carry a key.
-    pub(super) fn keyed_attempts(&self, agent: AgentId, until: Time) -> usize {
+    pub(super) fn keyed_attempt_count(&self, agent: AgentId, until: Time) -> usize {
         let actions = up_to(&self.agent_actions[agent.index()], until, |action| action.at);
         // Each attempt with a key needs one extra line, and no other action of an agent needs any.
         actions.last().map_or(0, |last| last.extra_lines_so_far())
     }
 
     /// The state after the first `events` events.
-    pub(super) fn state_after(&self, log: &Log, events: usize) -> State {
+    pub(super) fn state_after(&self, log: &TraceLog, events: usize) -> TraceState {
         if events == self.events_processed {
             return self.latest_state.clone();
         }
@@ -198,7 +198,7 @@ impl Timeline {
     }
 
     /// Adds an event to the lists that it belongs in. `self.latest_state` already includes the event.
-    fn index_event(&mut self, log: &Log, event: &Event, latency: SimDuration) {
+    fn index_event(&mut self, log: &TraceLog, event: &Event, latency: SimDuration) {
         let at = event.at;
         let agent = event.agent;
         let this_event = ActionSubject::Other(self.events_processed);
@@ -278,7 +278,7 @@ impl Timeline {
     }
 
     /// Tracks when the service will forget a stored key, and when an unfinished request's lock on its key will expire.
-    fn update_expiries(&mut self, log: &Log, event: &Event, contract: &Contract) {
+    fn update_expiries(&mut self, log: &TraceLog, event: &Event, contract: &Contract) {
         let at = event.at;
         match event.what {
             EventKind::Began { request, .. } => self.expiries.take_lock(log, at, request, contract),
@@ -306,7 +306,7 @@ impl Timeline {
     }
 
     fn index_message(&mut self, event: &Event, message: &Message, latency: SimDuration) {
-        self.repeats.record(message);
+        self.repeat_numbering.record(message);
         if message.arrives_at().is_none_or(|arrives| arrives - message.sent_at != latency) {
             self.irregular_messages.push(message.id);
         }
@@ -342,7 +342,7 @@ impl Timeline {
     fn record_changes(&mut self, at: Time) {
         let mut largest_gap = Gap::None;
         for agent in self.latest_state.agent_ids() {
-            let gap = self.latest_state.gap_of(agent);
+            let gap = self.latest_state.belief_gap_of(agent);
             largest_gap = largest_gap.max(gap);
             let belief = self.latest_state.agents[agent.index()].belief;
             let is_wrong = gap == Gap::Wrong;

@@ -223,7 +223,7 @@ impl Trace {
             // With circumstances, a `HarnessCrashed` event is ambiguous. The agent may have two planned crashes, and
             // the circumstance `turn-repeats` logs that event too. But such a run has a second log, of the harness's
             // *steps*. A `Restarts` step at the planned time shows that this very crash happened.
-            steps::at(self, agent, Time::ZERO + crash.at).any(|step| step.what == steps::StepKind::Restarts)
+            steps::at(self, agent, Time::ZERO + crash.at).any(|step| step.kind == steps::StepKind::Restarts)
         };
         if has_happened {
             return None;

@@ -184,11 +184,11 @@ impl Figures {
                 && corners == Corners::Round
                 && !backgrounds.iter().any(|background| background.is_beside(piece));
             if is_rounded {
-                self.shapes.push(Shape::Path { pen: Pen::RoundedBackground, colour, data: piece.rounded_outline() });
+                self.shapes.push(Shape::Path { pen: Pen::RoundedBackground, colour, data: piece.rounded_path_data() });
             } else if pen == Pen::Block {
-                blocks.entry(colour).or_default().push_str(&piece.outline());
+                blocks.entry(colour).or_default().push_str(&piece.path_data());
             } else {
-                self.shapes.push(Shape::Path { pen, colour, data: piece.outline() });
+                self.shapes.push(Shape::Path { pen, colour, data: piece.path_data() });
             }
         }
         self.shapes.extend(blocks.into_iter().map(|(colour, data)| Shape::Path { pen: Pen::Block, colour, data }));
@@ -259,7 +259,7 @@ mod tests {
         let tall = Piece { pen: Pen::SquareBackground, colour, x: 0, y: 12, width: 12, height: 48 };
         assert_eq!(
             figures.into_shapes(Corners::Round),
-            [Shape::Path { pen: Pen::RoundedBackground, colour, data: tall.rounded_outline() }]
+            [Shape::Path { pen: Pen::RoundedBackground, colour, data: tall.rounded_path_data() }]
         );
     }
 

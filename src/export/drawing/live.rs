@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use serde::Serialize;
 
-use super::{Corners, Format, Shape, shapes};
+use super::{Corners, GridSize, Shape, shapes};
 use crate::tui::picture::Picture;
 
 pub(crate) const STYLE: &str = super::STYLE;
@@ -49,12 +49,12 @@ enum SentShape {
 
 /// The sequence of pictures that one browser receives.
 #[derive(Default)]
-pub(crate) struct Stream {
+pub(crate) struct PictureEncoder {
     /// The index of each shape in the previous picture.
     previous_indices: HashMap<Shape, usize>,
 }
 
-impl Stream {
+impl PictureEncoder {
     /// Encodes the next picture. If it has fewer rows than the browser's window, its rows are stretched to fill the
     /// window. The letters keep their size.
     pub(crate) fn encode(&mut self, picture: &Picture, window_rows: u16) -> Drawing {
@@ -62,7 +62,7 @@ impl Stream {
         let stretched_height = ROW_HEIGHT * i32::from(window_rows) / i32::from(rows);
         // Round the row height down to a multiple of 4, so that the parts of characters such as `▘` and `┊` divide a
         // row evenly.
-        let format = Format { columns, rows, row_height: stretched_height / 4 * 4 };
+        let format = GridSize { columns, rows, row_height: stretched_height / 4 * 4 };
         // The first cell always belongs to the title bar, which has the background colour of the whole screen.
         let background = picture.row(0).next().map(|(.., style)| style.ground).unwrap_or_default();
         let shapes = shapes(picture, format, background, Corners::Round);
@@ -96,7 +96,7 @@ fn in_full(shape: &Shape) -> SentShape {
             text: label.text.clone(),
             x: label.x(),
             y: label.baseline,
-            length: label.length(),
+            length: label.text_length(),
         },
     }
 }

@@ -13,7 +13,7 @@
 
 use std::fmt::Write as _;
 
-use super::{Corners, Format, Shape, shapes};
+use super::{Corners, GridSize, Shape, shapes};
 use crate::export::film::THEMES;
 use crate::tui::app::{self, App};
 use crate::tui::picture::Picture;
@@ -48,10 +48,11 @@ impl Palette {
 
     /// Renders the app at `size` (columns, rows), and adds its colours to the table. Returns the shapes of the first
     /// `format.rows` lines of the screen.
-    pub(in crate::export) fn draw(&mut self, app: &mut App, size: (u16, u16), format: Format) -> Vec<Shape> {
+    pub(in crate::export) fn draw(&mut self, app: &mut App, size: (u16, u16), format: GridSize) -> Vec<Shape> {
         // The Evidence screen has a map of outcomes. Round corners would leave notches in its coloured regions.
         let corners = if app.screen == app::Screen::Evidence { Corners::Square } else { Corners::Round };
-        let shapes = shapes(&render_in_theme(app, self.themes[FIRST_THEME], size), format, self.background(), corners);
+        let shapes =
+            shapes(&render_in_theme(app, self.themes[FIRST_THEME], size), format, self.background_colour(), corners);
 
         let has_new_colour = shapes.iter().any(|shape| self.entry_index(shape.colour()).is_none());
         if has_new_colour {
@@ -63,7 +64,7 @@ impl Palette {
         shapes
     }
 
-    pub(in crate::export) fn background(&self) -> Rgb {
+    pub(in crate::export) fn background_colour(&self) -> Rgb {
         self.entries[BACKGROUND_ENTRY][FIRST_THEME]
     }
 
@@ -88,12 +89,12 @@ impl Palette {
     }
 
     /// The CSS class of a colour, which must be in the table.
-    pub(in crate::export) fn class(&self, colour: Rgb) -> String {
+    pub(in crate::export) fn css_class(&self, colour: Rgb) -> String {
         format!("c{}", self.entry_index(colour).expect("a colour of this palette"))
     }
 
     /// The colour of each class, in each theme.
-    pub(in crate::export) fn table(&self) -> Vec<Vec<String>> {
+    pub(in crate::export) fn colour_table(&self) -> Vec<Vec<String>> {
         self.entries.iter().map(|entry| entry.iter().map(Rgb::to_string).collect()).collect()
     }
 

@@ -76,7 +76,7 @@ impl Piece {
         shares_rows && (self.x + self.width == other.x || other.x + other.width == self.x)
     }
 
-    pub(super) fn outline(&self) -> String {
+    pub(super) fn path_data(&self) -> String {
         match *self {
             Self { x, y, width, height: 0, .. } => format!("M{x} {y}h{width}"),
             Self { x, y, width: 0, height, .. } => format!("M{x} {y}v{height}"),
@@ -85,7 +85,7 @@ impl Piece {
     }
 
     /// Runs clockwise from the top left. Each `H` or `V` is a side, and each `q` is a corner.
-    pub(super) fn rounded_outline(&self) -> String {
+    pub(super) fn rounded_path_data(&self) -> String {
         let (left, right) = (self.x - PADDING, self.x + self.width + PADDING);
         let (top, bottom) = (self.y, self.y + self.height);
         let r = RADIUS;

@@ -8,7 +8,7 @@ use crate::tui::picture::ResolvedStyle;
 use crate::tui::theme::rgb::Rgb;
 
 /// The distance from the middle of a row to its baseline, in `viewBox` units.
-const BASELINE: i32 = 7;
+const BASELINE_OFFSET: i32 = 7;
 
 /// Neighbouring words in one style.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -22,12 +22,12 @@ pub(in crate::export) struct Label {
     pub(super) colour: Rgb,
     is_bold: bool,
     is_underlined: bool,
-    script: Script,
+    script: LetterKind,
 }
 
 /// Letters of different kinds never share a label, because they come from fonts with different widths.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum Script {
+enum LetterKind {
     /// Latin, Greek and Cyrillic letters and punctuation, which monospace fonts have.
     Monospace,
     /// Other letters. They may join up, or run from right to left.
@@ -36,7 +36,7 @@ enum Script {
     Symbol,
 }
 
-impl Script {
+impl LetterKind {
     fn of(cell_text: &str, width: i32) -> Self {
         if width > CELL_WIDTH {
             return Self::Symbol;
@@ -52,7 +52,7 @@ impl Script {
 
 impl Label {
     fn is_single_symbol(&self) -> bool {
-        self.script == Script::Symbol && self.cells == 1
+        self.script == LetterKind::Symbol && self.cells == 1
     }
 
     /// The `x` attribute: the left edge, or the middle of a single symbol.
@@ -61,13 +61,13 @@ impl Label {
     }
 
     /// The `textLength` attribute. A single symbol has none, so that it is not stretched.
-    pub(in crate::export) fn length(&self) -> Option<i32> {
+    pub(in crate::export) fn text_length(&self) -> Option<i32> {
         if self.is_single_symbol() { None } else { Some(self.width) }
     }
 
     /// Whether the letters themselves must be stretched to fit. For monospace letters, adjusting the spacing is enough.
     pub(in crate::export) fn needs_stretched_glyphs(&self) -> bool {
-        self.script != Script::Monospace && !self.is_single_symbol()
+        self.script != LetterKind::Monospace && !self.is_single_symbol()
     }
 
     /// The CSS classes, each with a leading space: `b` for bold, `u` for underlined, and `m` for anchored in the
@@ -86,8 +86,8 @@ impl Label {
     fn may_continue_with(&self, cell_text: &str, left: i32) -> bool {
         let gap = left - self.right();
         match self.script {
-            Script::Monospace | Script::Proportional => gap == 0 || gap == CELL_WIDTH,
-            Script::Symbol => gap == 0 && self.text.ends_with(cell_text),
+            LetterKind::Monospace | LetterKind::Proportional => gap == 0 || gap == CELL_WIDTH,
+            LetterKind::Symbol => gap == 0 && self.text.ends_with(cell_text),
         }
     }
 
@@ -106,8 +106,8 @@ pub(super) struct Labels {
 impl Labels {
     /// Adds a cell that is not blank. Cells must come in reading order.
     pub(super) fn add(&mut self, cell_text: &str, left: i32, middle_y: i32, width: i32, style: ResolvedStyle) {
-        let script = Script::of(cell_text, width);
-        let baseline = middle_y + BASELINE;
+        let script = LetterKind::of(cell_text, width);
+        let baseline = middle_y + BASELINE_OFFSET;
         if self.is_open
             && let Some(label) = self.labels.last_mut()
             && label.baseline == baseline

@@ -16,12 +16,12 @@ use crate::tui::lesson::PageKind;
 #[derive(Default)]
 pub(super) struct Clips {
     /// The subject of each clip so far, and the clip's index in the film.
-    recorded: Vec<(Subject, usize)>,
+    recorded: Vec<(ClipContent, usize)>,
 }
 
 /// What a clip shows. Pages with equal subjects share a clip, unless they have code.
 #[derive(PartialEq)]
-struct Subject {
+struct ClipContent {
     spec: RunSpec,
     /// The part of the run that the page plays.
     span: Span,
@@ -44,10 +44,10 @@ impl Clips {
         let mut staging = app.lesson_state().staging().clone();
         staging.headline = None;
         staging.source = None;
-        let subject = Subject {
+        let subject = ClipContent {
             last_step: capture_step(app, film, frames[frames.len() - 1]),
             spec: app.trace().spec().clone(),
-            span: schedule.span(),
+            span: schedule.range(),
             kind: app.lesson_state().page().kind,
             staging,
         };

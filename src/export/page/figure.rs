@@ -3,7 +3,7 @@
 //! A *slide* is a page without a stage, and its figure is a large text, a bar chart, a checklist or code. Any other
 //! page may have code or a QR code. A page's *staging* holds its settings from the lesson file.
 
-use retryscope_core::internal::lesson::{Bar, bars, decisions, steps};
+use retryscope_core::internal::lesson::{Bar, bars, code_steps, recipe_decisions};
 use retryscope_core::lesson::{Roles, Slide};
 use retryscope_core::model::Text;
 
@@ -30,9 +30,9 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
 /// harness does after each kind of response. On that page, the code is folded below the table.
 fn code_figure(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
-    let code_steps = staging.code.as_ref().map(steps).unwrap_or_default();
+    let code_steps = staging.code.as_ref().map(code_steps).unwrap_or_default();
     let listing = discussed_code(app).map(|code| code::listing(&code, code_steps));
-    match decisions(staging) {
+    match recipe_decisions(staging) {
         [] => listing,
         listed => Some(code::recipe(code_steps, listed, listing)),
     }
@@ -72,7 +72,7 @@ fn chart_row(bar: &Bar, longest: u32) -> Element {
         .attribute("preserveAspectRatio", "none")
         .attribute("aria-hidden", "true")
         .child(element("rect").attribute("width", bar.thousandths).attribute("height", 1));
-    let value = element("dd").child(element("b").text(bar.value())).child(drawing);
+    let value = element("dd").child(element("b").text(bar.value_text())).child(drawing);
     element("div").child(element("dt").prose(&bar.label)).child(value)
 }
 

@@ -15,7 +15,7 @@
 //!
 //! The content comes from `beat()`, the page's entry in the lesson file, and from `staging()`, which says how it looks.
 
-use retryscope_core::internal::lesson::{bars, setup, stop_of};
+use retryscope_core::internal::lesson::{bars, headline_while_playing, stop_of};
 use retryscope_core::internal::recipe;
 use retryscope_core::lesson::{Lesson, Slide};
 use retryscope_core::model::Text;
@@ -23,8 +23,8 @@ use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_s
 
 use super::clips::Clips;
 use super::summary::Summaries;
-use super::{Keys, Page, figure, link, progress, question, speech};
-use crate::export::film::{Film, Rows};
+use super::{HtmlDocument, KeyboardHelp, figure, link, progress, question, speech};
+use crate::export::film::{Film, PictureHeight};
 use crate::export::markup::{Element, element};
 use crate::tui::app::{App, Medium, Screen};
 use crate::tui::choice::StepDirection;
@@ -32,7 +32,7 @@ use crate::tui::keys::Action;
 use crate::tui::lesson::{LessonState, PageKind};
 use crate::tui::theme::Appearance;
 
-const KEYS: Keys = &[
+const KEYS: KeyboardHelp = &[
     ("→ PageDown", "Skip to the stop or the end, play on, or turn the page"),
     ("← PageUp", "Back to the stop, or the previous page"),
     ("[ ]", "Previous or next chapter"),
@@ -48,14 +48,25 @@ const KEYS: Keys = &[
 
 /// Renders a lesson as one HTML file. The main lesson's last page links to the advanced chapters, if any.
 pub fn lesson(state: &LessonState, ascii: bool) -> Result<String, String> {
-    let mut recording =
-        Recording { film: Film::new(Rows::SHARED_WINDOW), clips: Clips::default(), summaries: Summaries::new(ascii) };
+    let mut recording = Recording {
+        film: Film::new(PictureHeight::SHARED_WINDOW),
+        clips: Clips::default(),
+        summaries: Summaries::new(ascii),
+    };
     let mut sections = Vec::new();
     visit_pages(state, ascii, |app| sections.push(section(app, &mut recording)))?;
     sections.extend(recording.summaries.into_sections());
     let Lesson { title, about, .. } = &state.lesson;
-    Ok(Page { kind: "lesson", title, description: about, keys: &[KEYS], sections, aside: None, transcript: None }
-        .html(&recording.film))
+    Ok(HtmlDocument {
+        body_class: "lesson",
+        title,
+        description: about,
+        keyboard_help: &[KEYS],
+        sections,
+        aside: None,
+        transcript: None,
+    }
+    .html(&recording.film))
 }
 
 /// The animations of the pages so far.
@@ -154,8 +165,8 @@ pub(super) fn summary_facts(app: &App) -> impl Iterator<Item = Element> {
 }
 
 /// The cue that appears when the page's animation starts.
-pub(super) fn setup_sentence(app: &App) -> Option<&str> {
-    match setup(app.lesson_state().staging()) {
+pub(super) fn opening_cue(app: &App) -> Option<&str> {
+    match headline_while_playing(app.lesson_state().staging()) {
         Some(sentence) => Some(sentence.as_str()),
         None if is_summary(app) => Some("All runs play on one clock."),
         None => None,
@@ -165,11 +176,11 @@ pub(super) fn setup_sentence(app: &App) -> Option<&str> {
 /// The page's cues, and a paragraph for the running totals of a summary. The script shows one cue at a time.
 fn cues(app: &App) -> Option<Element> {
     let mut parts = Vec::new();
-    if let Some(sentence) = setup_sentence(app) {
+    if let Some(sentence) = opening_cue(app) {
         parts.push(element("p").class("cue setup").prose(sentence));
     }
     if let Some(stop) = stop_of(app.lesson_state().staging()) {
-        parts.push(element("p").class("cue stop").prose(&stop.say));
+        parts.push(element("p").class("cue stop").prose(&stop.headline));
     }
     if is_summary(app) {
         parts.push(element("p").class("totals").attribute("aria-live", "off"));
@@ -229,7 +240,7 @@ pub(super) fn next_steps(state: &LessonState) -> Vec<Element> {
         return Vec::new();
     }
     vec![
-        element("div").class("recipe").text(recipe::SUMMARY),
+        element("div").class("recipe").text(recipe::PINNING_SUMMARY),
         element("div").class("next-step").prose(recipe::STARTER_HINT),
     ]
 }

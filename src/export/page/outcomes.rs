@@ -57,7 +57,7 @@ pub(super) fn table_so_far(grid: &Grid, cells: &[Option<CellProgress>]) -> Eleme
 
 fn layout(grid: &Grid, show_reports: ShowReports, render_cell: impl Fn(Cell) -> Element) -> Element {
     let heading = |scope, name: &str| element("th").attribute("scope", scope).text(name);
-    let strategies = grid.strategies.iter().map(|strategy| heading("col", &names::of_strategy(strategy)));
+    let strategies = grid.strategies.iter().map(|strategy| heading("col", &names::strategy_title(strategy)));
     let rows = grid.faults.iter().enumerate().map(|(row, fault)| {
         let cells = (0..grid.strategies.len()).map(|column| render_cell(Cell { strategy: column, fault: row }));
         let description = fault_description(fault).map(|words| element("small").text(words));

@@ -23,7 +23,7 @@ pub(super) fn steps(app: &App) -> Vec<Step> {
     for frame in page_frames(&page_schedule(app.lesson_state(), &runs)) {
         let states: Vec<Option<RunState<'_>>> = cell_runs
             .iter()
-            .map(|run| run.map(|run| RunState { run, snapshot: Snapshot::at(run, frame.position.at) }))
+            .map(|run| run.map(|run| RunState { run, snapshot: Snapshot::at(run, frame.position.clock_time) }))
             .collect();
         let mut step = Step::without_picture(frame);
         step.caption = totals(&states);
@@ -69,7 +69,7 @@ impl RunState<'_> {
         let effect = self.run.scenario().task.effect();
         let count = self.snapshot.charged();
         let noun = if count == 1 { effect.noun.as_str() } else { effect.plural.as_str() };
-        let all_reports: Option<Vec<_>> = self.reports().map(|report| report.map(names::of_report)).collect();
+        let all_reports: Option<Vec<_>> = self.reports().map(|report| report.map(names::status_word)).collect();
 
         let (css_class, words_after_count) = if self.snapshot.is_duplicate() {
             ("bad", noun)

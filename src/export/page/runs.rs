@@ -8,8 +8,8 @@ use retryscope_core::model::Scenario;
 use retryscope_core::trace::{OutcomeKind, Trace};
 
 use super::outcomes::{self, ShowReports};
-use super::{Keys, Page};
-use crate::export::film::{Film, Rows};
+use super::{HtmlDocument, KeyboardHelp};
+use crate::export::film::{Film, PictureHeight};
 use crate::export::markup::{Element, element};
 use crate::export::playback::{Ticks, run_frames};
 use crate::report;
@@ -18,7 +18,7 @@ use crate::tui::grid::Grid;
 use crate::tui::lesson::LessonState;
 use crate::tui::theme::Appearance;
 
-const KEYS: Keys = &[
+const KEYS: KeyboardHelp = &[
     ("← →", "One tick back or forward"),
     ("PageUp PageDown", "Previous or next event"),
     ("Home End", "Start or end of the run"),
@@ -26,23 +26,32 @@ const KEYS: Keys = &[
     ("r", "Play again"),
     ("+ -", "Faster or slower"),
 ];
-const MATRIX_KEYS: Keys = &[("1 2 3 4", "Choose the strategy"), ("f F", "Next or previous fault")];
+const MATRIX_KEYS: KeyboardHelp = &[("1 2 3 4", "Choose the strategy"), ("f F", "Next or previous fault")];
 
 /// Renders a run as one HTML page. Fails if it has too many events.
 pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
-    let mut film = Film::new(Rows::WHOLE_WINDOW);
+    let mut film = Film::new(PictureHeight::WHOLE_WINDOW);
     let name = &run.scenario().name;
-    let title = if name.is_empty() { names::of_run(run) } else { format!("{name}: {}", names::of_run(run)) };
+    let title = if name.is_empty() { names::run_title(run) } else { format!("{name}: {}", names::run_title(run)) };
     let sections = vec![film_section(&mut film, run, &title, ascii)?.attribute("id", "run")];
     let transcript = Some(transcript([run]));
     let description = "Step through the requests, the responses and the ledger of one run.";
-    Ok(Page { kind: "run", title: &title, description, keys: &[KEYS], sections, aside: None, transcript }.html(&film))
+    Ok(HtmlDocument {
+        body_class: "run",
+        title: &title,
+        description,
+        keyboard_help: &[KEYS],
+        sections,
+        aside: None,
+        transcript,
+    }
+    .html(&film))
 }
 
 /// All sixteen runs, and the table of their outcomes.
 pub fn matrix(ascii: bool) -> Result<String, String> {
     // The picture shares the window with the table.
-    let mut film = Film::new(Rows::SHARED_WINDOW);
+    let mut film = Film::new(PictureHeight::SHARED_WINDOW);
     // As on the summary screen, the fourth strategy, `pinned-intent-key`, becomes `pinned-key`.
     let specs = Scenario::presets()
         .map(RunSpec::from_scenario)
@@ -54,7 +63,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let mut sections = Vec::new();
     for (index, run) in runs.iter().enumerate() {
         let section =
-            film_section(&mut film, run, &names::of_run(run), ascii)?.attribute("id", section_id(run.scenario()));
+            film_section(&mut film, run, &names::run_title(run), ascii)?.attribute("id", section_id(run.scenario()));
         sections.push(if Some(index) == first_wrong { section.class("start") } else { section });
     }
 
@@ -67,11 +76,11 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let table = outcomes::table(&grid, ShowReports::Always, is_highlighted, link_target);
 
     let aside = element("nav").attribute("id", "runs").attribute("aria-label", "Runs");
-    let page = Page {
-        kind: "matrix",
+    let page = HtmlDocument {
+        body_class: "matrix",
         title: "Four retry strategies, with and without faults",
         description: &totals,
-        keys: &[KEYS, MATRIX_KEYS],
+        keyboard_help: &[KEYS, MATRIX_KEYS],
         sections,
         aside: Some(aside.child(table).child(element("p").text(&totals))),
         transcript: Some(transcript(&runs)),
@@ -96,7 +105,8 @@ pub(super) fn film_section(film: &mut Film, run: &Trace, title: &str, ascii: boo
 }
 
 fn transcript<'a>(runs: impl IntoIterator<Item = &'a Trace>) -> Element {
-    let of_run = |run: &Trace| [element("h2").text(names::of_run(run)), element("pre").text(report::story::text(run))];
+    let of_run =
+        |run: &Trace| [element("h2").text(names::run_title(run)), element("pre").text(report::story::text(run))];
     element("details")
         .child(element("summary").text("Settings and transcript"))
         .children(runs.into_iter().flat_map(of_run))

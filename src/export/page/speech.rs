@@ -44,7 +44,7 @@ pub(super) fn paragraph(app: &App) -> Option<Element> {
     if calls.is_empty() || staging.hide.contains(&Pane::Agent) {
         return None;
     }
-    let has_pinned_key = app.trace().spec().key().pin().is_some();
+    let has_pinned_key = app.trace().spec().key_source().pin_options().is_some();
     let operation_id = &app.trace().scenario().task.id;
     let speaker = if has_pinned_key { format!("Model, for {operation_id}: ") } else { "Model: ".to_owned() };
     Some(element("p").class("model").child(element("b").text(speaker)).text(calls.join(", then ")))
@@ -75,7 +75,7 @@ fn reworded_arguments(app: &App) -> Vec<String> {
 
     let steps_so_far = harness_steps::all(run).iter().take_while(|step| step.at <= app.at());
     let mut values: Vec<_> = steps_so_far
-        .filter_map(|step| match step.what {
+        .filter_map(|step| match step.kind {
             StepKind::Called(args) => run.args(args).map().get(name),
             _ => None,
         })

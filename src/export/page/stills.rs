@@ -7,24 +7,24 @@
 //! question and the options of a vote, which the phone shows as a ballot.
 
 use retryscope_core::internal::lesson::{hides_picture, stop_of};
-use retryscope_screen::internal::{Moment, Still, page_schedule, still as current_still};
+use retryscope_screen::internal::{Moment, StillId, current_still_id as current_still, page_schedule};
 use serde_json::json;
 
 use super::{clips, figure, lesson, outcomes, progress, speech, summary};
-use crate::export::film::{Film, Rows, Step};
+use crate::export::film::{Film, PictureHeight, Step};
 use crate::export::markup::{Element, element};
 use crate::export::playback::page_frames;
 use crate::tui::app::App;
 use crate::tui::lesson::{LessonState, PageKind};
 
 /// Passes each still to `keep`, as the JSON that `assets/room/still.js` reads.
-pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(Still, String)) -> Result<(), String> {
+pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(StillId, String)) -> Result<(), String> {
     let ascii = false;
     lesson::visit_pages(state, ascii, |app| {
         let page = current_still(app).page;
         for moment in moments(app) {
-            let still = Still { page, moment };
-            let film = picture(app, moment);
+            let still = StillId { page, moment };
+            let film = stage_film(app, moment);
             let section = if moment == Moment::End { finished_section(app) } else { unfinished_section(app, moment) };
             // `data-clip` is an index into the film, which has only one clip here.
             let clip = if film.is_some() { Some(0) } else { None };
@@ -32,7 +32,7 @@ pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(Still, String)) -
                 "id": still.to_string(),
                 "section": section.optional_attribute("data-clip", clip).to_string(),
                 "film": film.as_ref().map(Film::json),
-                "colours": film.map(|film| film.palette.table()),
+                "colours": film.map(|film| film.palette.colour_table()),
             });
             keep(still, json.to_string());
         }
@@ -54,7 +54,7 @@ fn moments(app: &App) -> Vec<Moment> {
 }
 
 /// The page's stage at this moment, if it has one. A `Film` is the export's format for animations, here with one frame.
-fn picture(app: &mut App, moment: Moment) -> Option<Film> {
+fn stage_film(app: &mut App, moment: Moment) -> Option<Film> {
     if app.slide().is_some() || lesson::is_summary(app) || hides_picture(app.lesson_state().staging()) {
         return None;
     }
@@ -62,11 +62,11 @@ fn picture(app: &mut App, moment: Moment) -> Option<Film> {
     let frames = page_frames(&page_schedule(app.lesson_state(), &app.visible_runs()));
     let frame = match moment {
         Moment::Start => frames.first(),
-        Moment::Stop => frames.iter().find(|frame| frame.is_stop),
+        Moment::Stop => frames.iter().find(|frame| frame.waits_for_speaker),
         Moment::End => frames.last(),
     };
 
-    let mut film = Film::new(Rows::SHARED_WINDOW);
+    let mut film = Film::new(PictureHeight::SHARED_WINDOW);
     let step = clips::capture_step(app, &mut film, *frame?);
     film.add_clip(vec![step]);
     Some(film)
@@ -111,9 +111,9 @@ fn projected_sentence(app: &App, moment: Moment) -> Option<&str> {
     if moment == Moment::Stop
         && let Some(stop) = stop_of(state.staging())
     {
-        return Some(stop.say.as_str());
+        return Some(stop.headline.as_str());
     }
-    if let Some(sentence) = lesson::setup_sentence(app) {
+    if let Some(sentence) = lesson::opening_cue(app) {
         return Some(sentence);
     }
     match state.page().kind {

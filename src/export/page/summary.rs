@@ -58,7 +58,7 @@ impl Summaries {
         }
 
         // A run with too many events gets no section, so its cell is not a link.
-        let Ok(section) = runs::film_section(film, run, &names::of_run(run), self.ascii) else { return };
+        let Ok(section) = runs::film_section(film, run, &names::run_title(run), self.ascii) else { return };
         let label = element("span").text("Back to the summary");
         let back = element("a").class("return").attribute("href", format!("#{summary_id}")).child(label);
         self.sections.push(section.attribute("id", section_id(self.sections.len())).class("cell-run").child(back));
@@ -70,11 +70,11 @@ impl Summaries {
 pub(super) fn table(app: &App, link: impl Fn(Cell) -> Option<String>) -> Element {
     // If the page already says `All 16 runs report "completed"`, a small window need not repeat that in each cell.
     let show_reports = if should_state_common_report(app) { ShowReports::InLargeWindows } else { ShowReports::Always };
-    outcomes::table(app.grid(), show_reports, |cell| is_marked(app, cell), link)
+    outcomes::table(app.grid(), show_reports, |cell| is_highlighted(app, cell), link)
 }
 
 /// Whether the lesson file lists this cell under `mark` for the open page, which highlights it.
-fn is_marked(app: &App, cell: Cell) -> bool {
+fn is_highlighted(app: &App, cell: Cell) -> bool {
     let strategy = &app.grid().strategies[cell.strategy];
     let fault = &app.grid().faults[cell.fault];
     let marks = &app.lesson_state().beat().mark;

@@ -17,10 +17,10 @@ use std::fmt::Write as _;
 
 use retryscope_core::model::Time;
 use retryscope_core::model::text::{fit, wrap};
-use retryscope_screen::internal::Position;
+use retryscope_screen::internal::PlaybackPosition;
 
 use super::{Image, ROW_HEIGHT, elements};
-use crate::export::drawing::{CELL_WIDTH, Format, Palette, Shape};
+use crate::export::drawing::{CELL_WIDTH, GridSize, Palette, Shape};
 use crate::export::markup::{Element, element};
 use crate::export::playback::{Frame, Ticks, caption_at, run_frames};
 use crate::tui::app::{App, Medium};
@@ -51,7 +51,7 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
     let (columns, image_rows) = size;
     let (_, rows_min) = SIZE_MIN;
     let rows = image_rows.saturating_sub(HEADER_ROWS).max(rows_min);
-    let format = Format { columns, rows, row_height: ROW_HEIGHT };
+    let format = GridSize { columns, rows, row_height: ROW_HEIGHT };
     let mut palette = Palette::new(theme);
 
     let Recording { backgrounds, foregrounds, captions, total_ms } = record(app, &frames, format, &mut palette);
@@ -60,12 +60,14 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
     let shapes = backgrounds.into_iter().chain(foregrounds);
     let mut layers: Vec<_> = shapes.map(|(interval, shapes)| (interval, elements(&shapes, &palette))).collect();
     for (interval, captions) in captions {
-        let lines = captions.iter().flat_map(|(colour, text)| caption_elements(text, &palette.class(*colour), format));
+        let lines =
+            captions.iter().flat_map(|(colour, text)| caption_elements(text, &palette.css_class(*colour), format));
         layers.push((interval, lines.collect()));
     }
 
     let style = HEADER_STYLE.to_owned() + &keyframes(layers.iter().map(|(interval, _)| *interval), total_ms);
-    let title_line = header_line(0, &fit(title, format.columns.into(), "...")).class(palette.class(text_colour) + " t");
+    let title_line =
+        header_line(0, &fit(title, format.columns.into(), "...")).class(palette.css_class(text_colour) + " t");
     let mut content = vec![title_line];
     content.extend(layers.into_iter().map(|(interval, elements)| layer(interval, total_ms).children(elements)));
     let header_height = i32::from(HEADER_ROWS) * ROW_HEIGHT;
@@ -82,7 +84,7 @@ struct Recording {
     total_ms: u32,
 }
 
-fn record(app: &mut App, frames: &[Frame], format: Format, palette: &mut Palette) -> Recording {
+fn record(app: &mut App, frames: &[Frame], format: GridSize, palette: &mut Palette) -> Recording {
     let mut backgrounds = VisibilityLog::new();
     let mut foregrounds = VisibilityLog::new();
     let mut captions = VisibilityLog::new();
@@ -118,7 +120,7 @@ fn record(app: &mut App, frames: &[Frame], format: Format, palette: &mut Palette
 ///
 /// Only events and the end of the run get a caption. One that described a wait would change with every tick.
 const fn caption_time(frame: &Frame) -> Option<Time> {
-    let Position { at: clock_time, caption: event_time, .. } = frame.position;
+    let PlaybackPosition { clock_time, caption_event_time: event_time, .. } = frame.position;
     if frame.is_last() { Some(clock_time) } else { event_time }
 }
 
@@ -159,7 +161,7 @@ impl<T: Ord> VisibilityLog<T> {
     }
 }
 
-fn caption_elements(text: &str, colour_class: &str, format: Format) -> Vec<Element> {
+fn caption_elements(text: &str, colour_class: &str, format: GridSize) -> Vec<Element> {
     let width_within_margins = format.width() - 2 * CELL_WIDTH;
     let columns = usize::try_from(width_within_margins / CAPTION_LETTER_WIDTH).unwrap_or(0);
     let lines = caption_lines(text, columns);

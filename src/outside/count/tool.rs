@@ -65,7 +65,7 @@ impl CountTool {
     /// arguments are repeated in HTTP headers.
     pub(crate) fn request(&self, session: &Session, id: Value, definitions: &[Value]) -> Request {
         let arguments = &self.arguments;
-        session.call_tool(id, ToolCall { name: &self.name, arguments, meta: Map::new(), definitions })
+        session.call_tool_request(id, ToolCall { name: &self.name, arguments, meta: Map::new(), definitions })
     }
 
     pub(crate) fn has_arguments(&self) -> bool {
@@ -76,13 +76,14 @@ impl CountTool {
     pub(crate) fn read_count(response: &Message, pointer: &str) -> Result<u64, ToolError> {
         let result = &response.json["result"];
         if !result.is_object() || result["isError"] == true {
-            let problem = response.json["error"].get("message").cloned().unwrap_or_else(|| response.output());
+            let problem =
+                response.json["error"].get("message").cloned().unwrap_or_else(|| response.tool_return_value());
             return Err(ToolError::Failed(problem));
         }
 
         // An MCP result has a list of blocks in `content`, and may also have JSON in `structuredContent`. `output()`
         // extracts the tool's return value from those. If it finds no single value, it returns the list of blocks.
-        let return_value = response.output();
+        let return_value = response.tool_return_value();
         let blocks = &result["content"];
         let has_several_blocks = blocks.as_array().is_some_and(|blocks| blocks.len() > 1);
         if has_several_blocks && return_value == *blocks {

@@ -44,18 +44,18 @@ const IDENTIFIER_WORDS: &str = "id uid uuid ref reference number no name";
 /// |---|---|---|
 /// | `Object` | Suggest a retry | Rule out a retry |
 /// | `MadeUpId` | Suggest a retry | Leave a retry possible |
-/// | `Detail` | Say little | Rule out a retry |
-/// | `Identifier` | Say little | Leave a retry possible |
+/// | `SharedDetail` | Say little | Rule out a retry |
+/// | `OtherId` | Say little | Leave a retry possible |
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum LabelKind {
     /// The subject of a task, such as `order.id`.
-    Object,
+    ObjectId,
     /// An ID that the caller made up, such as `client_order_id`.
     MadeUpId,
     /// Something that many tasks share, such as `customer`.
-    Detail,
+    SharedDetail,
     /// Any other ID. It may name the task or the attempt.
-    Identifier,
+    OtherId,
 }
 
 impl LabelKind {
@@ -68,11 +68,11 @@ impl LabelKind {
         if has_any(PER_ATTEMPT_WORDS) || fields::is_volatile(name) || fields::is_free_text(last) {
             None
         } else if has_any(DETAIL_WORDS) {
-            Some(Self::Detail)
+            Some(Self::SharedDetail)
         } else if has_any(OBJECT_WORDS) && (is_identifier || words::list_contains(OBJECT_WORDS, last)) {
-            Some(Self::Object)
+            Some(Self::ObjectId)
         } else {
-            is_identifier.then_some(Self::Identifier)
+            is_identifier.then_some(Self::OtherId)
         }
     }
 }
@@ -136,7 +136,7 @@ impl Arguments {
     pub(crate) fn from_attributes(tool_or_route: &str, attributes: Map<String, Value>) -> Self {
         let labels = attributes.iter().filter_map(|(name, value)| {
             let kind = match LabelKind::from_attribute_name(name)? {
-                LabelKind::Object if caller_ids::is_named_as_made_up(name, tool_or_route) => LabelKind::MadeUpId,
+                LabelKind::ObjectId if caller_ids::is_named_as_made_up(name, tool_or_route) => LabelKind::MadeUpId,
                 kind => kind,
             };
             Some(Label {
@@ -156,7 +156,7 @@ impl Arguments {
 
     /// Changes what is compared, but not what is shown. For a shell command, `identity` omits options such as
     /// `--timeout`.
-    pub(crate) fn identified_by(self, tool_or_route: &str, identity: &Value) -> Self {
+    pub(crate) fn with_compared_payload(self, tool_or_route: &str, identity: &Value) -> Self {
         let normalized = spelling::normalized_if_changed(identity);
         let identity = normalized.as_ref().unwrap_or(identity);
         Self {
@@ -168,7 +168,7 @@ impl Arguments {
     }
 
     /// Changes what is shown, but not what is compared.
-    pub(crate) fn shown_as(&self, fields: &Value) -> Self {
+    pub(crate) fn with_shown_payload(&self, fields: &Value) -> Self {
         Self {
             shown_json: StoredJson::new(fields),
             compared_json: Some(self.compared().clone()),
@@ -179,11 +179,11 @@ impl Arguments {
     }
 
     /// Identifies the payload apart from its made-up IDs. `None` if it has none.
-    pub(crate) fn payload_without_ids(&self) -> Option<Fingerprints> {
+    pub(crate) fn fingerprints_without_made_up_ids(&self) -> Option<Fingerprints> {
         self.without_ids.as_ref()?.fingerprints
     }
 
-    pub(crate) fn to_map(&self) -> Map<String, Value> {
+    pub(crate) fn to_shown_map(&self) -> Map<String, Value> {
         self.shown_json.to_map()
     }
 
@@ -254,7 +254,7 @@ pub(crate) fn is_retry_setting(name: &str) -> bool {
 
 /// Whether a field is named after one execution of a job, as `run_id` is. A UUID in it may change if the job restarts.
 /// Words for an execution's result or environment, such as `status` and `host`, count too.
-pub(super) fn names_job_execution(name: &str) -> bool {
+pub(super) fn is_job_execution_field(name: &str) -> bool {
     words::split(name)
         .iter()
         .any(|word| words::list_contains(PER_ATTEMPT_WORDS, word) || words::list_contains("job workflow step", word))

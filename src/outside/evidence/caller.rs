@@ -22,9 +22,11 @@ pub fn caller<'a>(headers: impl IntoIterator<Item = (&'a str, &'a str)>) -> Opti
     for (name, value) in headers {
         if name.eq_ignore_ascii_case("cookie") {
             let cookies = value.split(';').filter_map(|cookie| cookie.trim().split_once('='));
-            parts.extend(cookies.filter(|(name, _)| is_session_cookie(name)).map(|(_, value)| principal(value)));
+            parts.extend(
+                cookies.filter(|(name, _)| is_session_cookie(name)).map(|(_, value)| stable_credential_part(value)),
+            );
         } else if fields::identifies_caller(name) {
-            parts.push(principal(value));
+            parts.push(stable_credential_part(value));
         }
     }
     parts.sort_unstable();
@@ -39,7 +41,7 @@ fn is_session_cookie(name: &str) -> bool {
 }
 
 /// The part of a credential that survives signing a request again or refreshing a token.
-fn principal(credential: &str) -> Fingerprint {
+fn stable_credential_part(credential: &str) -> Fingerprint {
     // AWS Signature Version 4: `Credential=ACCESS_KEY/DATE/...`.
     if let Some((_, scope)) = credential.split_once("Credential=") {
         return Fingerprint::of(scope.split('/').next());
@@ -65,7 +67,8 @@ fn signer(credential: &str) -> Option<Fingerprint> {
 
     // `SCHEME name=value, ...` (RFC 9110, section 11.4). A token may end in Base64 padding.
     if parameters.trim_end_matches('=').contains('=') {
-        let is_proof_parameter = |parameter: &str| is_proof(parameter.split('=').next().unwrap_or_default());
+        let is_proof_parameter =
+            |parameter: &str| changes_per_signed_request(parameter.split('=').next().unwrap_or_default());
         let mut stable_parameters: Vec<&str> =
             parameters.split([',', ';']).map(str::trim).filter(|part| !is_proof_parameter(part)).collect();
         stable_parameters.sort_unstable();
@@ -79,12 +82,12 @@ fn signer(credential: &str) -> Option<Fingerprint> {
     }
 
     // `SCHEME signature`, which names no signer.
-    let is_signing_scheme = is_proof(scheme) || scheme.to_ascii_lowercase().starts_with("hmac");
+    let is_signing_scheme = changes_per_signed_request(scheme) || scheme.to_ascii_lowercase().starts_with("hmac");
     if is_signing_scheme { Some(Fingerprint::of(scheme)) } else { None }
 }
 
 /// Whether a name is that of a value which changes with each signed request, such as `oauth_nonce` or `mac`.
-fn is_proof(name: &str) -> bool {
+fn changes_per_signed_request(name: &str) -> bool {
     words::split(name).iter().any(|word| fields::is_volatile(word) || words::list_contains(PROOF_PARAMETERS, word))
 }
 

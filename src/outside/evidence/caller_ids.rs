@@ -36,7 +36,7 @@ const REQUESTS: &str = "request req operation mutation";
 /// Verbs of calls that need an existing object.
 const ACTS_ON_EXISTING: &str = "cancel delete remove void revoke refund reverse update modify amend edit patch replace \
     capture confirm approve reject close ship fulfill";
-const CREATES: &str = "create place new insert post";
+const CREATING_VERBS: &str = "create place new insert post";
 /// In `create_label_for_order`, the words from here on do not name what is created.
 const PREPOSITIONS: &str = "for from to of on in with";
 /// Each ID is compared with every word of the call's name, so this limit keeps the time linear.
@@ -124,7 +124,7 @@ impl CallName {
         // In `place_order`, an `order_id` or a `request_id` is made up if its value looks random.
         let created_noun = self.words.last();
         let names_new_object = subject.last() == created_noun || fields::may_identify_request(name);
-        words::list_contains_any(CREATES, &self.words) && names_new_object && looks_random(value)
+        words::list_contains_any(CREATING_VERBS, &self.words) && names_new_object && looks_random(value)
     }
 
     /// In `refund_order`, `client_order_id` names an existing order. But `client_refund_id` repeats the verb, so it
@@ -177,14 +177,14 @@ fn looks_random(value: &str) -> bool {
 }
 
 /// `name=value` or `"name": "value"` in a URL, a form, JSON or code.
-struct Pair<'a> {
+struct NameValuePair<'a> {
     name: &'a str,
     value: &'a str,
     /// The offset in the whole text.
     value_start: usize,
 }
 
-fn pairs(text: &str) -> impl Iterator<Item = Pair<'_>> {
+fn pairs(text: &str) -> impl Iterator<Item = NameValuePair<'_>> {
     const PADDING: [char; 4] = [' ', '"', '\'', '\\'];
     let ends_word = |letter: char| !letter.is_ascii_alphanumeric() && letter != '_' && letter != '-';
 
@@ -192,6 +192,6 @@ fn pairs(text: &str) -> impl Iterator<Item = Pair<'_>> {
         let before = text[..separator].trim_end_matches(PADDING);
         let after = text[separator + 1..].trim_start_matches(PADDING);
         let name = before.rsplit(ends_word).next()?;
-        Some(Pair { name, value: after.split(ends_word).next()?, value_start: text.len() - after.len() })
+        Some(NameValuePair { name, value: after.split(ends_word).next()?, value_start: text.len() - after.len() })
     })
 }

@@ -13,7 +13,7 @@ fn normalized(name: &str) -> String {
 
 /// Whether a name holds an idempotency key, in the IETF draft's spelling or a vendor's.
 pub fn is_key(name: &str) -> bool {
-    role(name) == Role::Key
+    role(name) == FieldRole::Key
 }
 
 /// Whether a service may deduplicate by this field: an idempotency key, or an ID that the caller makes up for each
@@ -52,12 +52,12 @@ pub(crate) fn may_identify_request(name: &str) -> bool {
 
 /// Whether a field usually changes with each attempt: a counter, a timestamp, a trace id or a single-use card token.
 pub fn is_volatile(name: &str) -> bool {
-    role(name) == Role::Volatile
+    role(name) == FieldRole::Volatile
 }
 
 /// Whether a field holds a remark that an agent may reword when it retries.
 pub fn is_free_text(name: &str) -> bool {
-    role(name) == Role::FreeText
+    role(name) == FieldRole::FreeText
 }
 
 /// Whether a field holds a single-use card token. A new token may mean a retry, but it may also mean another payer.
@@ -67,17 +67,17 @@ pub(super) fn is_card_token(name: &str) -> bool {
 
 /// The part that a field plays in a payload's identity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Role {
+pub(super) enum FieldRole {
     Key,
     Volatile,
     FreeText,
     Argument,
 }
 
-pub(super) fn role(name: &str) -> Role {
+pub(super) fn role(name: &str) -> FieldRole {
     match normalized(name).as_str() {
-        "paypalrequestid" | "clienttoken" | "clientrequesttoken" | "repeatabilityrequestid" => Role::Key,
-        name if name.ends_with("idempotencykey") || name.ends_with("idempotencytoken") => Role::Key,
+        "paypalrequestid" | "clienttoken" | "clientrequesttoken" | "repeatabilityrequestid" => FieldRole::Key,
+        name if name.ends_with("idempotencykey") || name.ends_with("idempotencytoken") => FieldRole::Key,
         "attempt"
         | "attempts"
         | "attemptnumber"
@@ -107,9 +107,9 @@ pub(super) fn role(name: &str) -> Role {
         | "authenticitytoken"
         | "took"
         | "elapsed"
-        | "elapsedms" => Role::Volatile,
-        "note" | "notes" | "memo" | "description" | "reason" | "comment" | "justification" => Role::FreeText,
-        _ => Role::Argument,
+        | "elapsedms" => FieldRole::Volatile,
+        "note" | "notes" | "memo" | "description" | "reason" | "comment" | "justification" => FieldRole::FreeText,
+        _ => FieldRole::Argument,
     }
 }
 

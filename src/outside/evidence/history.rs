@@ -1,14 +1,14 @@
 //! Groups the calls of a finished log into tasks.
 //!
 //! A lab run is short, so equal requests in it are one task. A log may hold a day of traffic, in which equal requests
-//! are normal. Here a call only joins an earlier one for a reason that concerns those two calls: a [`Link`].
+//! are normal. Here a call only joins an earlier one for a reason that concerns those two calls: a [`LinkReason`].
 //!
 //! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
 //! All three are one task. Only calls 0 and 1 certainly belong together, so the task has two *parts*.
 //!
 //! Most retries are in the same *scope* as their first attempt: one conversation, or else one OpenTelemetry trace.
 //!
-//! [`group`] applies the most reliable rules first, in time that is linear in the number of calls.
+//! [`group_into_tasks`] applies the most reliable rules first, in time that is linear in the number of calls.
 
 mod across_scopes;
 mod comparison;
@@ -41,9 +41,9 @@ pub(crate) struct LoggedCall<'a> {
     /// The service that handled the call. `None` if only the client's side was logged.
     pub server: Option<Fingerprint>,
     /// A name that all attempts at the task share, and no other task has.
-    pub name: Option<Fingerprint>,
+    pub task_name: Option<Fingerprint>,
     /// A hash that is equal for the corresponding calls of a job that ran more than once.
-    pub rerun: Option<Fingerprint>,
+    pub rerun_fingerprint: Option<Fingerprint>,
     pub key: Option<Fingerprint>,
     pub arguments: Option<&'a Arguments>,
     /// The conversation, or else the OpenTelemetry trace. A scope may hold several turns.
@@ -53,7 +53,7 @@ pub(crate) struct LoggedCall<'a> {
     pub turn: Option<Fingerprint>,
     /// How long after a success an equal call in the same turn still counts as the same task.
     pub repeat_window: u64,
-    pub origin: Origin,
+    pub retry_location: RetryLocation,
     pub sent_at: u64,
     pub ended_at: u64,
     /// Whether the caller had no reason to retry.
@@ -62,71 +62,71 @@ pub(crate) struct LoggedCall<'a> {
 
 /// Where a call's retry may appear. `across_scopes` uses this to look for retries in other traces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Origin {
+pub(crate) enum RetryLocation {
     /// The call starts its own trace, so a retry does too.
-    Root,
+    OwnTrace,
     /// A job, which may be run again in a new trace.
     Job { name: Fingerprint, is_expected_to_run_again: bool },
     /// The log does not say.
     Unknown,
     /// Retries stay in the same scope.
-    RetriesInSameScope,
+    SameScope,
 }
 
 /// Why a call belongs to the same task as an earlier one, from the strongest reason to the weakest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Link {
+pub(crate) enum LinkReason {
     /// The same task name, such as an order number.
-    Name,
+    SameTaskName,
     /// The same idempotency key.
-    Key,
+    SameKey,
     /// The corresponding call in another run of one job.
-    Rerun,
+    JobRerun,
     /// It followed a failure, with the same payload.
-    Payload,
+    SamePayloadAfterFailure,
     /// The same payload, although the earlier call had succeeded or was still running.
-    Repeat,
+    SamePayloadWithoutFailure,
     /// It was the next call on the route after a failure. This finds a retry even if the log has no payloads.
-    NextCall,
+    NextCallAfterFailure,
     /// It followed a failure, and differs only in an ID that the caller made up. It may be another task.
-    NewId,
+    NewMadeUpId,
     /// It followed a failure with a reworded payload. It may be another task.
     Reworded,
     /// It may be a retry or another task.
-    Possible,
+    PossibleRetry,
 }
 
-impl Link {
+impl LinkReason {
     /// Whether the link is reliable enough to treat both calls as one operation, even if it was inferred.
     pub(crate) const fn is_certain(self) -> bool {
-        !matches!(self, Self::NewId | Self::Reworded | Self::Possible)
+        !matches!(self, Self::NewMadeUpId | Self::Reworded | Self::PossibleRetry)
     }
 
     pub(crate) const fn source(self) -> Source {
-        if matches!(self, Self::Name | Self::Key) { Source::Observed } else { Source::Inferred }
+        if matches!(self, Self::SameTaskName | Self::SameKey) { Source::Observed } else { Source::Inferred }
     }
 }
 
 /// Where one call belongs. Tasks and parts are named by the index of their first call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Membership {
+pub(crate) struct TaskMembership {
     pub task: usize,
     /// The part of the task whose calls certainly belong together.
-    pub part: usize,
+    pub certain_part: usize,
     /// `None` for a task's first call.
-    pub link: Option<Link>,
+    pub link: Option<LinkReason>,
     /// Whether the call failed, and the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
 }
 
 /// Assigns each call to a task. `calls` must be in sending order.
-pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
+pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> {
     let mut history = History {
         calls,
         tasks: UnionFind::new(calls.len()),
         parts: UnionFind::new(calls.len()),
         links: vec![None; calls.len()],
-        is_retried: vec![false; calls.len()],
+        has_linked_retry: vec![false; calls.len()],
         has_repeated_key: vec![false; calls.len()],
         is_search_incomplete: vec![false; calls.len()],
     };
@@ -145,9 +145,9 @@ pub(crate) fn group(calls: &[LoggedCall<'_>]) -> Vec<Membership> {
     history.link_by_order_within_scope(SearchPass::AllLinks);
     history.link_by_order_across_scopes();
 
-    let membership = |call| Membership {
+    let membership = |call| TaskMembership {
         task: history.tasks.root(call),
-        part: history.parts.root(call),
+        certain_part: history.parts.root(call),
         link: history.links[call],
         may_have_unfound_retry: history.is_search_incomplete[call] && history.is_failure_without_retry(call),
     };
@@ -162,9 +162,9 @@ struct History<'a> {
     /// Joins only the calls whose link is certain.
     parts: UnionFind,
     /// Each call's link to an earlier call.
-    links: Vec<Option<Link>>,
+    links: Vec<Option<LinkReason>>,
     /// Whether a later call is linked to each call.
-    is_retried: Vec<bool>,
+    has_linked_retry: Vec<bool>,
     /// Whether another call has the same idempotency key.
     has_repeated_key: Vec<bool>,
     /// Whether a limit kept each call from being compared with one that may be its retry.
@@ -185,13 +185,13 @@ impl LoggedCall<'_> {
         // The log has no payload, but it may label the call with values such as `order.id=7` or `customer=ann`.
         // Many tasks share a customer, so the labels are only useful if they include an ID like the order's.
         let labels = &self.arguments?.labels;
-        let has_id = labels.iter().any(|label| matches!(label.kind, LabelKind::Object | LabelKind::MadeUpId));
+        let has_id = labels.iter().any(|label| matches!(label.kind, LabelKind::ObjectId | LabelKind::MadeUpId));
         has_id.then(|| Fingerprint::of(labels))
     }
 
     /// The route and the content, apart from the IDs that the caller made up. `None` if the call has no such ID.
     fn request_without_ids(&self) -> Option<Fingerprint> {
-        let payload = self.arguments.and_then(Arguments::payload_without_ids);
+        let payload = self.arguments.and_then(Arguments::fingerprints_without_made_up_ids);
         if payload.is_none() && self.route_without_ids.is_none() {
             return None;
         }
@@ -205,31 +205,31 @@ fn known_to_differ<T: PartialEq>(first: Option<T>, second: Option<T>) -> bool {
 }
 
 impl History<'_> {
-    fn link(&mut self, earlier: usize, later: usize, link: Link) {
+    fn link(&mut self, earlier: usize, later: usize, link: LinkReason) {
         self.tasks.join(earlier, later);
         if link.is_certain() {
             self.parts.join(earlier, later);
         }
-        self.is_retried[earlier] = true;
+        self.has_linked_retry[earlier] = true;
         self.links[later].get_or_insert(link);
     }
 
     /// Whether to look for a later attempt. A call with a task name needs no search: the name decides its task.
     fn is_failure_without_retry(&self, index: usize) -> bool {
-        !self.calls[index].succeeded && !self.is_retried[index] && self.calls[index].name.is_none()
+        !self.calls[index].succeeded && !self.has_linked_retry[index] && self.calls[index].task_name.is_none()
     }
 
     /// Whether a call is still free to be linked as another call's retry.
-    fn lacks_earlier_attempt(&self, index: usize) -> bool {
-        self.links[index].is_none() && self.calls[index].name.is_none()
+    fn can_be_linked_as_retry(&self, index: usize) -> bool {
+        self.links[index].is_none() && self.calls[index].task_name.is_none()
     }
 
     fn link_by_name_or_rerun(&mut self) {
         let mut latest = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            let (link, value) = match (call.name, call.rerun) {
-                (Some(name), _) => (Link::Name, name),
-                (None, Some(rerun)) => (Link::Rerun, rerun),
+            let (link, value) = match (call.task_name, call.rerun_fingerprint) {
+                (Some(name), _) => (LinkReason::SameTaskName, name),
+                (None, Some(rerun)) => (LinkReason::JobRerun, rerun),
                 (None, None) => continue,
             };
             if let Some(earlier) = latest.insert(Fingerprint::of((call.route, value)), index) {
@@ -251,7 +251,7 @@ impl History<'_> {
             // Two calls can match if they share a client or a server, so the key is looked up once for each side.
             let sides = [("client", call.client), ("server", call.server)];
             for side in sides.into_iter().filter(|(_, service)| service.is_some()) {
-                let lookup = Fingerprint::of((side, call.route, call.name, key));
+                let lookup = Fingerprint::of((side, call.route, call.task_name, key));
                 // Each `insert` returns the previous matching call. A call with the same content is the better match.
                 let earlier_with_same_content =
                     latest_by_key_and_content.insert(Fingerprint::of((lookup, call.content())), index);
@@ -265,7 +265,7 @@ impl History<'_> {
                 if is_other_task {
                     continue;
                 }
-                self.link(earlier, index, Link::Key);
+                self.link(earlier, index, LinkReason::SameKey);
                 self.has_repeated_key[earlier] = true;
                 self.has_repeated_key[index] = true;
             }
@@ -274,7 +274,7 @@ impl History<'_> {
 
     fn link_by_payload_within_scope(&mut self) {
         let mut latest = HashMap::new();
-        for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.name.is_none()) {
+        for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.task_name.is_none()) {
             let Some(content) = call.content() else { continue };
             let lookup = Fingerprint::of((call.route, call.client, call.scope, content));
             if let Some(earlier) = latest.insert(lookup, index)
@@ -293,13 +293,13 @@ impl History<'_> {
             let Some(content) = call.content() else { continue };
             let lookup = Fingerprint::of((call.route, call.client, content));
             if let Some(&earlier) = failed.get(&lookup)
-                && self.lacks_earlier_attempt(index)
+                && self.can_be_linked_as_retry(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 && gap <= PAYLOAD_WINDOW_NS
                 && self.calls[earlier].scope != call.scope
             {
                 failed.remove(&lookup);
-                self.link(earlier, index, Link::Payload);
+                self.link(earlier, index, LinkReason::SamePayloadAfterFailure);
             }
             if self.is_failure_without_retry(index) {
                 failed.insert(lookup, index);
@@ -314,13 +314,13 @@ impl History<'_> {
             let Some(request) = call.request_without_ids() else { continue };
             let lookup = Fingerprint::of((call.client, request));
             if let Some(&earlier) = failed.get(&lookup)
-                && self.lacks_earlier_attempt(index)
+                && self.can_be_linked_as_retry(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 // Within one scope, there is no time limit.
                 && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
             {
                 failed.remove(&lookup);
-                self.link(earlier, index, Link::NewId);
+                self.link(earlier, index, LinkReason::NewMadeUpId);
             }
             if self.is_failure_without_retry(index) {
                 failed.insert(lookup, index);
@@ -330,13 +330,13 @@ impl History<'_> {
 }
 
 /// Two calls in one scope have the same content, such as an order for a book. Returns `None` if they are two tasks.
-fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
+fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
     let is_other_host = known_to_differ(earlier.host, later.host);
     let was_still_running = later.sent_at < earlier.ended_at;
 
     // The ordinary retry: the order failed, and the client then sent it again.
     if !earlier.succeeded && !was_still_running {
-        return Some(if is_other_host { Link::Possible } else { Link::Payload });
+        return Some(if is_other_host { LinkReason::PossibleRetry } else { LinkReason::SamePayloadAfterFailure });
     }
 
     // Two cases are left: the earlier call had succeeded, or it was still running. The client had no failure to react
@@ -355,10 +355,10 @@ fn link_for_same_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Op
 
     let has_new_key = known_to_differ(earlier.key, later.key);
     if !has_new_key {
-        Some(Link::Repeat)
+        Some(LinkReason::SamePayloadWithoutFailure)
     } else if was_still_running {
         // Despite the new key, this may be a second attempt, sent because the first was slow.
-        Some(Link::Possible)
+        Some(LinkReason::PossibleRetry)
     } else {
         // The client had its success, and made a new key for a new order.
         None

@@ -14,7 +14,7 @@
 
 use serde_json::Value;
 
-use super::outline::Outline;
+use super::outline::RequestOutline;
 use super::payload::{self, Fingerprint, Fingerprints};
 
 /// A request's caller, route, idempotency key and payload, as fingerprints.
@@ -28,10 +28,10 @@ pub struct Identity {
     pub(super) endpoint: Fingerprint,
     /// The idempotency key.
     pub(super) key: Option<Fingerprint>,
-    pub(super) name: Option<TaskName>,
+    pub(super) task_name: Option<TaskName>,
     pub(super) payload: Fingerprints,
     /// The `outline` fingerprints of the table above, and also a hash of the payload's field names.
-    pub(super) outline: Outline,
+    pub(super) outline: RequestOutline,
     /// Whether the user has declared this request a write, as with `lab --match "POST /orders"`.
     pub(super) is_declared_write: bool,
 }
@@ -59,9 +59,9 @@ impl Identity {
             route: Fingerprint::of(route),
             endpoint: endpoint(route, payload),
             key: payload::find_key(payload).map(Fingerprint::of),
-            name: None,
+            task_name: None,
             payload: payload::fingerprints(payload),
-            outline: Outline::of(route, payload, unix_s),
+            outline: RequestOutline::of(route, payload, unix_s),
             is_declared_write: false,
         }
     }
@@ -82,7 +82,7 @@ impl Identity {
 
     /// The endpoint and the names of the payload's fields. Requests of one kind are assumed to all write, or all only
     /// read.
-    pub(crate) fn kind(&self) -> Fingerprint {
+    pub(crate) fn request_kind(&self) -> Fingerprint {
         Fingerprint::of((self.endpoint, self.outline.field_names))
     }
 
@@ -102,7 +102,7 @@ impl Identity {
 
     /// Sets the name of the task, if one is given; for example, the order number under `lab --key order_id`.
     pub fn with_name(self, value: Option<&str>) -> Self {
-        Self { name: value.map(|value| TaskName::Field(Fingerprint::of(value))).or(self.name), ..self }
+        Self { task_name: value.map(|value| TaskName::Field(Fingerprint::of(value))).or(self.task_name), ..self }
     }
 
     /// Makes all of a customer's requests one task, unless the request already has a task name.
@@ -110,12 +110,12 @@ impl Identity {
     /// The customer also replaces the caller. Otherwise, one customer's requests from two callers would be two tasks.
     pub fn with_customer(self, customer: Option<&str>) -> Self {
         let Some(customer) = customer.map(|customer| Fingerprint::of(customer.to_lowercase())) else { return self };
-        Self { caller: Some(customer), name: self.name.or(Some(TaskName::Customer(customer))), ..self }
+        Self { caller: Some(customer), task_name: self.task_name.or(Some(TaskName::Customer(customer))), ..self }
     }
 
     /// `None` unless both requests have a [`TaskName`].
     pub(crate) fn has_same_name(&self, other: &Self) -> Option<bool> {
-        Some(self.name? == other.name?)
+        Some(self.task_name? == other.task_name?)
     }
 
     /// `None` unless both requests have an idempotency key.
@@ -131,19 +131,19 @@ impl Identity {
         is_equal_without_free_text || is_equal_without_clock_readings
     }
 
-    pub(super) const fn is_named_by_user(&self) -> bool {
-        matches!(self.name, Some(TaskName::Field(_)))
+    pub(super) const fn has_task_field(&self) -> bool {
+        matches!(self.task_name, Some(TaskName::Field(_)))
     }
 
     pub(super) const fn name_from_user(&self) -> Option<Fingerprint> {
-        match self.name {
+        match self.task_name {
             Some(TaskName::Field(name)) => Some(name),
             Some(TaskName::Customer(_)) | None => None,
         }
     }
 
     /// The value by which a service may deduplicate: the idempotency key, or else the field that the user named.
-    pub(super) const fn deduplication_key(&self) -> Option<Fingerprint> {
+    pub(super) const fn key_or_task_field(&self) -> Option<Fingerprint> {
         match self.key {
             Some(key) => Some(key),
             None => self.name_from_user(),
@@ -163,14 +163,14 @@ impl Identity {
     fn fingerprint_with_caller_and_name(&self, content: Fingerprint) -> Fingerprint {
         // A job that runs again may log in again, and then looks like another caller. A task name from the user
         // identifies the operation anyway, so the caller is left out if there is such a name.
-        let caller = if self.is_named_by_user() { None } else { self.caller };
-        Fingerprint::of((caller, self.name, content))
+        let caller = if self.has_task_field() { None } else { self.caller };
+        Fingerprint::of((caller, self.task_name, content))
     }
 
     /// A value that stays the same if this request is resent to another route, such as a backup URL.
-    /// `None` without a [`Self::deduplication_key`].
+    /// `None` without a [`Self::key_or_task_field`].
     pub(super) fn caller_key_and_payload(&self) -> Option<Fingerprint> {
-        Some(Fingerprint::of((self.caller, self.deduplication_key()?, self.payload.stable)))
+        Some(Fingerprint::of((self.caller, self.key_or_task_field()?, self.payload.stable)))
     }
 
     /// Route and payload without volatile fields or free text.

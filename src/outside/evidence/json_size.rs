@@ -66,7 +66,7 @@ fn after_string(mut text: &[u8]) -> &[u8] {
 }
 
 /// `None` if the text is not a valid `T`, or is too large.
-pub(crate) fn parse<T: DeserializeOwned>(json: &str) -> Option<T> {
+pub(crate) fn parse_within_limits<T: DeserializeOwned>(json: &str) -> Option<T> {
     if is_too_large(json.as_bytes()) { None } else { serde_json::from_str(json).ok() }
 }
 

@@ -41,12 +41,12 @@ pub(crate) fn items(json: &str) -> Option<Vec<&str>> {
 }
 
 /// Reads any valid JSON. Levels below `depth` become `"..."`, and a number that is out of range becomes a string.
-pub(crate) fn read(json: &str, depth: usize) -> Value {
+pub(crate) fn parse_to_depth(json: &str, depth: usize) -> Value {
     let Some(depth) = depth.checked_sub(1) else { return "...".into() };
     if json.starts_with('{') {
-        members(json).iter().flatten().map(|member| (member.name(), read(member.value, depth))).collect()
+        members(json).iter().flatten().map(|member| (member.name(), parse_to_depth(member.value, depth))).collect()
     } else if json.starts_with('[') {
-        items(json).iter().flatten().map(|item| read(item, depth)).collect()
+        items(json).iter().flatten().map(|item| parse_to_depth(item, depth)).collect()
     } else {
         serde_json::from_str(json).unwrap_or_else(|_| json.into())
     }
@@ -55,7 +55,7 @@ pub(crate) fn read(json: &str, depth: usize) -> Value {
 /// Writes a body for display, after its secrets have been masked. Unlike an edit, this does not keep the layout: the
 /// result is compact, and its members are sorted. But each unchanged number keeps its spelling.
 ///
-/// `original` is the text from which `value` was [`read`]. It is empty for a value that was added.
+/// `original` is the text from which `value` was [`parse_to_depth`]. It is empty for a value that was added.
 pub(crate) fn write_keeping_number_spelling(value: &Value, original: &str) -> String {
     match value {
         Value::Object(fields) => {
@@ -78,7 +78,7 @@ pub(crate) fn write_keeping_number_spelling(value: &Value, original: &str) -> St
         }
         scalar => {
             let was_number = original.starts_with(|first: char| first == '-' || first.is_ascii_digit());
-            let is_unchanged_number = was_number && *scalar == read(original, 1);
+            let is_unchanged_number = was_number && *scalar == parse_to_depth(original, 1);
             if is_unchanged_number { original.to_owned() } else { scalar.to_string() }
         }
     }

@@ -52,14 +52,14 @@ mod interleavings;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::Range;
 
-pub(crate) use self::advice::NameComparison;
+pub(crate) use self::advice::TaskNameComparison;
 use self::attribution::Attribution;
 use self::delivery::{Delivery, ReturnedObject};
 use self::effects::TaskResult;
 use self::interference::Interference;
 use self::retries::ChangedRetries;
 pub(crate) use self::retries::ChangedRetry;
-pub(crate) use self::writes::Prelude;
+pub(crate) use self::writes::KnownNonWrites;
 use super::assessment::{Doubt, Expectation, Remark};
 use super::identity::Identity;
 use super::payload::Fingerprint;
@@ -162,7 +162,7 @@ impl Ledger {
     }
 
     /// Sets how many effects the run should have. Call it before the first call.
-    pub(crate) const fn expect(&mut self, expectation: Option<Expectation>) {
+    pub(crate) const fn set_expectation(&mut self, expectation: Option<Expectation>) {
         self.expectation = expectation;
         // Under `--expect 2`, two equal orders may be intended, so an equal payload alone no longer shows a retry.
         self.tasks.user_expects_several_operations = matches!(expectation, Some(Expectation::Stated(2..)));
@@ -174,7 +174,7 @@ impl Ledger {
 
     /// Whether any call had the field that `--key` selects, such as an order number. Its value is the task's *name*.
     pub fn has_named_task(&self) -> bool {
-        self.tasks.all.iter().any(|task| task.identity.is_named_by_user())
+        self.tasks.all.iter().any(|task| task.identity.has_task_field())
     }
 
     /// Adds the next call and returns the index of its task. `identity` has the hashes of its route, key and payload.
@@ -242,7 +242,7 @@ impl Ledger {
     }
 
     /// The identity of a task's first call.
-    fn identity(&self, task: TaskId) -> &Identity {
+    fn task_identity(&self, task: TaskId) -> &Identity {
         &self.tasks.all[task].identity
     }
 
@@ -269,7 +269,7 @@ impl Ledger {
     }
 
     /// The N of `--expect N`, with which the user says that the client intends N effects.
-    const fn expect_option(&self) -> Option<usize> {
+    const fn stated_effect_count(&self) -> Option<usize> {
         match self.expectation {
             Some(Expectation::Stated(effects)) => Some(effects),
             _ => None,
@@ -277,12 +277,12 @@ impl Ledger {
     }
 
     const fn has_expect_option(&self) -> bool {
-        self.expect_option().is_some()
+        self.stated_effect_count().is_some()
     }
 
     /// Whether the same request took effect in an earlier run against the same service.
     fn took_effect_in_earlier_run(&self, task: TaskId) -> bool {
-        self.earlier_run_tasks.contains(&fingerprint_across_runs(self.identity(task)))
+        self.earlier_run_tasks.contains(&fingerprint_across_runs(self.task_identity(task)))
     }
 
     /// Whether any request to a task's endpoint has been credited with an effect.
@@ -291,11 +291,11 @@ impl Ledger {
     }
 
     fn endpoint(&self, task: TaskId) -> Fingerprint {
-        self.identity(task).endpoint
+        self.task_identity(task).endpoint
     }
 }
 
 /// The *essential* payload leaves out fields such as `timestamp` and `note`, which may change between runs.
 fn fingerprint_across_runs(identity: &Identity) -> Fingerprint {
-    Fingerprint::of((identity.caller, identity.deduplication_key(), identity.route_and_essential_payload()))
+    Fingerprint::of((identity.caller, identity.key_or_task_field(), identity.route_and_essential_payload()))
 }

@@ -1,7 +1,7 @@
 //! Hashes of a request that leave out more and more detail, for finding requests that may be repeats of each other.
 //!
 //! For example, a job runs twice, and sends `{"amount": 20, "run_id": UUID}` with a new UUID each time. The requests
-//! differ in [`Outline::without_clock_readings`], but agree in [`Outline::without_run_ids`]. Such a likeness can put a
+//! differ in [`RequestOutline::without_clock_readings`], but agree in [`RequestOutline::without_run_ids`]. Such a likeness can put a
 //! verdict in doubt, but never proves one.
 //!
 //! A *volatile* field, such as `attempt`, is known by its name to change with each attempt. A *clock reading* is a
@@ -12,8 +12,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use chrono::{DateTime, NaiveDateTime};
 use serde_json::Value;
 
-use super::arguments::{is_uuid_or_ulid, names_job_execution};
-use super::fields::{self, Role};
+use super::arguments::{is_job_execution_field, is_uuid_or_ulid};
+use super::fields::{self, FieldRole};
 use super::payload::Fingerprint;
 
 /// How far a client's clock reading may be from ours, in seconds.
@@ -23,7 +23,7 @@ const ZONE_STEP_S: u64 = 15 * 60;
 const ZONE_OFFSET_MAX_S: u64 = 14 * 3_600;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Outline {
+pub(super) struct RequestOutline {
     /// Route and payload without volatile fields and clock readings: what stays if a job runs a step again.
     pub without_clock_readings: Fingerprint,
     /// Also leaves out the UUIDs in fields such as `run_id`.
@@ -33,12 +33,12 @@ pub(super) struct Outline {
     /// `None` unless the payload is an object with at least one field.
     pub field_names: Option<Fingerprint>,
     /// The method and the last segment of the path.
-    pub resource: Fingerprint,
+    pub method_and_last_segment: Fingerprint,
     /// The length of the payload's longest array. A bulk request may have that many effects.
     pub longest_array_len: usize,
 }
 
-impl Outline {
+impl RequestOutline {
     /// `route` is like `POST /orders?draft=1`, or a tool's name. Without `now_unix_s`, no value is a clock reading.
     pub(super) fn of(route: &str, payload: &Value, now_unix_s: Option<u64>) -> Self {
         let (method_and_path, query) = route.split_once('?').unwrap_or((route, ""));
@@ -57,15 +57,15 @@ impl Outline {
             without_clock_readings: Fingerprint::of((without_run_ids, hashers.run_ids.finish())),
             without_run_ids,
             without_uuids,
-            field_names: shape(payload),
-            resource: Fingerprint::of((method, last_segment)),
+            field_names: field_names_fingerprint(payload),
+            method_and_last_segment: Fingerprint::of((method, last_segment)),
             longest_array_len: hashers.longest_array_len,
         }
     }
 }
 
 /// The names of an object's fields, if it has any.
-pub(super) fn shape(value: &Value) -> Option<Fingerprint> {
+pub(super) fn field_names_fingerprint(value: &Value) -> Option<Fingerprint> {
     let object = value.as_object().filter(|object| !object.is_empty())?;
     Some(Fingerprint::of(object.keys().collect::<Vec<_>>()))
 }
@@ -85,7 +85,8 @@ impl Hashers {
     fn add_field(&mut self, name: &str, value: &Value) {
         // A card token is listed as volatile, because it is single-use and a retry may need a new one. These hashes
         // keep it all the same: a job that runs again resends its old token, whereas another payer has another token.
-        let is_ignored = matches!(fields::role(name), Role::Key | Role::Volatile) && !fields::is_card_token(name);
+        let is_ignored =
+            matches!(fields::role(name), FieldRole::Key | FieldRole::Volatile) && !fields::is_card_token(name);
         if !is_ignored {
             name.hash(&mut self.non_uuids);
             self.add(name, value);
@@ -112,7 +113,7 @@ impl Hashers {
         }
         if !is_uuid_or_ulid(scalar) {
             scalar.hash(&mut self.non_uuids);
-        } else if names_job_execution(name) {
+        } else if is_job_execution_field(name) {
             scalar.hash(&mut self.run_ids);
         } else {
             scalar.hash(&mut self.entity_uuids);

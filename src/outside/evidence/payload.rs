@@ -7,7 +7,7 @@ use retryscope_core::model::json::unquoted_text;
 use retryscope_platform::encoding::from_windows_1252;
 use serde_json::Value;
 
-use super::fields::{self, Role};
+use super::fields::{self, FieldRole};
 use super::json_size;
 
 /// A 64-bit hash, comparable within one process. Keeping hashes bounds memory and retains no credentials.
@@ -128,10 +128,10 @@ fn hash_value(value: &Value, hashers: &mut [DefaultHasher]) {
         Value::Object(object) => {
             for (name, field) in object {
                 let hasher_count = match fields::role(name) {
-                    Role::Key => NONE,
-                    Role::Volatile => ONLY_EXACT,
-                    Role::FreeText if field.is_string() => EXACT_AND_STABLE,
-                    Role::FreeText | Role::Argument => ALL,
+                    FieldRole::Key => NONE,
+                    FieldRole::Volatile => ONLY_EXACT,
+                    FieldRole::FreeText if field.is_string() => EXACT_AND_STABLE,
+                    FieldRole::FreeText | FieldRole::Argument => ALL,
                 };
                 // A fingerprint that ignores a field also ignores everything inside it.
                 let hasher_count = hasher_count.min(hashers.len());

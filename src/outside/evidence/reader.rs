@@ -1,8 +1,8 @@
-//! The one reader of responses. The lab, the probe, the guard and the importer all call [`read`], and differ only in
-//! what they do with each [`Kind`].
+//! The one reader of responses. The lab, the probe, the guard and the importer all call [`classify`], and differ only in
+//! what they do with each [`ResponseKind`].
 //!
-//! [`read`] returns a [`Reading`]: the [`Rule`] that fits the response, and that rule's kind. For example, status 200
-//! with the body `{"error": "timed out"}` fits `Rule::Timeout`, whose kind is `AmbiguousError`.
+//! [`classify`] returns a [`Classification`]: the [`Reason`] that fits the response, and that rule's kind. For example, status 200
+//! with the body `{"error": "timed out"}` fits `Reason::Timeout`, whose kind is `AmbiguousError`.
 //!
 //! - `http` and `rpc` read what the protocols define: statuses, error codes and the wording of the official SDKs.
 //! - `content` removes the `wrappers` around a body or a tool's result, and passes the inside to `json` or `text`.
@@ -35,37 +35,37 @@ mod wrappers;
 
 use serde_json::Value;
 
-use self::arguments::Arguments;
-use self::context::{Context, Origin};
+use self::arguments::ArgumentIndex;
+use self::context::{Context, TextOrigin};
 pub(crate) use self::http::{reports_completion, says_in_progress};
-pub(crate) use self::rpc::{INVALID_PARAMS, task_id};
+pub(crate) use self::rpc::{INVALID_PARAMS, background_task_id};
 
 /// Decides what a response says about the outcome of its call.
-pub(crate) fn read(input: Input<'_>, call: Call<'_>) -> Reading {
-    let arguments = Arguments::new(call.arguments);
+pub(crate) fn classify(input: RawResponse<'_>, call: CallInfo<'_>) -> Classification {
+    let arguments = ArgumentIndex::new(call.arguments);
     let origin = match input {
-        Input::Http { .. } | Input::Rpc(_) => Origin::Service,
-        Input::Logged { .. } | Input::ClientError(_) => Origin::Log,
+        RawResponse::Http { .. } | RawResponse::Rpc(_) => TextOrigin::Service,
+        RawResponse::Logged { .. } | RawResponse::ClientError(_) => TextOrigin::Log,
     };
     let context = Context::new(call.tool, &arguments, origin);
 
     match input {
-        Input::Http { status, body } => http::read(status, body, context),
-        Input::Rpc(response) => rpc::read(response, context),
-        Input::Logged { text, is_error: false } => content::read_text(text, context),
-        Input::Logged { text, is_error: true } => content::read_text(text, context.inside_error()),
-        Input::ClientError(message) => {
-            let reading = content::read_text(message, context.inside_error());
+        RawResponse::Http { status, body } => http::classify(status, body, context),
+        RawResponse::Rpc(response) => rpc::classify(response, context),
+        RawResponse::Logged { text, is_error: false } => content::classify_text(text, context),
+        RawResponse::Logged { text, is_error: true } => content::classify_text(text, context.flagged_as_error()),
+        RawResponse::ClientError(message) => {
+            let reading = content::classify_text(message, context.flagged_as_error());
             // "Connection refused" from a tool may follow an earlier step that had an effect. From the client itself,
             // it proves that the request was never sent.
-            if reading.rule == Rule::RelayedNotSent { Rule::NotSent.into() } else { reading }
+            if reading.reason == Reason::ToolReportsNotSent { Reason::NotSent.into() } else { reading }
         }
     }
 }
 
 /// A response to be read.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Input<'a> {
+pub(crate) enum RawResponse<'a> {
     /// `body` is JSON, or a string for other text. It is `None` if it could not be decoded.
     Http { status: u16, body: Option<&'a Value> },
     /// A JSON-RPC response to `tools/call`.
@@ -76,16 +76,16 @@ pub(crate) enum Input<'a> {
     ClientError(&'a str),
 }
 
-impl Input<'_> {
+impl RawResponse<'_> {
     /// An HTTP response of which only the status is known.
-    pub(crate) const fn status(status: u16) -> Self {
+    pub(crate) const fn from_status(status: u16) -> Self {
         Self::Http { status, body: Some(&Value::Null) }
     }
 }
 
 /// What is known about the call. All of it is optional.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Call<'a> {
+pub(crate) struct CallInfo<'a> {
     pub(crate) tool: Option<&'a str>,
     /// If a response merely quotes the call's arguments, the quoted words are ignored.
     pub(crate) arguments: Option<&'a Value>,
@@ -94,28 +94,28 @@ pub(crate) struct Call<'a> {
 /// What a response says about its call. Readings are ordered from success to ambiguous, so `max` picks the worse.
 /// They are compared by kind, then by basis, and then by rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Reading {
-    pub(crate) kind: Kind,
+pub(crate) struct Classification {
+    pub(crate) kind: ResponseKind,
     basis: Basis,
     /// The rule that decided.
-    pub(crate) rule: Rule,
+    pub(crate) reason: Reason,
 }
 
-impl Reading {
+impl Classification {
     /// Whether the kind is `AmbiguousError` only as a precaution, as for "Closed issue #12: Login timed out".
     pub(crate) fn is_guess(self) -> bool {
         self.basis == Basis::Guess
     }
 
     fn into_guess_if_ambiguous(self) -> Self {
-        if self.kind == Kind::AmbiguousError { Self { basis: Basis::Guess, ..self } } else { self }
+        if self.kind == ResponseKind::AmbiguousError { Self { basis: Basis::Guess, ..self } } else { self }
     }
 }
 
-impl From<Rule> for Reading {
-    fn from(rule: Rule) -> Self {
-        let basis = if rule == Rule::ErrorWithoutCause { Basis::Guess } else { Basis::Report };
-        Self { kind: rule.kind(), basis, rule }
+impl From<Reason> for Classification {
+    fn from(reason: Reason) -> Self {
+        let basis = if reason == Reason::ErrorWithoutCause { Basis::Guess } else { Basis::Stated };
+        Self { kind: reason.kind(), basis, reason }
     }
 }
 
@@ -125,12 +125,12 @@ enum Basis {
     /// Either the words may be stored data, such as an issue's title, or the error hides its cause.
     Guess,
     /// The protocol flags an error, the text starts like one, or the JSON has a failure at the top level.
-    Report,
+    Stated,
 }
 
 /// In the order of doubt. If the parts of a response disagree, the later kind wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Kind {
+pub(crate) enum ResponseKind {
     /// No sign of an error.
     Success,
     /// The work has not finished.
@@ -143,27 +143,27 @@ pub(crate) enum Kind {
     AmbiguousError,
 }
 
-impl Kind {
+impl ResponseKind {
     pub(crate) const fn is_error(self) -> bool {
         !matches!(self, Self::Success | Self::Pending)
     }
 }
 
-/// The reason for a reading. The variants are grouped by [`Kind`].
+/// The reason for a reading. The variants are grouped by [`ResponseKind`].
 ///
 /// The order matters if the parts of a response disagree, such as two members of its JSON: within a kind, a later rule
 /// is more specific or more doubtful, and wins. The exception is a guess, which loses to any other reading of its kind.
 /// The precedence within one error message is stated in [`error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Rule {
-    // `Kind::Success`.
-    NoError,
+pub(crate) enum Reason {
+    // `ResponseKind::Success`.
+    NoSignOfError,
     /// An id, a success flag or a word of confirmation.
     Confirmed,
     /// The id of an object whose own status is still running, such as a pending order.
     UnfinishedObject,
 
-    // `Kind::Pending`.
+    // `ResponseKind::Pending`.
     /// Status 202.
     Accepted,
     /// An MCP server returned the id of a background task instead of a result.
@@ -172,7 +172,7 @@ pub(crate) enum Rule {
     /// Status 409, 423 or 425. This request added no effect, but another with its key may be running.
     KeyInUse,
 
-    // `Kind::Rejection`.
+    // `ResponseKind::Rejection`.
     /// An HTTP status that is defined as a refusal, or as a request to resend elsewhere, such as 307.
     RefusalStatus(u16),
     /// A JSON-RPC code or an SDK's own wording for a request that never reached the tool.
@@ -182,33 +182,33 @@ pub(crate) enum Rule {
     /// The client made no connection.
     NotSent,
     /// The agent's harness did not run the call.
-    NotRun,
+    NotRunByHarness,
 
-    // `Kind::OrdinaryError`.
+    // `ResponseKind::OrdinaryError`.
     OtherError,
     /// JSON-RPC's code -32603, which SDKs give to any exception of a tool.
     InternalError,
     /// Worded like a refusal, by code that may have had an effect first.
-    ApparentRefusal,
+    RefusalAfterPossibleEffect,
     /// A text such as "rate limit exceeded". Unlike status 429, it may come from a later step of the tool.
     RateLimit,
     /// A program that a tool ran did not start.
-    NotStarted,
+    ProgramNotStarted,
     /// A tool reports that it made no connection. An earlier step may have succeeded.
-    RelayedNotSent,
+    ToolReportsNotSent,
     /// A tool reports a 4xx status. An earlier step may have succeeded.
-    RelayedRefusalStatus(u16),
+    ToolReportsRefusalStatus(u16),
     /// The error follows a report of finished work.
     PartialFailure,
 
-    // `Kind::AmbiguousError`.
+    // `ResponseKind::AmbiguousError`.
     /// A wrapper has replaced the real error, which may have been a timeout.
     ErrorWithoutCause,
     /// The client may take it for a success, but it proves none: an undecodable body, or a 301 or 302, which may lead
     /// to the result or to a login page.
     Unreadable,
     /// It is too deep or too long to be read whole.
-    OverLimit,
+    TooLargeToRead,
     /// The tool ran, and an SDK rejects its result.
     InvalidOutput,
     /// The text says that the outcome is unknown.
@@ -221,36 +221,38 @@ pub(crate) enum Rule {
     ServerError(u16),
 }
 
-impl Rule {
+impl Reason {
     const fn is_ambiguous(self) -> bool {
-        matches!(self.kind(), Kind::AmbiguousError)
+        matches!(self.kind(), ResponseKind::AmbiguousError)
     }
 
-    pub(crate) const fn kind(self) -> Kind {
+    pub(crate) const fn kind(self) -> ResponseKind {
         match self {
-            Self::NoError | Self::Confirmed | Self::UnfinishedObject => Kind::Success,
-            Self::Accepted | Self::TaskHandle | Self::StillRunning | Self::KeyInUse => Kind::Pending,
-            Self::RefusalStatus(_) | Self::InvalidRequest | Self::InputRequired | Self::NotSent | Self::NotRun => {
-                Kind::Rejection
-            }
+            Self::NoSignOfError | Self::Confirmed | Self::UnfinishedObject => ResponseKind::Success,
+            Self::Accepted | Self::TaskHandle | Self::StillRunning | Self::KeyInUse => ResponseKind::Pending,
+            Self::RefusalStatus(_)
+            | Self::InvalidRequest
+            | Self::InputRequired
+            | Self::NotSent
+            | Self::NotRunByHarness => ResponseKind::Rejection,
             Self::OtherError
             | Self::InternalError
-            | Self::ApparentRefusal
+            | Self::RefusalAfterPossibleEffect
             | Self::RateLimit
-            | Self::NotStarted
-            | Self::RelayedNotSent
-            | Self::RelayedRefusalStatus(_)
-            | Self::PartialFailure => Kind::OrdinaryError,
+            | Self::ProgramNotStarted
+            | Self::ToolReportsNotSent
+            | Self::ToolReportsRefusalStatus(_)
+            | Self::PartialFailure => ResponseKind::OrdinaryError,
             Self::ErrorWithoutCause
             | Self::Unreadable
-            | Self::OverLimit
+            | Self::TooLargeToRead
             | Self::InvalidOutput
             | Self::UnknownOutcome
             | Self::Killed
             | Self::Aborted
             | Self::Disconnect
             | Self::Timeout
-            | Self::ServerError(_) => Kind::AmbiguousError,
+            | Self::ServerError(_) => ResponseKind::AmbiguousError,
         }
     }
 }

@@ -11,7 +11,7 @@ use retryscope_core::trace::Verdict;
 use serde_json::Value;
 
 use super::payload::{self, Fingerprint};
-use super::reader::{self, Call, Input, Kind, Reading, Rule};
+use super::reader::{self, CallInfo, Classification, RawResponse, Reason, ResponseKind};
 use super::{fields, outline};
 
 /// How a request ended at the service.
@@ -34,18 +34,18 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Converts the reader's classification of a response. `reading.kind` is the broad class, and `reading.rule` is
+    /// Converts the reader's classification of a response. `reading.kind` is the broad class, and `reading.reason` is
     /// what the reader recognised. An error counts as a possible effect unless it is a clear rejection.
-    pub(crate) const fn of(reading: Reading) -> Self {
-        match (reading.kind, reading.rule) {
-            (_, Rule::InputRequired) => Self::Interim,
-            (_, Rule::Unreadable) => Self::Unreadable,
+    pub(crate) const fn from_classification(reading: Classification) -> Self {
+        match (reading.kind, reading.reason) {
+            (_, Reason::InputRequired) => Self::Interim,
+            (_, Reason::Unreadable) => Self::Unreadable,
             // `KeyInUse` means that another request with the same idempotency key is running. Any effect is counted for
             // that other request.
-            (Kind::Rejection, _) | (_, Rule::KeyInUse) => Self::Rejected,
-            (Kind::Success, _) => Self::Success,
-            (Kind::Pending, _) => Self::Accepted,
-            (Kind::OrdinaryError | Kind::AmbiguousError, _) => Self::Ambiguous,
+            (ResponseKind::Rejection, _) | (_, Reason::KeyInUse) => Self::Rejected,
+            (ResponseKind::Success, _) => Self::Success,
+            (ResponseKind::Pending, _) => Self::Accepted,
+            (ResponseKind::OrdinaryError | ResponseKind::AmbiguousError, _) => Self::Ambiguous,
         }
     }
 
@@ -90,7 +90,7 @@ struct BodyFingerprints {
     candidate_ids: Fingerprint,
     has_several_ids: bool,
     /// The names of its fields.
-    shape: Option<Fingerprint>,
+    field_names: Option<Fingerprint>,
 }
 
 impl Response {
@@ -143,9 +143,9 @@ impl Response {
         }
 
         let body = body.and_then(|body| parse_body(body, is_json));
-        let reading = reader::read(Input::Http { status, body: body.as_ref() }, Call::default());
-        let claims_key_in_use = reading.rule == Rule::KeyInUse;
-        let outcome = match Outcome::of(reading) {
+        let reading = reader::classify(RawResponse::Http { status, body: body.as_ref() }, CallInfo::default());
+        let claims_key_in_use = reading.reason == Reason::KeyInUse;
+        let outcome = match Outcome::from_classification(reading) {
             Outcome::Success | Outcome::Accepted if is_replay => Outcome::Replay,
             outcome => outcome,
         };
@@ -216,15 +216,16 @@ impl Response {
     }
 
     /// The names of the body's fields.
-    pub(super) fn shape(&self) -> Option<Fingerprint> {
-        self.body?.shape
+    pub(super) fn field_names(&self) -> Option<Fingerprint> {
+        self.body?.field_names
     }
 
     /// Whether the handler may still be running: the response broke off, never arrived, or reports a timeout.
-    pub(super) fn is_timeout(&self) -> bool {
+    pub(super) fn handler_may_be_running(&self) -> bool {
         let never_arrived = *self == Self::ABSENT;
-        let by_status = self.status.map(|status| reader::read(Input::status(status), Call::default()).rule);
-        self.is_broken || never_arrived || matches!(by_status, Some(Rule::Timeout | Rule::ServerError(504)))
+        let by_status =
+            self.status.map(|status| reader::classify(RawResponse::from_status(status), CallInfo::default()).reason);
+        self.is_broken || never_arrived || matches!(by_status, Some(Reason::Timeout | Reason::ServerError(504)))
     }
 }
 
@@ -248,10 +249,10 @@ impl BodyFingerprints {
             wording: Fingerprint::of(()),
             candidate_ids: Fingerprint::of(&ids),
             has_several_ids: ids.len() > 1,
-            shape: None,
+            field_names: None,
         };
         body.add(value);
-        Self { shape: outline::shape(value), ..body }
+        Self { field_names: outline::field_names_fingerprint(value), ..body }
     }
 
     /// Both fingerprints are running hashes: each word is hashed together with the result so far.
@@ -324,7 +325,7 @@ pub(super) fn is_object_id_field(name: &str) -> bool {
 
 /// Whether a body, or any item of a batch, reports an error, as GraphQL and JSON-RPC do under status 200.
 pub fn has_error(body: &Value) -> bool {
-    reader::read(Input::Http { status: 200, body: Some(body) }, Call::default()).kind.is_error()
+    reader::classify(RawResponse::Http { status: 200, body: Some(body) }, CallInfo::default()).kind.is_error()
 }
 
 /// Bounds on the number of effects of one task.

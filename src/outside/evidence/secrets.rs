@@ -4,7 +4,7 @@
 //! a command, or by its prefix, so some secrets may be missed. The probe also knows the credentials from its own
 //! options, and passes them in as *declared* secrets.
 //!
-//! A [`Masker`] reads its input twice. The first [`Pass`] collects the secrets, and the second replaces them, also
+//! A [`Masker`] reads its input twice. The first [`MaskingPass`] collects the secrets, and the second replaces them, also
 //! where nothing marks them. An unmarked occurrence is an *echo*. In `{"hint": "it is hunter22", "password":
 //! "hunter22"}`, the hint has an echo, which comes before the place that shows it to be a secret.
 
@@ -20,7 +20,7 @@ use std::collections::HashMap;
 pub(crate) use self::declared::DeclaredSecrets;
 use self::echoes::KnownSecrets;
 pub(crate) use self::names::is_secret;
-pub(crate) use self::pass::Pass;
+pub(crate) use self::pass::MaskingPass;
 pub(crate) use self::shapes::is_token;
 use super::Fingerprint;
 
@@ -37,7 +37,7 @@ pub(crate) struct Masker {
     remembered: KnownSecrets,
     /// How many secrets had been remembered when each idempotency key was first seen. A retry uses only that many, so
     /// that it is masked like its first attempt.
-    remembered_count_by_key: HashMap<Fingerprint, usize>,
+    secrets_known_at_first_attempt: HashMap<Fingerprint, usize>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -88,8 +88,8 @@ impl Masker {
     /// Masks an input in place. `visit` is called for each pass, and must hand it every part of the input.
     ///
     /// Returns whether the input may have changed.
-    pub(crate) fn mask(&mut self, mut visit: impl FnMut(&mut Pass<'_>)) -> bool {
-        let secrets = Pass::collect(self, &mut visit);
+    pub(crate) fn mask(&mut self, mut visit: impl FnMut(&mut MaskingPass<'_>)) -> bool {
+        let secrets = MaskingPass::collect_secrets(self, &mut visit);
         self.replace(&secrets, &mut visit)
     }
 
@@ -97,22 +97,26 @@ impl Masker {
     ///
     /// Inputs with the same idempotency `key` use only the secrets that were remembered at the first of them. Otherwise
     /// a secret found between two attempts could make an identical retry look like a changed request.
-    pub(crate) fn mask_and_remember(&mut self, key: Option<Fingerprint>, mut visit: impl FnMut(&mut Pass<'_>)) -> bool {
-        let mut secrets = Pass::collect(self, &mut visit);
+    pub(crate) fn mask_and_remember(
+        &mut self,
+        key: Option<Fingerprint>,
+        mut visit: impl FnMut(&mut MaskingPass<'_>),
+    ) -> bool {
+        let mut secrets = MaskingPass::collect_secrets(self, &mut visit);
         self.remembered.remember(&secrets);
 
         let usable_count = match key {
-            Some(key) => *self.remembered_count_by_key.entry(key).or_insert(self.remembered.len()),
+            Some(key) => *self.secrets_known_at_first_attempt.entry(key).or_insert(self.remembered.len()),
             None => self.remembered.len(),
         };
         secrets.include_remembered(&self.remembered, usable_count);
         self.replace(&secrets, &mut visit)
     }
 
-    fn replace(&mut self, secrets: &KnownSecrets, visit: &mut dyn FnMut(&mut Pass<'_>)) -> bool {
+    fn replace(&mut self, secrets: &KnownSecrets, visit: &mut dyn FnMut(&mut MaskingPass<'_>)) -> bool {
         let may_have_secret = secrets.len() > 0 || self.is_strict();
         if may_have_secret {
-            Pass::replace(self, secrets, visit);
+            MaskingPass::replace_secrets(self, secrets, visit);
         }
         may_have_secret
     }

@@ -22,7 +22,7 @@
 //!
 //! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
 //! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
-//! records its [`Bond`] to the task, and a weak bond can later make the verdict unknown.
+//! records its [`TaskBond`] to the task, and a weak bond can later make the verdict unknown.
 //!
 //! [`Tasks::add_call`] groups a call when it arrives. [`Tasks::end_call`] or [`Tasks::reject_call`] later records what
 //! its client saw. After a failure, the task *awaits a retry* until one of its calls succeeds.
@@ -31,7 +31,7 @@ mod bond;
 
 use std::collections::HashMap;
 
-pub(super) use self::bond::Bond;
+pub(super) use self::bond::TaskBond;
 use super::identity::{Identity, TaskName};
 use super::payload::Fingerprint;
 
@@ -54,7 +54,7 @@ pub(super) struct Task {
     pub is_repeated_after_success: bool,
     /// Whether it began while another task had failed, and had not yet succeeded through a retry.
     pub began_after_unresolved_failure: bool,
-    /// Whether the latest call to end under its [`Call::deduplication_key`] had failed when this task began.
+    /// Whether the latest call to end under its [`GroupedCall::deduplication_key`] had failed when this task began.
     pub reuses_key_of_failed_call: bool,
 }
 
@@ -67,7 +67,7 @@ enum Failure {
 
 /// How a call ended for its client.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Ending {
+enum CallEnding {
     Success,
     Failure(Failure),
 }
@@ -90,12 +90,12 @@ impl Task {
 
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
-pub(super) struct Call {
+pub(super) struct GroupedCall {
     pub task: usize,
     /// The value by which the service could recognise a repeat. This is the idempotency key if the call has one, and
     /// otherwise the name that the user chose, such as the order number.
-    pub deduplication_key: Option<Fingerprint>,
-    pub bond: Bond,
+    pub key_or_task_field: Option<Fingerprint>,
+    pub bond: TaskBond,
     /// Whether it has an idempotency key, and the first call of its task has the same key.
     pub reuses_first_calls_key: bool,
     /// Whether its payload is the first call's, volatile fields aside.
@@ -110,7 +110,7 @@ pub(super) struct Call {
 #[derive(Debug, Default)]
 pub(super) struct Tasks {
     pub all: Vec<Task>,
-    pub calls: Vec<Call>,
+    pub calls: Vec<GroupedCall>,
     /// Whether any call was grouped by inference. A call's task is certain only if the call is named by the user, or
     /// has the same key and payload as the task's first call.
     pub is_inferred: bool,
@@ -120,7 +120,7 @@ pub(super) struct Tasks {
     awaiting_retry_count: usize,
     /// The index of a task, by the hash of the parts that one of the four rules compares.
     task_by_hash: HashMap<Fingerprint, usize>,
-    /// How each [`Call::deduplication_key`] has been used.
+    /// How each [`GroupedCall::deduplication_key`] has been used.
     deduplication_keys: HashMap<Fingerprint, KeyUse>,
 }
 
@@ -136,27 +136,27 @@ impl Tasks {
     /// Adds a call and returns the index of its task.
     pub(super) fn add_call(&mut self, identity: &Identity) -> usize {
         let task_index = self.find_or_start_task(identity);
-        let deduplication_key = identity.deduplication_key();
-        if let Some(key) = deduplication_key {
+        let key_or_task_field = identity.key_or_task_field();
+        if let Some(key) = key_or_task_field {
             self.note_key_use(key, task_index);
         }
 
         let task = &mut self.all[task_index];
         task.last_call = self.calls.len();
         let reuses_first_calls_key = identity.key.is_some() && identity.key == task.identity.key;
-        let is_marked_as_repeat = reuses_first_calls_key || identity.is_named_by_user();
+        let is_marked_as_repeat = reuses_first_calls_key || identity.has_task_field();
         task.is_repeated_after_success |= task.is_acknowledged() && !is_marked_as_repeat;
 
         let has_original_payload = identity.payload.stable == task.identity.payload.stable;
-        let is_task_certain = identity.is_named_by_user() || (reuses_first_calls_key && has_original_payload);
+        let is_task_certain = identity.has_task_field() || (reuses_first_calls_key && has_original_payload);
         self.is_inferred |= !is_task_certain;
 
         let has_essential_change =
             identity.route_and_essential_payload() != task.identity.route_and_essential_payload();
-        self.calls.push(Call {
+        self.calls.push(GroupedCall {
             task: task_index,
-            deduplication_key,
-            bond: Bond::between(task, identity),
+            key_or_task_field,
+            bond: TaskBond::between(task, identity),
             reuses_first_calls_key,
             has_original_payload,
             has_essential_change,
@@ -168,7 +168,7 @@ impl Tasks {
 
     /// Returns the index of the new task.
     fn start_task(&mut self, identity: &Identity) -> usize {
-        let earlier_key_use = identity.deduplication_key().and_then(|key| self.deduplication_keys.get(&key));
+        let earlier_key_use = identity.key_or_task_field().and_then(|key| self.deduplication_keys.get(&key));
         self.all.push(Task {
             identity: *identity,
             first_call: self.calls.len(),
@@ -195,9 +195,9 @@ impl Tasks {
 
     /// The index of a call's task under the four rules above.
     fn find_or_start_task(&mut self, identity: &Identity) -> usize {
-        let Identity { caller, route, endpoint, key, name, payload, .. } = identity;
+        let Identity { caller, route, endpoint, key, task_name, payload, .. } = identity;
 
-        let is_grouped_by_name = match name {
+        let is_grouped_by_name = match task_name {
             Some(TaskName::Field(_)) => true,
             // If the user has chosen no field, the lab's mock payment API uses the customer as the name. That works
             // only for a single task, because one customer may place several orders.
@@ -206,7 +206,7 @@ impl Tasks {
         };
         // Rule 1.
         if is_grouped_by_name {
-            let name_hash = Fingerprint::of(("name", caller, endpoint, name));
+            let name_hash = Fingerprint::of(("name", caller, endpoint, task_name));
             if let Some(&task) = self.task_by_hash.get(&name_hash) {
                 return task;
             }
@@ -252,12 +252,12 @@ impl Tasks {
 
     /// Records that the client saw a success, or else an ambiguous failure. Only a call's first ending counts.
     pub(super) fn end_call(&mut self, call: usize, succeeded: bool) {
-        self.end(call, if succeeded { Ending::Success } else { Ending::Failure(Failure::Ambiguous) });
+        self.end(call, if succeeded { CallEnding::Success } else { CallEnding::Failure(Failure::Ambiguous) });
     }
 
     /// Records that the client received a rejection.
     pub(super) fn reject_call(&mut self, call: usize) {
-        self.end(call, Ending::Failure(Failure::Rejected));
+        self.end(call, CallEnding::Failure(Failure::Rejected));
     }
 
     /// Records that the client received a call's success, even if the call has already ended as a failure.
@@ -266,16 +266,16 @@ impl Tasks {
         if !self.all[self.calls[call].task].is_acknowledged() {
             // Reopen the call, because `end` ignores a second ending.
             self.calls[call].has_ended = false;
-            self.end(call, Ending::Success);
+            self.end(call, CallEnding::Success);
         }
     }
 
-    fn end(&mut self, call: usize, ending: Ending) {
+    fn end(&mut self, call: usize, ending: CallEnding) {
         let next_call = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
-        if let Some(usage) = call.deduplication_key.and_then(|key| self.deduplication_keys.get_mut(&key)) {
-            usage.has_last_call_failed = ending != Ending::Success;
+        if let Some(usage) = call.key_or_task_field.and_then(|key| self.deduplication_keys.get_mut(&key)) {
+            usage.has_last_call_failed = ending != CallEnding::Success;
         }
 
         let task = &mut self.all[call.task];
@@ -284,8 +284,8 @@ impl Tasks {
             self.awaiting_retry_count -= 1;
         }
         match ending {
-            Ending::Success => task.successes += 1,
-            Ending::Failure(failure) => {
+            CallEnding::Success => task.successes += 1,
+            CallEnding::Failure(failure) => {
                 task.latest_failure = Some(failure);
                 task.next_call_after_failure = Some(next_call);
             }
@@ -297,13 +297,13 @@ impl Tasks {
 
     /// Whether a call may be a separate order, although rule 1 grouped it by its name. For example, the name is an
     /// account, which is charged 20 and then 35. No other rule groups calls whose essential payloads differ.
-    pub(super) fn has_changed_payload_despite_success(&self, call: &Call) -> bool {
+    pub(super) fn may_be_separate_operation(&self, call: &GroupedCall) -> bool {
         // The change alone could be a reworded retry. But a client stops retrying once it has a success.
         let task = &self.all[call.task];
         call.has_essential_change && (call.follows_success || task.successes > 1)
     }
 
-    /// Whether an earlier task used this task's [`Call::deduplication_key`].
+    /// Whether an earlier task used this task's [`GroupedCall::deduplication_key`].
     pub(super) fn earlier_task_has_same_key(&self, task: usize) -> bool {
         self.deduplication_key_use(task).is_some_and(|usage| usage.first_task != task)
     }
@@ -314,7 +314,7 @@ impl Tasks {
     }
 
     fn deduplication_key_use(&self, task: usize) -> Option<&KeyUse> {
-        self.all[task].identity.deduplication_key().map(|key| &self.deduplication_keys[&key])
+        self.all[task].identity.key_or_task_field().map(|key| &self.deduplication_keys[&key])
     }
 
     /// Whether the client received several successes for a task that has an idempotency key.

@@ -4,13 +4,13 @@
 //! A *request* is one message from the client. A request and its retries belong to one *call* in the journal, a
 //! database that all guards share. For example, a client sends an email, times out and retries:
 //!
-//! 1. Request 1 arrives. [`Coordinator::submit`] finds no earlier call, records call 7 and returns [`Action::Send`].
+//! 1. Request 1 arrives. [`Coordinator::submit`] finds no earlier call, records call 7 and returns [`ProxyAction::Send`].
 //!    Request 1 is *bound* to call 7 as its sender.
 //! 2. The client cancels request 1 at its timeout. [`Coordinator::cancel`] drops the request and records that the
 //!    client gave up. The server is not told, so call 7 keeps running.
 //! 3. Request 2 has the same arguments. `submit` finds that call 7 is still running. Request 2 *joins* it: the request
 //!    is bound to call 7 too, and nothing is sent.
-//! 4. The server responds. [`Coordinator::finish_send`] records the success and returns [`Action::Reply`] for request
+//! 4. The server responds. [`Coordinator::finish_send`] records the success and returns [`ProxyAction::Reply`] for request
 //!    2.
 //! 5. The proxy writes the reply, and passes its *receipt*, which says what the client has learned, to
 //!    [`Coordinator::note_reply_written`]. Call 7 now counts as seen, so a third such request is a new email.
@@ -23,9 +23,9 @@
 //! must not receive its success, because the light may be off. The request gets a *warning* instead: an error that says
 //! that it may repeat an earlier call.
 //!
-//! A bound request has a [`Role`]: it is a `Sender` if it was sent, and a `Follower` if it has only joined a call.
+//! A bound request has a [`RequestRole`]: it is a `Sender` if it was sent, and a `Joiner` if it has only joined a call.
 //!
-//! The coordinator returns an [`Action::Send`] only after the journal has recorded it.
+//! The coordinator returns an [`ProxyAction::Send`] only after the journal has recorded it.
 //!
 //! `M` is the proxy's message type. The coordinator never reads a message, and only hands it back.
 
@@ -40,31 +40,32 @@ mod tasks;
 
 use std::collections::VecDeque;
 
-use self::admission::Step;
-use self::binding::{Binding, Role};
+use self::admission::AdmissionStep;
+use self::binding::{CallBinding, RequestRole};
 use self::delivery::EndedRequest;
 use self::interface::ClientLearns;
 pub(super) use self::interface::{
-    Action, Answer, CallLabel, CancellationReason, Obstacle, Receipt, SendId, Settings, TaskEnd,
+    BackgroundTaskEnd, BlockingCall, CallLabel, CancellationReason, ProxyAction, ReplyContent, ReplyReceipt, SendId,
+    Settings,
 };
 pub(super) use self::resolution::QuestionStatus;
-use super::decision::NewCall;
-use super::record::{CallId, Change, Outcome, State, Timestamp};
-use super::store::{self, Durability, Store, Table, Update};
+use super::decision::NewRequest;
+use super::record::{CallId, RecordChange, SendOutcome, State, Timestamp};
+use super::store::{self, Durability, JournalStore, JournalTable, JournalUpdate};
 
 /// A request without a reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct PendingRequest<M> {
-    id: String,
-    message: M,
+    request_id: String,
+    client_message: M,
     /// The tool and the arguments that the client asks for.
-    incoming: NewCall,
+    incoming: NewRequest,
     /// When the client is presumed to give up. A disconnection moves this time into the past.
-    deadline: Timestamp,
+    client_deadline: Timestamp,
     /// Keeps a passed deadline from being reported to the journal twice.
     is_deadline_handled: bool,
     /// `None` until the request is sent or joins a call.
-    binding: Option<Binding>,
+    binding: Option<CallBinding>,
 }
 
 impl<M> PendingRequest<M> {
@@ -74,28 +75,30 @@ impl<M> PendingRequest<M> {
 
     /// Whether the guard is holding the request back, without having sent it or joined it to a call.
     #[cfg(test)]
-    const fn is_delayed(&self) -> bool {
+    const fn is_waiting_unbound(&self) -> bool {
         self.binding.is_none()
     }
 
     /// Whether the request has been sent to the server, and waits for the response.
     fn is_in_flight(&self) -> bool {
-        self.has_role(Role::Sender)
+        self.has_role(RequestRole::Sender)
     }
 
-    fn has_role(&self, role: Role) -> bool {
+    fn has_role(&self, role: RequestRole) -> bool {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
     fn is_sender_of(&self, send_id: SendId) -> bool {
         self.binding.is_some_and(|binding| {
-            binding.send_id == send_id && matches!(binding.role, Role::Sender | Role::FormerSender)
+            binding.send_id == send_id
+                && matches!(binding.role, RequestRole::Sender | RequestRole::SenderAwaitingDecision)
         })
     }
 
-    fn into_reply(self, answer: Answer, client_learns: ClientLearns) -> Action<M> {
-        let receipt = Receipt { request_id: self.id, deadline: self.deadline, client_learns };
-        Action::Reply { message: self.message, answer, receipt }
+    fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<M> {
+        let receipt =
+            ReplyReceipt { request_id: self.request_id, client_deadline: self.client_deadline, client_learns };
+        ProxyAction::Reply { message: self.client_message, answer, receipt }
     }
 }
 
@@ -107,7 +110,7 @@ pub(super) struct Coordinator<M> {
     ended_requests: VecDeque<EndedRequest>,
     /// Updates that could not be committed, for example because the disk was full. Every transaction starts with them,
     /// so no request is sent until they are in the journal.
-    backlog: Vec<Update>,
+    uncommitted_backlog: Vec<JournalUpdate>,
     /// A write to an idempotent tool is *relayed*: the proxy passes it to the server unchecked. The journal must still
     /// learn when a relayed write starts or ends. This flag is set until that news is committed.
     has_unrecorded_relayed_write: bool,
@@ -119,7 +122,7 @@ impl<M: Clone> Coordinator<M> {
             settings,
             pending: Vec::new(),
             ended_requests: VecDeque::new(),
-            backlog: Vec::new(),
+            uncommitted_backlog: Vec::new(),
             has_unrecorded_relayed_write: false,
         }
     }
@@ -129,32 +132,48 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// The requests that wait for the result of a call.
-    pub(super) fn waiting_for(&self, call: CallId) -> impl Iterator<Item = &M> {
-        self.pending.iter().filter(move |pending| pending.is_bound_to(call)).map(|pending| &pending.message)
+    pub(super) fn requests_waiting_for(&self, call: CallId) -> impl Iterator<Item = &M> {
+        self.pending.iter().filter(move |pending| pending.is_bound_to(call)).map(|pending| &pending.client_message)
     }
 
     /// Takes a new request with the JSON-RPC id `id`. Returns `None` if the request has to wait.
     pub(super) fn submit(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         id: String,
-        message: M,
-        incoming: NewCall,
+        client_message: M,
+        incoming: NewRequest,
         now: Timestamp,
-    ) -> Option<Action<M>> {
-        let deadline = incoming.arrived_at + self.settings.client_timeout;
-        let pending = PendingRequest { id, message, incoming, deadline, is_deadline_handled: false, binding: None };
+    ) -> Option<ProxyAction<M>> {
+        let client_deadline = incoming.arrived_at + self.settings.client_timeout_micros;
+        let pending = PendingRequest {
+            request_id: id,
+            client_message,
+            incoming,
+            client_deadline,
+            is_deadline_handled: false,
+            binding: None,
+        };
         self.advance(store, pending, now)
     }
 
     /// Reconsiders the waiting requests. Time, another process or a person may have changed their situation.
-    pub(super) fn poll(&mut self, store: &mut impl Store, now: Timestamp) -> Vec<Action<M>> {
+    pub(super) fn reconsider_waiting_requests(
+        &mut self,
+        store: &mut impl JournalStore,
+        now: Timestamp,
+    ) -> Vec<ProxyAction<M>> {
         self.note_passed_deadlines(store, now);
         std::mem::take(&mut self.pending).into_iter().filter_map(|pending| self.advance(store, pending, now)).collect()
     }
 
     /// Takes a request one step further. Puts it into `self.pending` unless that step is its reply.
-    fn advance(&mut self, store: &mut impl Store, mut pending: PendingRequest<M>, now: Timestamp) -> Option<Action<M>> {
+    fn advance(
+        &mut self,
+        store: &mut impl JournalStore,
+        mut pending: PendingRequest<M>,
+        now: Timestamp,
+    ) -> Option<ProxyAction<M>> {
         if pending.is_in_flight() {
             // The server has this request, and `finish_send` will handle its response.
             self.pending.push(pending);
@@ -168,53 +187,65 @@ impl<M: Clone> Coordinator<M> {
         let step = match committed {
             Ok(step) => step,
             // If the journal fails, a request that already waits for a call goes on waiting. Any other is refused.
-            Err(_) if pending.binding.is_some() => Step::Wait,
-            Err(error) => Step::Reply(Answer::Unavailable(error.to_string()), ClientLearns::NothingToRecord),
+            Err(_) if pending.binding.is_some() => AdmissionStep::Wait,
+            Err(error) => {
+                AdmissionStep::Reply(ReplyContent::JournalUnavailable(error.to_string()), ClientLearns::NothingToRecord)
+            }
         };
 
         let action = match step {
-            Step::Reply(answer, client_learns) => return Some(pending.into_reply(answer, client_learns)),
-            Step::Wait => None,
-            Step::Join(binding) => {
+            AdmissionStep::Reply(answer, client_learns) => return Some(pending.into_reply(answer, client_learns)),
+            AdmissionStep::Wait => None,
+            AdmissionStep::Join(binding) => {
                 pending.binding = Some(binding);
                 None
             }
-            Step::Send { binding, arguments, key } => {
+            AdmissionStep::Send { binding, arguments, key } => {
                 pending.binding = Some(binding);
-                Some(Action::Send { message: pending.message.clone(), send_id: binding.send_id, arguments, key })
+                Some(ProxyAction::Send {
+                    message: pending.client_message.clone(),
+                    send_id: binding.send_id,
+                    arguments,
+                    key,
+                })
             }
         };
         self.pending.push(pending);
         action
     }
 
-    /// Records the end of an [`Action::Send`], and returns the replies to the requests that waited for it, even if the
+    /// Records the end of an [`ProxyAction::Send`], and returns the replies to the requests that waited for it, even if the
     /// journal fails. `response` is `None` if there will be none, for example because the server has exited.
     pub(super) fn finish_send(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         send_id: SendId,
-        outcome: Outcome,
+        outcome: SendOutcome,
         response: Option<&str>,
         now: Timestamp,
-    ) -> Vec<Action<M>> {
+    ) -> Vec<ProxyAction<M>> {
         let state = outcome.state();
         let requests_to_answer = self.take_requests_to_answer(send_id, state, response);
         self.release_unanswered_senders(send_id, state);
 
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
-        let is_awaited = requests_to_answer.iter().any(|pending| now < pending.deadline);
+        let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
-        let update = Update::of_call(send_id.call, Change::SendEnded { send: Some(send_id.send_number), outcome });
-        self.commit_or_queue(store, durability, [Update { response: response.map(str::to_owned), ..update }]);
+        let update = JournalUpdate::for_call(
+            send_id.call,
+            RecordChange::SendEnded { send_number: Some(send_id.send_number), outcome },
+        );
+        self.commit_or_queue(store, durability, [JournalUpdate { response: response.map(str::to_owned), ..update }]);
 
         let mut replies = Vec::new();
         for pending in requests_to_answer {
             let Some(binding) = pending.binding else { continue };
             let answer = match response {
-                Some(response) if binding.role == Role::Sender => Answer::Response(response.to_owned()),
-                Some(response) => Answer::Joined(binding.call_label(), response.to_owned()),
-                None => Answer::NoResponse(binding.call_label()),
+                Some(response) if binding.role == RequestRole::Sender => {
+                    ReplyContent::ServerResponse(response.to_owned())
+                }
+                Some(response) => ReplyContent::JoinedCallResponse(binding.call_label(), response.to_owned()),
+                None => ReplyContent::NoResponse(binding.call_label()),
             };
             replies.push(pending.into_reply(answer, binding.what_client_learns(state)));
         }
@@ -223,7 +254,7 @@ impl<M: Clone> Coordinator<M> {
 
     /// Removes and returns the requests that get their reply now that a send has ended in `state`.
     ///
-    /// A request that is not allowed to receive the response stays pending. The next [`Self::poll`] answers it,
+    /// A request that is not allowed to receive the response stays pending. The next [`Self::reconsider_waiting_requests`] answers it,
     /// normally with a warning.
     fn take_requests_to_answer(
         &mut self,
@@ -241,22 +272,22 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// A request has the role `Sender` while it waits for the server's response. If it cannot use that response, it
-    /// would wait for ever. This makes it a `FormerSender`, which [`Self::poll`] will answer. For example:
+    /// would wait for ever. This makes it a `SenderAwaitingDecision`, which [`Self::reconsider_waiting_requests`] will answer. For example:
     ///
     /// 1. `set_light(on)` times out, and `set_light(off)` follows.
     /// 2. With `--trust-keys`, a second `set_light(on)` is sent under the key of the first.
     /// 3. The server reports a success. That may be a replay with the light still off, so the request stays pending.
     fn release_unanswered_senders(&mut self, send_id: SendId, state: State) {
         for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
-            if binding.role == Role::Sender && binding.is_wait_ended_by(send_id, state) {
-                binding.role = Role::FormerSender;
+            if binding.role == RequestRole::Sender && binding.is_wait_ended_by(send_id, state) {
+                binding.role = RequestRole::SenderAwaitingDecision;
             }
         }
     }
 
     /// Records that a relayed write is about to be sent, or has ended. That write may undo earlier calls, so their
     /// stored results become out of date.
-    pub(super) fn note_relayed_write(&mut self, store: &mut impl Store) {
+    pub(super) fn note_relayed_write(&mut self, store: &mut impl JournalStore) {
         self.has_unrecorded_relayed_write = true;
         self.flush_backlog(store, Durability::SurvivesPowerLoss);
     }
@@ -264,15 +295,15 @@ impl<M: Clone> Coordinator<M> {
     /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. The repeat of a
     /// failed "write file" normally gets a warning, but needs none after "create folder" has succeeded in the same
     /// working directory.
-    pub(super) fn note_relayed_success(&mut self, store: &mut impl Store, sent_at: Timestamp) {
-        let update = Update::end_warning_periods_after_write(Some(self.settings.client.directory), sent_at);
+    pub(super) fn note_relayed_success(&mut self, store: &mut impl JournalStore, sent_at: Timestamp) {
+        let update = JournalUpdate::end_warning_periods_after_write(Some(self.settings.client.directory), sent_at);
         self.commit_unless_backlogged(store, update);
     }
 
     /// Commits the update, but drops it if there is already a backlog. This keeps frequent updates from growing the
     /// backlog without limit. Use it only for updates whose loss makes the guard more cautious.
-    fn commit_unless_backlogged(&mut self, store: &mut impl Store, update: Update) {
-        if self.backlog.is_empty() {
+    fn commit_unless_backlogged(&mut self, store: &mut impl JournalStore, update: JournalUpdate) {
+        if self.uncommitted_backlog.is_empty() {
             self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
         }
     }
@@ -280,18 +311,18 @@ impl<M: Clone> Coordinator<M> {
     /// Commits the updates. If the journal fails, they stay in the backlog for the next transaction.
     fn commit_or_queue(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         durability: Durability,
-        updates: impl IntoIterator<Item = Update>,
+        updates: impl IntoIterator<Item = JournalUpdate>,
     ) {
-        self.backlog.extend(updates);
+        self.uncommitted_backlog.extend(updates);
         self.flush_backlog(store, durability);
     }
 
     /// Tries to write everything that the journal has missed. Every transaction starts by doing that, so an empty
     /// transaction is enough.
-    fn flush_backlog(&mut self, store: &mut impl Store, durability: Durability) {
-        if !self.backlog.is_empty() || self.has_unrecorded_relayed_write {
+    fn flush_backlog(&mut self, store: &mut impl JournalStore, durability: Durability) {
+        if !self.uncommitted_backlog.is_empty() || self.has_unrecorded_relayed_write {
             _ = self.transaction(store, durability, |_| Ok(()));
         }
     }
@@ -299,18 +330,18 @@ impl<M: Clone> Coordinator<M> {
     /// Writes everything that the journal has missed, and then runs `work`, in one transaction.
     fn transaction<T>(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         durability: Durability,
-        work: impl FnOnce(&mut dyn Table) -> store::Result<T>,
+        work: impl FnOnce(&mut dyn JournalTable) -> store::Result<T>,
     ) -> store::Result<T> {
         let result = store.transaction(durability, |table| {
             if self.has_unrecorded_relayed_write {
                 table.mark_all_results_outdated()?;
             }
-            self.backlog.iter().try_for_each(|update| table.update(update))?;
+            self.uncommitted_backlog.iter().try_for_each(|update| table.update(update))?;
             work(table)
         })?;
-        self.backlog.clear();
+        self.uncommitted_backlog.clear();
         self.has_unrecorded_relayed_write = false;
         Ok(result)
     }

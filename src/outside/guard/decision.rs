@@ -1,14 +1,14 @@
-//! Decides whether a new tool call is safe to send, given the earlier calls to the same tool. [`Case::decide`]
+//! Decides whether a new tool call is safe to send, given the earlier calls to the same tool. [`DecisionInput::decide`]
 //! implements the table in `docs/reference/guard.md`.
 //!
 //! For example, call 7 emails "Hello" to Ada, and its client times out. The next call gets this decision:
 //!
 //! | Call 7 | "Hello" again, a *repeat* | "Hi", which may be a rewording |
 //! |---|---|---|
-//! | is still running | `Join` | `Wait`, and then `Withhold` |
-//! | has succeeded, but the client has not seen the result | `Replay` | `Withhold` |
-//! | has an unknown outcome | `Refuse` | `Withhold` |
-//! | has succeeded, and a retry has already got the result | `Forward` | `Forward` |
+//! | is still running | `Join` | `Wait`, and then `WithholdAndWarn` |
+//! | has succeeded, but the client has not seen the result | `Replay` | `WithholdAndWarn` |
+//! | has an unknown outcome | `RefuseUntilResolved` | `WithholdAndWarn` |
+//! | has succeeded, and a retry has already got the result | `SendAsNewWrite` | `SendAsNewWrite` |
 //!
 //! To *withhold* a call is to answer it with a *warning* instead of sending it. A warning is an error that describes
 //! the earlier call to the model. If the model then tries again, its call is normally sent.
@@ -35,22 +35,22 @@ use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
 /// What the new call has in common with an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Relation {
+pub(super) enum RelationToEarlierCall {
     /// The same operation, from the same working directory.
-    SameOperation,
+    RepeatInSameDirectory,
     /// The same operation, from another working directory.
-    SameOperationInOtherDirectory,
+    RepeatInOtherDirectory,
     /// Other arguments, which may be a rewording, from the same working directory.
     OtherArguments,
 }
 
-impl Relation {
+impl RelationToEarlierCall {
     pub(super) const fn is_repeat(self) -> bool {
-        matches!(self, Self::SameOperation | Self::SameOperationInOtherDirectory)
+        matches!(self, Self::RepeatInSameDirectory | Self::RepeatInOtherDirectory)
     }
 
     const fn is_repeat_in_same_directory(self) -> bool {
-        matches!(self, Self::SameOperation)
+        matches!(self, Self::RepeatInSameDirectory)
     }
 }
 
@@ -60,12 +60,12 @@ impl Relation {
 /// "created" may no longer be true, so sharing is denied. The guard still finds out how the first call ends, and tells
 /// the model in a warning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Sharing {
+pub(super) enum ResultSharing {
     Allowed,
     Denied,
 }
 
-impl Sharing {
+impl ResultSharing {
     const fn allowed_if(is_allowed: bool) -> Self {
         if is_allowed { Self::Allowed } else { Self::Denied }
     }
@@ -74,7 +74,7 @@ impl Sharing {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Decision {
     /// Send the call as a new write. Usually both fields are `None`.
-    Forward {
+    SendAsNewWrite {
         /// An earlier call of the same operation that had no effect. The new call inherits its key.
         call_without_effect: Option<CallId>,
         /// An earlier call of the same operation that returned "Still running". A model polls such a tool by repeating
@@ -83,40 +83,40 @@ pub(super) enum Decision {
         previous_poll: Option<CallId>,
     },
     /// Send the earlier call's arguments again, under its key.
-    Resend(CallId, Sharing),
+    Resend(CallId, ResultSharing),
     /// Wait for the end of a running call.
-    Join(CallId, Sharing),
+    Join(CallId, ResultSharing),
     /// Return the stored result.
     Replay(CallId),
     /// Answer that the earlier call has an unknown outcome, and that a person must check whether it took effect.
-    Refuse(CallId),
+    RefuseUntilResolved(CallId),
     /// Answer with a warning about these earlier calls.
-    Withhold(Vec<WithholdReason>),
+    WithholdAndWarn(Vec<WithholdReason>),
     /// Decide again later.
     Wait,
 }
 
 /// A new call to decide on, with its client and the options that apply.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Case<'a> {
-    pub(super) call: &'a NewCall,
+pub(super) struct DecisionInput<'a> {
+    pub(super) new_request: &'a NewRequest,
     pub(super) client: Client,
     pub(super) safety: SafetyOptions,
     /// Whether there is time to wait for the end of another call.
     pub(super) can_wait: bool,
     /// Normally `None`. If the new call has waited for an earlier call and could not use its result, the guard decides
     /// a second time. This is then the id of that earlier call.
-    pub(super) awaited_call: Option<CallId>,
+    pub(super) already_awaited_call: Option<CallId>,
 }
 
-impl Case<'_> {
+impl DecisionInput<'_> {
     /// `earlier_calls` must be sorted from the oldest to the latest.
     pub(super) fn decide(&self, earlier_calls: &[EarlierCall]) -> Decision {
         // A call of the same operation may have a result to share, or may forbid a repeat. Start with the latest.
         let mut same_operation: Vec<_> = earlier_calls
             .iter()
             .rev()
-            .filter(|earlier| self.relation(earlier) == Some(Relation::SameOperation))
+            .filter(|earlier| self.relation(earlier) == Some(RelationToEarlierCall::RepeatInSameDirectory))
             .collect();
         // Move calls from other environments to the end, because their results cannot be shared.
         same_operation.sort_by_key(|earlier| self.is_from_other_environment(&earlier.record));
@@ -130,41 +130,42 @@ impl Case<'_> {
             let Some(reason) = self.reason_to_withhold(earlier) else { continue };
             // It helps to wait for a running call: its result may make the warning unnecessary, or the warning can
             // quote the result. The exception is a call from another directory, whose result is never quoted.
-            let is_worth_waiting =
-                earlier.state == State::Running && reason.relation != Relation::SameOperationInOtherDirectory;
+            let is_worth_waiting = earlier.current_state == State::Running
+                && reason.relation != RelationToEarlierCall::RepeatInOtherDirectory;
             if self.can_wait && is_worth_waiting {
                 return Decision::Wait;
             }
             reasons.push(reason);
         }
         if !reasons.is_empty() {
-            return Decision::Withhold(reasons);
+            return Decision::WithholdAndWarn(reasons);
         }
 
-        self.forward(&same_operation)
+        self.decide_new_write(&same_operation)
     }
 
     /// Returns `None` if the new call cannot be a retry of `earlier`.
-    fn relation(&self, earlier: &EarlierCall) -> Option<Relation> {
+    fn relation(&self, earlier: &EarlierCall) -> Option<RelationToEarlierCall> {
         let record = &earlier.record;
         // If the earlier call's client is still waiting, it has no reason to retry. A new call from another environment
         // is then someone else's. But with `--identity`, not even someone else may run the operation again.
-        let is_in_progress = earlier.is_awaited && matches!(earlier.state, State::Running | State::BackgroundTask);
-        if is_in_progress && !self.call.may_run_only_once() && self.is_from_other_environment(record) {
+        let is_in_progress =
+            earlier.is_awaited_by_client && matches!(earlier.current_state, State::Running | State::BackgroundTask);
+        if is_in_progress && !self.new_request.may_run_only_once() && self.is_from_other_environment(record) {
             return None;
         }
 
         let is_same_directory = record.is_from_directory(self.client.directory);
-        if self.call.is_same_operation(record) {
+        if self.new_request.is_same_operation(record) {
             return Some(if is_same_directory {
-                Relation::SameOperation
+                RelationToEarlierCall::RepeatInSameDirectory
             } else {
-                Relation::SameOperationInOtherDirectory
+                RelationToEarlierCall::RepeatInOtherDirectory
             });
         }
         // Other arguments may be a rewording, unless `--identity` has told the two calls apart.
-        let has_other_identity = self.call.identity.is_some() && record.identity.is_some();
-        if is_same_directory && !has_other_identity { Some(Relation::OtherArguments) } else { None }
+        let has_other_identity = self.new_request.identity_digest.is_some() && record.identity_digest.is_some();
+        if is_same_directory && !has_other_identity { Some(RelationToEarlierCall::OtherArguments) } else { None }
     }
 
     fn is_from_other_environment(&self, record: &Record) -> bool {
@@ -172,53 +173,53 @@ impl Case<'_> {
     }
 
     /// Whether a request other than the new call waits for the result of `earlier`.
-    fn is_previous_request_waiting(&self, earlier: &EarlierCall) -> bool {
+    fn is_other_request_waiting(&self, earlier: &EarlierCall) -> bool {
         // The journal tracks only one waiting request for each call. If the new call has already waited for `earlier`,
         // and is being decided a second time, that request is taken to be the new call itself.
-        let is_awaited_by_new_call = self.awaited_call == Some(earlier.record.id);
-        earlier.is_awaited && !is_awaited_by_new_call
+        let is_awaited_by_new_call = self.already_awaited_call == Some(earlier.record.id);
+        earlier.is_awaited_by_client && !is_awaited_by_new_call
     }
 
-    fn saw_result_before_new_call(&self, earlier: &Record) -> bool {
-        earlier.seen_at.is_some_and(|at| at <= self.call.arrived_at)
+    fn client_saw_result_before_request(&self, earlier: &Record) -> bool {
+        earlier.client_saw_result_at.is_some_and(|at| at <= self.new_request.arrived_at)
     }
 
     /// Whether `earlier` recently got a reply that invites a retry, such as an error.
     fn is_in_warning_period(&self, earlier: &Record) -> bool {
-        earlier.warn_until.is_some_and(|until| self.call.arrived_at < until)
+        earlier.warning_period_ends_at.is_some_and(|until| self.new_request.arrived_at < until)
     }
 }
 
 /// A new call to a guarded tool.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct NewCall {
+pub(super) struct NewRequest {
     pub(super) tool: String,
     /// The JSON text that the client sent.
     pub(super) arguments: String,
     /// The digest of the arguments, without the idempotency key.
-    pub(super) operation: String,
+    pub(super) arguments_digest: String,
     /// The digest of the `--identity` arguments.
-    pub(super) identity: Option<String>,
+    pub(super) identity_digest: Option<String>,
     /// A server can ask the user a question, such as "Confirm the payment?". The client then calls again with the
     /// answer. This field holds any such answers, as encoded [`AnswerDigests`].
     pub(super) answer_digests: Option<String>,
-    /// The idempotency key, as JSON. If the client gave none, this is `spare_key`. `None` if the tool takes no key.
+    /// The idempotency key, as JSON. If the client gave none, this is `generated_key`. `None` if the tool takes no key.
     pub(super) key: Option<String>,
     /// A fresh key that the guard has generated.
-    pub(super) spare_key: Option<String>,
+    pub(super) generated_key: Option<String>,
     /// When the request reached the guard. A result or a warning delivered after this time cannot have influenced it.
     pub(super) arrived_at: Timestamp,
 }
 
-impl NewCall {
+impl NewRequest {
     const fn may_run_only_once(&self) -> bool {
-        self.identity.is_some()
+        self.identity_digest.is_some()
     }
 
     fn is_same_operation(&self, earlier: &Record) -> bool {
-        let has_same_identity = self.identity.is_some() && self.identity == earlier.identity;
+        let has_same_identity = self.identity_digest.is_some() && self.identity_digest == earlier.identity_digest;
         // Equal arguments always count, because the user may have changed `--identity` between the two calls.
-        has_same_identity || self.operation == earlier.operation
+        has_same_identity || self.arguments_digest == earlier.arguments_digest
     }
 }
 
@@ -234,22 +235,22 @@ pub(super) struct SafetyOptions {
 #[derive(Clone, Debug)]
 pub(super) struct EarlierCall {
     pub(super) record: Record,
-    /// The current state. Unlike `record.state`, it is `Unknown` for a running call whose guard has died.
-    pub(super) state: State,
+    /// The current state. Unlike `record.current_state`, it is `Unknown` for a running call whose guard has died.
+    pub(super) current_state: State,
     /// Whether a client still waits for its result.
-    pub(super) is_awaited: bool,
+    pub(super) is_awaited_by_client: bool,
 }
 
 impl EarlierCall {
     /// Whether the server is working on the call, either before its response or in a background task.
     fn is_server_still_working(&self, now: Timestamp) -> bool {
-        match self.state {
+        match self.current_state {
             State::Running => true,
             // The server has started a background job, and the client keeps asking for its result. If the client stops
             // asking, the guard never learns that the job has ended. So a job that nobody waits for counts as running
             // only for its first 10 minutes (`REPLAY_PERIOD`).
             State::BackgroundTask => {
-                let is_awaited_or_recent = self.is_awaited || now < self.record.started_at + REPLAY_PERIOD;
+                let is_awaited_or_recent = self.is_awaited_by_client || now < self.record.started_at + REPLAY_PERIOD;
                 is_awaited_or_recent && !self.record.has_dead_background_task(now)
             }
             _ => false,

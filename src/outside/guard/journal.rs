@@ -14,11 +14,11 @@ use std::{fs, path};
 use rusqlite::{Connection, TransactionBehavior};
 
 use self::liveness::Liveness;
-pub(super) use self::server::{Server, working_directory_id};
+pub(super) use self::server::{ServerIdentity, working_directory_id};
 pub(super) use self::table::CallsTable;
 use super::error::{Error, ErrorKind, JournalError};
-use super::record::{ProcessId, now};
-use super::store::{Durability, Result, Store, Table};
+use super::record::{GuardProcessId, now};
+use super::store::{Durability, JournalStore, JournalTable, Result};
 
 /// How long to wait for another process's transaction.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -38,9 +38,9 @@ pub fn journal_path(chosen: Option<&Path>) -> std::result::Result<PathBuf, Error
 pub(super) struct Journal {
     path: PathBuf,
     /// The MCP server behind this guard.
-    server: Server,
+    server: ServerIdentity,
     /// `None` for a command that sends no calls.
-    process: Option<ProcessId>,
+    process: Option<GuardProcessId>,
     open: Option<OpenJournal>,
     /// Stays set once the file has vanished. A new file would lack the earlier calls, and let their retries through.
     is_deleted: bool,
@@ -57,7 +57,7 @@ struct OpenJournal {
 }
 
 impl Journal {
-    pub(super) fn for_guard(path: &Path, server: Server, process: ProcessId) -> Self {
+    pub(super) fn for_guard(path: &Path, server: ServerIdentity, process: GuardProcessId) -> Self {
         Self { server, process: Some(process), ..Self::for_review(path) }
     }
 
@@ -65,7 +65,7 @@ impl Journal {
     pub(super) fn for_review(path: &Path) -> Self {
         Self {
             path: path.to_owned(),
-            server: Server::default(),
+            server: ServerIdentity::default(),
             process: None,
             open: None,
             is_deleted: false,
@@ -73,8 +73,8 @@ impl Journal {
         }
     }
 
-    /// Like [`Store::transaction`], with access to the queries that only the journal has.
-    pub(super) fn access<T>(
+    /// Like [`JournalStore::transaction`], with access to the queries that only the journal has.
+    pub(super) fn with_calls_table<T>(
         &mut self,
         durability: Durability,
         work: impl FnOnce(&mut CallsTable<'_>) -> Result<T>,
@@ -120,8 +120,8 @@ impl Journal {
     }
 
     /// Deletes the records whose retention has ended.
-    pub(super) fn purge(&mut self) -> Result<()> {
-        let deleted = self.access(Durability::SurvivesProcessCrash, |calls| calls.delete_expired(now()))?;
+    pub(super) fn purge_expired(&mut self) -> Result<()> {
+        let deleted = self.with_calls_table(Durability::SurvivesProcessCrash, |calls| calls.delete_expired(now()))?;
         if let Some(open) = &self.open
             && deleted > 0
         {
@@ -137,7 +137,7 @@ impl Journal {
         if let Some(process) = self.process
             && self.open.is_some()
         {
-            _ = self.access(Durability::SurvivesProcessCrash, |calls| {
+            _ = self.with_calls_table(Durability::SurvivesProcessCrash, |calls| {
                 calls.delete_expired(now())?;
                 calls.delete_unretried_calls(process, now())
             });
@@ -160,8 +160,12 @@ impl OpenJournal {
     }
 }
 
-impl Store for Journal {
-    fn transaction<T>(&mut self, durability: Durability, work: impl FnOnce(&mut dyn Table) -> Result<T>) -> Result<T> {
-        self.access(durability, |calls| work(calls))
+impl JournalStore for Journal {
+    fn transaction<T>(
+        &mut self,
+        durability: Durability,
+        work: impl FnOnce(&mut dyn JournalTable) -> Result<T>,
+    ) -> Result<T> {
+        self.with_calls_table(durability, |calls| work(calls))
     }
 }

@@ -92,7 +92,7 @@ impl Options {
     }
 
     pub(super) fn settings(&self, client: Client) -> Settings {
-        let client_timeout = match self.client_timeout {
+        let client_timeout_micros = match self.client_timeout {
             Some(timeout) => timeout.as_ms().cast_signed() * MILLISECOND,
             None => DEFAULT_CLIENT_TIMEOUT,
         };
@@ -100,10 +100,10 @@ impl Options {
         Settings {
             client,
             safety: SafetyOptions { trust_keys: self.trust_keys, is_strict: self.strict },
-            client_timeout,
+            client_timeout_micros,
             // Does the client see a reply that comes after the timeout? If the timeout is only our guess, the client
             // may well still be waiting, so the guard assumes that it does. `--strict` takes no such risk.
-            trusts_late_replies: is_timeout_guessed && !self.strict,
+            assumes_late_replies_are_read: is_timeout_guessed && !self.strict,
         }
     }
 }

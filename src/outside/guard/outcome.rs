@@ -1,7 +1,7 @@
 //! Interprets MCP messages for the guard: what a response proves about its call, and why a client cancelled.
 //!
-//! [`reader`] recognises the wording of a message, and reports the [`Rule`] that matched. This module turns that
-//! reading into an [`Outcome`], which later decides whether a retry is safe. For example:
+//! [`reader`] recognises the wording of a message, and reports the [`Reason`] that matched. This module turns that
+//! reading into an [`SendOutcome`], which later decides whether a retry is safe. For example:
 //!
 //! | The tool's result | `isError` | Outcome | Did the call take effect? |
 //! |---|---|---|---|
@@ -23,31 +23,36 @@ use serde_json::Value;
 
 use super::coordinator::CancellationReason;
 use super::output_schema::{Conformance, OutputSchema};
-use super::record::Outcome;
+use super::record::SendOutcome;
 use super::result_format::is_well_formed;
-use crate::evidence::reader::{self, Call, Input, Kind, Rule};
+use crate::evidence::reader::{self, CallInfo, RawResponse, Reason, ResponseKind};
 use crate::mcp::message::Message;
 
 /// What a response proves about its call. With `--strict`, every error leaves the outcome unknown.
-pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> Outcome {
+pub(super) fn classify(response: &Message, call: CallInfo<'_>, is_strict: bool) -> SendOutcome {
     let result = &response.json["result"];
-    if let Some(id) = reader::task_id(result) {
-        return Outcome::BackgroundTask { id, lifetime_micros: task_lifetime(result.get("task").unwrap_or(result)) };
+    if let Some(id) = reader::background_task_id(result) {
+        return SendOutcome::BackgroundTask {
+            id,
+            lifetime_micros: task_lifetime(result.get("task").unwrap_or(result)),
+        };
     }
-    let reading = reader::read(Input::Rpc(&response.json), call);
-    if reading.rule == Rule::InputRequired {
-        return Outcome::NeedsInput;
+    let reading = reader::classify(RawResponse::Rpc(&response.json), call);
+    if reading.reason == Reason::InputRequired {
+        return SendOutcome::NeedsInput;
     }
 
     match reading.kind {
-        Kind::Success => Outcome::Success,
-        Kind::Pending => Outcome::RepliedStillRunning,
-        Kind::Rejection | Kind::OrdinaryError | Kind::AmbiguousError if is_strict => Outcome::Unknown,
-        Kind::Rejection => Outcome::Rejected,
-        Kind::OrdinaryError => Outcome::Failed,
-        Kind::AmbiguousError if reading.rule == Rule::ErrorWithoutCause => Outcome::ErrorWithoutCause,
-        Kind::AmbiguousError if reading.is_guess() => Outcome::ReadsLikeTimeout,
-        Kind::AmbiguousError => Outcome::Unknown,
+        ResponseKind::Success => SendOutcome::Success,
+        ResponseKind::Pending => SendOutcome::RepliedStillRunning,
+        ResponseKind::Rejection | ResponseKind::OrdinaryError | ResponseKind::AmbiguousError if is_strict => {
+            SendOutcome::Unknown
+        }
+        ResponseKind::Rejection => SendOutcome::Rejected,
+        ResponseKind::OrdinaryError => SendOutcome::Failed,
+        ResponseKind::AmbiguousError if reading.reason == Reason::ErrorWithoutCause => SendOutcome::ErrorWithoutCause,
+        ResponseKind::AmbiguousError if reading.is_guess() => SendOutcome::ReadsLikeTimeout,
+        ResponseKind::AmbiguousError => SendOutcome::Unknown,
     }
 }
 
@@ -56,18 +61,22 @@ pub(super) fn classify(response: &Message, call: Call<'_>, is_strict: bool) -> O
 ///
 /// - `WrongShape`: the result lacks a field or a type that the tool's output schema promises.
 /// - `SdkMayThrow`: the result may have a lesser flaw, such as a malformed date or a breach of MCP's message format.
-pub(super) fn revise_if_sdk_may_throw(outcome: Outcome, response: &Message, schema: Option<&OutputSchema>) -> Outcome {
+pub(super) fn revise_if_sdk_may_throw(
+    outcome: SendOutcome,
+    response: &Message,
+    schema: Option<&OutputSchema>,
+) -> SendOutcome {
     let Some(result) = response.json.get("result") else { return outcome };
-    let is_interim = matches!(outcome, Outcome::BackgroundTask { .. } | Outcome::NeedsInput);
+    let is_interim = matches!(outcome, SendOutcome::BackgroundTask { .. } | SendOutcome::NeedsInput);
     if is_interim || result["isError"] == true {
         return outcome;
     }
 
     match conformance(result, schema) {
         // The result is not what the tool declares for a success, so it does not prove one.
-        Conformance::WrongShape => Outcome::Unknown,
+        Conformance::WrongShape => SendOutcome::Unknown,
         // Only a success needs revising. After any other outcome, a repeat is either harmless or already held back.
-        Conformance::SdkMayThrow if outcome == Outcome::Success => Outcome::SuccessButSdkMayThrow,
+        Conformance::SdkMayThrow if outcome == SendOutcome::Success => SendOutcome::SuccessButSdkMayThrow,
         Conformance::SdkMayThrow | Conformance::BothSdksAccept => outcome,
     }
 }
@@ -104,26 +113,26 @@ pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
 
 /// Whether the message of an error may mean that something was not found.
 pub(super) fn may_mean_not_found(message: &str) -> bool {
-    let rule = reader::read(Input::ClientError(message), Call::default()).rule;
-    // `ApparentRefusal` covers messages such as "no such table".
-    matches!(rule, Rule::ApparentRefusal | Rule::RelayedRefusalStatus(404 | 410))
+    let rule = reader::classify(RawResponse::ClientError(message), CallInfo::default()).reason;
+    // `RefusalAfterPossibleEffect` covers messages such as "no such table".
+    matches!(rule, Reason::RefusalAfterPossibleEffect | Reason::ToolReportsRefusalStatus(404 | 410))
 }
 
 /// Classifies the `reason` member of a `notifications/cancelled` message.
 ///
 /// - `Timeout`: the text names a timeout, a broken connection or a server error.
-/// - `NoResult`: the cause is not known, but the client has no result, even if the guard has just sent one.
+/// - `CallerGotNoResult`: the cause is not known, but the client has no result, even if the guard has just sent one.
 /// - `Other`: the text proves nothing, so the client may have the result.
 pub(super) fn cancellation_reason(reason: &Value) -> CancellationReason {
     let text = reason.as_str().unwrap_or_default().trim();
-    let rule = reader::read(Input::ClientError(text), Call::default()).rule;
+    let rule = reader::classify(RawResponse::ClientError(text), CallInfo::default()).reason;
     if text.is_empty() {
         // The C# SDK never gives a reason, so the guard cannot tell its timeouts from a person's cancellations.
-        CancellationReason::NoResult
-    } else if matches!(rule, Rule::Timeout | Rule::Disconnect | Rule::ServerError(_)) {
-        CancellationReason::Timeout
+        CancellationReason::CallerGotNoResult
+    } else if matches!(rule, Reason::Timeout | Reason::Disconnect | Reason::ServerError(_)) {
+        CancellationReason::TimeoutOrBrokenConnection
     } else if proves_missing_result(text) {
-        CancellationReason::NoResult
+        CancellationReason::CallerGotNoResult
     } else {
         CancellationReason::Other
     }
@@ -151,7 +160,7 @@ pub(super) fn response_text(response: &Message) -> String {
     }
     let blocks = response.json["result"]["content"].as_array().into_iter().flatten();
     let texts: Vec<&str> = blocks.filter_map(|block| block["text"].as_str()).collect();
-    if texts.is_empty() { unquoted_text(&response.output()) } else { texts.join("\n") }
+    if texts.is_empty() { unquoted_text(&response.tool_return_value()) } else { texts.join("\n") }
 }
 
 #[cfg(test)]
@@ -163,45 +172,48 @@ mod tests {
     #[test]
     fn strict_mode_doubts_every_error_but_no_interim_result() {
         let text = |text: &str, is_error| json!({ "content": [{ "type": "text", "text": text }], "isError": is_error });
-        let task = || Outcome::BackgroundTask { id: "t".into(), lifetime_micros: None };
+        let task = || SendOutcome::BackgroundTask { id: "t".into(), lifetime_micros: None };
         for (result, normal, strict) in [
-            (text("sent", false), Outcome::Success, Outcome::Success),
-            (text("Still running", false), Outcome::RepliedStillRunning, Outcome::RepliedStillRunning),
-            (text("Input validation error: 'to' is required", true), Outcome::Rejected, Outcome::Unknown),
-            (text("no such folder", true), Outcome::Failed, Outcome::Unknown),
-            (text("Error: no such folder", false), Outcome::Failed, Outcome::Unknown),
-            (text("Request timed out", false), Outcome::ReadsLikeTimeout, Outcome::Unknown),
-            (text("Error executing tool send", true), Outcome::ErrorWithoutCause, Outcome::Unknown),
-            (text("Request timed out", true), Outcome::Unknown, Outcome::Unknown),
-            (json!({ "resultType": "future" }), Outcome::Unknown, Outcome::Unknown),
-            (json!({ "resultType": "input_required" }), Outcome::NeedsInput, Outcome::NeedsInput),
+            (text("sent", false), SendOutcome::Success, SendOutcome::Success),
+            (text("Still running", false), SendOutcome::RepliedStillRunning, SendOutcome::RepliedStillRunning),
+            (text("Input validation error: 'to' is required", true), SendOutcome::Rejected, SendOutcome::Unknown),
+            (text("no such folder", true), SendOutcome::Failed, SendOutcome::Unknown),
+            (text("Error: no such folder", false), SendOutcome::Failed, SendOutcome::Unknown),
+            (text("Request timed out", false), SendOutcome::ReadsLikeTimeout, SendOutcome::Unknown),
+            (text("Error executing tool send", true), SendOutcome::ErrorWithoutCause, SendOutcome::Unknown),
+            (text("Request timed out", true), SendOutcome::Unknown, SendOutcome::Unknown),
+            (json!({ "resultType": "future" }), SendOutcome::Unknown, SendOutcome::Unknown),
+            (json!({ "resultType": "input_required" }), SendOutcome::NeedsInput, SendOutcome::NeedsInput),
             (json!({ "task": { "taskId": "t" } }), task(), task()),
         ] {
             let response = Message::parse(json!({ "result": result }).to_string());
-            assert_eq!(classify(&response, Call::default(), false), normal, "{result}");
-            assert_eq!(classify(&response, Call::default(), true), strict, "{result}");
+            assert_eq!(classify(&response, CallInfo::default(), false), normal, "{result}");
+            assert_eq!(classify(&response, CallInfo::default(), true), strict, "{result}");
         }
     }
 
     #[test]
     fn a_cancellation_is_a_timeout_only_if_it_names_one() {
         for (reason, expected) in [
-            (Value::Null, CancellationReason::NoResult),
-            (" ".into(), CancellationReason::NoResult),
-            ("caller cancelled".into(), CancellationReason::NoResult),
-            ("context canceled".into(), CancellationReason::NoResult),
-            ("DeferredCoroutine was cancelled".into(), CancellationReason::NoResult),
-            ("Job was cancelled".into(), CancellationReason::NoResult),
+            (Value::Null, CancellationReason::CallerGotNoResult),
+            (" ".into(), CancellationReason::CallerGotNoResult),
+            ("caller cancelled".into(), CancellationReason::CallerGotNoResult),
+            ("context canceled".into(), CancellationReason::CallerGotNoResult),
+            ("DeferredCoroutine was cancelled".into(), CancellationReason::CallerGotNoResult),
+            ("Job was cancelled".into(), CancellationReason::CallerGotNoResult),
             ("The request was cancelled".into(), CancellationReason::Other),
-            ("timed out after 0.5s".into(), CancellationReason::Timeout),
-            ("SdkError: Request timed out".into(), CancellationReason::Timeout),
-            ("request timeout".into(), CancellationReason::Timeout),
-            ("maximum total timeout exceeded".into(), CancellationReason::Timeout),
-            ("Timed out waiting for 1000 ms".into(), CancellationReason::Timeout),
-            ("timeout".into(), CancellationReason::Timeout),
-            ("McpError: MCP error -32001: Request timed out".into(), CancellationReason::Timeout),
-            ("TimeoutError: The operation was aborted due to timeout".into(), CancellationReason::Timeout),
-            ("context deadline exceeded".into(), CancellationReason::Timeout),
+            ("timed out after 0.5s".into(), CancellationReason::TimeoutOrBrokenConnection),
+            ("SdkError: Request timed out".into(), CancellationReason::TimeoutOrBrokenConnection),
+            ("request timeout".into(), CancellationReason::TimeoutOrBrokenConnection),
+            ("maximum total timeout exceeded".into(), CancellationReason::TimeoutOrBrokenConnection),
+            ("Timed out waiting for 1000 ms".into(), CancellationReason::TimeoutOrBrokenConnection),
+            ("timeout".into(), CancellationReason::TimeoutOrBrokenConnection),
+            ("McpError: MCP error -32001: Request timed out".into(), CancellationReason::TimeoutOrBrokenConnection),
+            (
+                "TimeoutError: The operation was aborted due to timeout".into(),
+                CancellationReason::TimeoutOrBrokenConnection,
+            ),
+            ("context deadline exceeded".into(), CancellationReason::TimeoutOrBrokenConnection),
             ("AbortError: The operation was aborted.".into(), CancellationReason::Other),
             ("MCP request cancelled by caller".into(), CancellationReason::Other),
             ("User requested cancellation".into(), CancellationReason::Other),

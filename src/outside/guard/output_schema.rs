@@ -65,7 +65,7 @@ impl OutputSchema {
 
     /// A schema whose `$id` another schema may have taken. The TypeScript SDK would validate with that other one, so no
     /// content counts as `BothSdksAccept`.
-    pub(super) fn shadowed(source: Value) -> Self {
+    pub(super) fn with_conflicting_id(source: Value) -> Self {
         Self { source, sdk_validators: OnceLock::from(None), shape_validator: OnceLock::new() }
     }
 
@@ -86,10 +86,11 @@ impl OutputSchema {
             return Conformance::BothSdksAccept;
         }
 
-        let validator = self.shape_validator.get_or_init(|| Validator::compile(rewrite(&self.source, Dialect::Shape)?));
+        let validator =
+            self.shape_validator.get_or_init(|| Validator::compile(rewrite(&self.source, Dialect::ShapeOnly)?));
         match validator.as_ref().map(|validator| validator.validate(content)) {
             Some(Validity::Invalid) => Conformance::WrongShape,
-            Some(Validity::Valid | Validity::Undecided) | None => Conformance::SdkMayThrow,
+            Some(Validity::Valid | Validity::Undecidable) | None => Conformance::SdkMayThrow,
         }
     }
 }

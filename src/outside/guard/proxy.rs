@@ -9,11 +9,11 @@
 //! An ordinary guarded call takes these steps:
 //!
 //! 1. The module `client` reads the request, and submits it to the [`Coordinator`], which makes the decisions.
-//! 2. The coordinator records the call and returns [`Action::Send`], which [`Proxy::perform`] carries out.
+//! 2. The coordinator records the call and returns [`ProxyAction::Send`], which [`Proxy::perform`] carries out.
 //! 3. The module `server` reads the response, and passes its outcome to the coordinator, which returns
-//!    [`Action::Reply`]. That action holds an [`Answer`], which says what to tell the client. It also holds a
-//!    [`Receipt`], which says what to record in the journal once the client has been told.
-//! 4. The proxy turns the answer into a [`Reply`], which is a line of JSON. [`Proxy::deliver`] writes that line, and
+//!    [`ProxyAction::Reply`]. That action holds an [`ReplyContent`], which says what to tell the client. It also holds a
+//!    [`ReplyReceipt`], which says what to record in the journal once the client has been told.
+//! 4. The proxy turns the answer into a [`Reply`], which is a line of JSON. [`Proxy::write_and_record_reply`] writes that line, and
 //!    hands the receipt back to the coordinator.
 
 mod client;
@@ -35,20 +35,20 @@ use std::time::{Duration, Instant};
 use retryscope_core::model::Text;
 use serde_json::Value;
 
-use self::discovery::Discovery;
+use self::discovery::ToolDiscovery;
 use self::questions::Questions;
-use self::relayed_writes::OpenWrites;
-use self::tasks::{TaskRequest, TaskSchemas};
+use self::relayed_writes::OpenRelayedWrites;
+use self::tasks::{BackgroundTaskRequest, BackgroundTaskSchemas};
 use self::transport::{DescendantPolicy, Event, Peer, Transport};
-use super::coordinator::{Action, Answer, Coordinator, Receipt, SendId, Settings};
+use super::coordinator::{Coordinator, ProxyAction, ReplyContent, ReplyReceipt, SendId, Settings};
 use super::environment::Environment;
 use super::error::{Error, ErrorKind, printable_path};
-use super::journal::{Journal, Server, working_directory_id};
+use super::journal::{Journal, ServerIdentity, working_directory_id};
 use super::options::Options;
 use super::record::{Client, Timestamp, now};
-use super::reply::{Reply, ReplyWriter, wording};
-use super::request::{ToolRequest, random};
-use super::tools::Catalog;
+use super::reply::{Reply, ReplyComposer, wording};
+use super::request::{ToolRequest, random_i64};
+use super::tools::ToolCatalog;
 
 /// The limit on guarded requests without a reply, and on sends without a response.
 const OPEN_CALLS_MAX: usize = 256;
@@ -71,32 +71,32 @@ const GRACE_PERIOD: Duration = Duration::from_secs(1);
 /// Returns the exit status: the server's if it exits first, and 128 plus the number after a signal.
 pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<u8, Error> {
     options.check()?;
-    let environment = Environment::new(std::env::vars_os(), random());
-    let settings = options.settings(Client { process: random(), directory: working_directory_id(), environment });
+    let environment = Environment::new(std::env::vars_os(), random_i64());
+    let settings = options.settings(Client { process: random_i64(), directory: working_directory_id(), environment });
     let mut proxy = Proxy {
         options,
         settings,
         signal,
         journal_path: journal,
         transport: Transport::start(&options.command).map_err(ErrorKind::Server)?,
-        journal: Journal::for_guard(journal, Server::new(&options.command), settings.client.process),
+        journal: Journal::for_guard(journal, ServerIdentity::new(&options.command), settings.client.process),
         coordinator: Coordinator::new(settings),
-        catalog: Catalog::default(),
-        discovery: Discovery::default(),
+        tool_catalog: ToolCatalog::default(),
+        tool_discovery: ToolDiscovery::default(),
         questions: Questions::default(),
-        sends: HashMap::new(),
-        relayed: HashMap::new(),
-        relayed_writes: OpenWrites::default(),
+        open_sends: HashMap::new(),
+        relayed_requests: HashMap::new(),
+        relayed_writes: OpenRelayedWrites::default(),
         background_task_requests: HashMap::new(),
-        task_schemas: TaskSchemas::default(),
+        background_task_schemas: BackgroundTaskSchemas::default(),
         id_prefix: format!("retryscope-guard-{:x}-", settings.client.process),
         id_count: 0,
         is_client_open: true,
         is_server_open: true,
         was_last_receive_empty: false,
     };
-    if let Err(error) = proxy.journal.purge() {
-        warn(&format!("writes will be refused: {}: {error}", printable_path(journal)));
+    if let Err(error) = proxy.journal.purge_expired() {
+        log_problem(&format!("writes will be refused: {}: {error}", printable_path(journal)));
     }
     Ok(proxy.run())
 }
@@ -110,22 +110,22 @@ struct Proxy<'a> {
     journal: Journal,
     coordinator: Coordinator<Rc<ToolRequest>>,
     /// The tools that the server has listed.
-    catalog: Catalog,
+    tool_catalog: ToolCatalog,
     /// The guard's own request for the list of tools.
-    discovery: Discovery,
+    tool_discovery: ToolDiscovery,
     /// The forms that ask the user whether a call took effect.
     questions: Questions,
     /// The sends that have no response yet, by the id that the guard chose. The client's id would not be unique,
     /// because a client may reuse the id of a request that it has cancelled.
-    sends: HashMap<Value, OpenSend>,
+    open_sends: HashMap<Value, OpenSend>,
     /// The client's other requests that have no response yet, by their id.
-    relayed: HashMap<Value, Relayed>,
-    /// The relayed writes that may still take effect. Unlike `relayed`, this includes cancelled and batched ones.
-    relayed_writes: OpenWrites,
+    relayed_requests: HashMap<Value, RelayedRequest>,
+    /// The relayed writes that may still take effect. Unlike `relayed_requests`, this includes cancelled and batched ones.
+    relayed_writes: OpenRelayedWrites,
     /// The client's requests about tasks (MCP's background jobs), by their id.
-    background_task_requests: HashMap<Value, TaskRequest>,
+    background_task_requests: HashMap<Value, BackgroundTaskRequest>,
     /// The output schema that each task's result must fit.
-    task_schemas: TaskSchemas,
+    background_task_schemas: BackgroundTaskSchemas,
     id_prefix: String,
     id_count: u64,
     is_client_open: bool,
@@ -138,7 +138,7 @@ struct OpenSend {
     send_id: SendId,
     request: Rc<ToolRequest>,
     /// From this time on, the send may be abandoned to make room for new calls.
-    overdue_at: Timestamp,
+    response_overdue_at: Timestamp,
     /// Whether the server has asked the client anything since this send. If so, the tool may have started.
     has_server_made_request: bool,
     /// Whether the server was told to cancel it. It then owes no response.
@@ -147,7 +147,7 @@ struct OpenSend {
 
 /// A request that passed unchanged.
 #[derive(Clone, Copy)]
-enum Relayed {
+enum RelayedRequest {
     ToolList,
     /// A write that is safe to repeat, and so is not guarded.
     IdempotentWrite {
@@ -199,9 +199,9 @@ impl Proxy<'_> {
     }
 
     fn has_open_calls(&self) -> bool {
-        self.sends.values().any(|send| !send.is_cancelled)
+        self.open_sends.values().any(|send| !send.is_cancelled)
             || self.coordinator.pending_count() > 0
-            || self.discovery.is_listing()
+            || self.tool_discovery.is_listing()
     }
 
     /// Whether the server has exited, and all its messages are handled. The server's output may still be open then,
@@ -244,7 +244,7 @@ impl Proxy<'_> {
             }
             if purged_at.elapsed() >= PURGE_INTERVAL {
                 // If the journal is broken, the next guarded call reports that.
-                _ = self.journal.purge();
+                _ = self.journal.purge_expired();
                 purged_at = Instant::now();
             }
         }
@@ -252,51 +252,58 @@ impl Proxy<'_> {
 
     fn disconnect_client(&mut self) {
         self.is_client_open = false;
-        self.coordinator.disconnect(&mut self.journal, now());
+        self.coordinator.note_client_disconnected(&mut self.journal, now());
     }
 
     fn reconsider_waiting_requests(&mut self) {
-        let actions = self.coordinator.poll(&mut self.journal, now());
+        let actions = self.coordinator.reconsider_waiting_requests(&mut self.journal, now());
         self.perform(actions);
     }
 
-    fn perform(&mut self, actions: impl IntoIterator<Item = Action<Rc<ToolRequest>>>) {
+    fn perform(&mut self, actions: impl IntoIterator<Item = ProxyAction<Rc<ToolRequest>>>) {
         for action in actions {
             match action {
-                Action::Send { message: request, send_id, arguments, key } => {
-                    let id = self.new_guard_id();
-                    self.transport.send_to_server(request.to_server(&id, &arguments, key.as_deref()));
-                    let overdue_at = self.settings.overdue_at(now());
-                    let send =
-                        OpenSend { send_id, request, overdue_at, has_server_made_request: false, is_cancelled: false };
-                    self.sends.insert(id, send);
+                ProxyAction::Send { message: request, send_id, arguments, key } => {
+                    let id = self.new_guard_request_id();
+                    self.transport.send_to_server(request.line_for_server(&id, &arguments, key.as_deref()));
+                    let response_overdue_at = self.settings.response_overdue_at(now());
+                    let send = OpenSend {
+                        send_id,
+                        request,
+                        response_overdue_at,
+                        has_server_made_request: false,
+                        is_cancelled: false,
+                    };
+                    self.open_sends.insert(id, send);
                 }
-                Action::Reply { message: request, answer, receipt } => self.ask_user_or_reply(request, answer, receipt),
+                ProxyAction::Reply { message: request, answer, receipt } => {
+                    self.ask_user_or_reply(request, answer, receipt);
+                }
             }
         }
     }
 
     fn submit(&mut self, request: Rc<ToolRequest>) {
         let id = request.message.id().to_string();
-        let call = request.to_call(self.options);
+        let call = request.to_new_request(self.options);
         let action = self.coordinator.submit(&mut self.journal, id, request, call, now());
         self.perform(action);
     }
 
-    fn reply(&mut self, request: &ToolRequest, answer: Answer, receipt: Receipt) {
+    fn reply(&mut self, request: &ToolRequest, answer: ReplyContent, receipt: ReplyReceipt) {
         let reply = self.log_and_compose_reply(request, answer);
-        self.deliver(reply, receipt);
+        self.write_and_record_reply(reply, receipt);
     }
 
-    fn log_and_compose_reply(&self, request: &ToolRequest, answer: Answer) -> Reply {
+    fn log_and_compose_reply(&self, request: &ToolRequest, answer: ReplyContent) -> Reply {
         if let Some(line) = wording::log_line(&answer, request.tool_name(), self.journal_path) {
-            warn(&line);
+            log_problem(&line);
         }
-        ReplyWriter { request, journal: self.journal_path }.write(answer)
+        ReplyComposer { request, journal_path: self.journal_path }.compose(answer)
     }
 
     /// Writes a reply, and records whether it reached the client.
-    fn deliver(&mut self, reply: Reply, receipt: Receipt) {
+    fn write_and_record_reply(&mut self, reply: Reply, receipt: ReplyReceipt) {
         // Take the time first. The client may read the reply and make its next call before `send_to_client` returns,
         // and that call must count as later than the reply.
         let replied_at = now();
@@ -304,7 +311,7 @@ impl Proxy<'_> {
 
         // The answer may be the handle of a background job. A client that does not support such jobs gets an error
         // instead. That client has not received the answer, so the reply counts as lost.
-        if was_written && reply.conveys_answer {
+        if was_written && reply.conveys_content {
             self.coordinator.note_reply_written(&mut self.journal, receipt, replied_at);
         } else {
             self.coordinator.note_reply_lost(&mut self.journal, &receipt);
@@ -317,18 +324,18 @@ impl Proxy<'_> {
         self.is_client_open
     }
 
-    fn new_guard_id(&mut self) -> Value {
+    fn new_guard_request_id(&mut self) -> Value {
         self.id_count += 1;
         format!("{}{}", self.id_prefix, self.id_count).into()
     }
 
-    fn is_guard_id(&self, id: &Value) -> bool {
+    fn is_guard_request_id(&self, id: &Value) -> bool {
         id.as_str().is_some_and(|id| id.starts_with(&self.id_prefix))
     }
 }
 
 /// Writes to standard error, which clients keep in their logs.
-fn warn(problem: &str) {
+fn log_problem(problem: &str) {
     // One write, because the server shares this stream.
     _ = io::stderr().write_all(format!("retryscope guard: {}\n", Text::new(problem)).as_bytes());
 }

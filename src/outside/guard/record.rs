@@ -10,9 +10,9 @@
 //! |---|---|---|
 //! | Process A sends the call | A is the `sending_process`, and has attempt 1 | Wait for this call's result |
 //! | The client times out | `client_may_have_given_up` | Wait for this call's result |
-//! | It retries through process B | B has the `latest_attempt`, number 2 | Wait for this call's result |
+//! | It retries through process B | B has the `latest_request_number`, number 2 | Wait for this call's result |
 //! | The server responds | The state is `Succeeded` | Get the stored result |
-//! | B replies to the client | `seen_at` | Be sent, as a new email |
+//! | B replies to the client | `client_saw_result_at` | Be sent, as a new email |
 
 mod change;
 mod delivery;
@@ -23,9 +23,9 @@ mod warnings;
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-pub(super) use self::change::Change;
-pub(super) use self::retention::BRIEF_RETENTION;
-pub(super) use self::state::{Outcome, State};
+pub(super) use self::change::RecordChange;
+pub(super) use self::retention::FINISHED_CALL_RETENTION;
+pub(super) use self::state::{SendOutcome, State};
 pub(super) use self::warnings::Warning;
 use super::environment::{Environment, Fingerprint};
 
@@ -33,14 +33,14 @@ use super::environment::{Environment, Fingerprint};
 pub(super) type Timestamp = i64;
 pub(super) type CallId = i64;
 /// A random number for each run of the guard. The OS reuses its own process ids.
-pub(super) type ProcessId = i64;
+pub(super) type GuardProcessId = i64;
 /// A digest of a guard's working directory.
 pub(super) type DirectoryId = i64;
 
 pub(super) const SECOND: i64 = 1_000_000;
-pub(super) const NEVER: Timestamp = Timestamp::MAX;
+pub(super) const END_OF_TIME: Timestamp = Timestamp::MAX;
 const LONG_AGO: Timestamp = 0;
-/// The value of [`Record::request_deadline`] once the latest request has been answered or cancelled.
+/// The value of [`Record::client_deadline`] once the latest request has been answered or cancelled.
 const NO_OPEN_REQUEST: Timestamp = LONG_AGO;
 /// How long a stored result may answer a retry, counted from the call's first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
@@ -63,7 +63,7 @@ pub enum Resolution {
 /// The client of one running guard.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Client {
-    pub(super) process: ProcessId,
+    pub(super) process: GuardProcessId,
     pub(super) directory: DirectoryId,
     /// The guard's environment variables. A different API token, for example, may mean a different account.
     pub(super) environment: Environment,
@@ -76,10 +76,10 @@ pub(super) struct Record {
     pub(super) id: CallId,
     pub(super) tool: String,
     /// The digest of the arguments, without the idempotency key. Calls with equal digests count as the same operation.
-    pub(super) operation: String,
+    pub(super) arguments_digest: String,
     /// With `--identity`, the user names the arguments that identify an operation, which may then run only once. This
-    /// is the digest of those arguments. Two calls are the same operation if either `operation` or `identity` matches.
-    pub(super) identity: Option<String>,
+    /// is the digest of those arguments. Two calls are the same operation if either `arguments_digest` or `identity_digest` matches.
+    pub(super) identity_digest: Option<String>,
     /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?".
     pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. A resend under `--trust-keys` uses this key again.
@@ -88,7 +88,7 @@ pub(super) struct Record {
     ///
     /// If the person finds the same of this call, the next call gets a new key. The service may have stored an error
     /// under the old key, and would keep replaying that error.
-    pub(super) has_key_failed_before: bool,
+    pub(super) is_key_from_not_applied_call: bool,
     /// `None` if the call was recorded in journal format 1. Such a call matches every directory.
     pub(super) directory: Option<DirectoryId>,
     /// `None` if the environment is not known, as in journal formats 1 to 3. Such a call matches no environment.
@@ -98,38 +98,38 @@ pub(super) struct Record {
     pub(super) is_strict: bool,
     pub(super) started_at: Timestamp,
     /// The ID of the *task*, MCP's background job, that the server started for this call.
-    pub(super) task_id: Option<String>,
+    pub(super) background_task_id: Option<String>,
     /// When the server may forget the task.
-    pub(super) task_expires_at: Option<Timestamp>,
+    pub(super) background_task_expires_at: Option<Timestamp>,
 
     /// The process that made the latest send.
-    pub(super) sending_process: ProcessId,
+    pub(super) sending_process: GuardProcessId,
     /// The number of the latest send.
-    pub(super) latest_send: u32,
+    pub(super) latest_send_number: u32,
     /// Whether the call was sent again although an earlier send may have taken effect.
     pub(super) is_resent: bool,
-    /// When the guard stops expecting the server's response. This is [`NEVER`] until the client stops waiting.
-    pub(super) overdue_at: Timestamp,
+    /// When the guard stops expecting the server's response. This is [`END_OF_TIME`] until the client stops waiting.
+    pub(super) response_overdue_at: Timestamp,
 
     /// The process that has the client's latest request.
-    pub(super) latest_attempt_process: ProcessId,
+    pub(super) latest_request_process: GuardProcessId,
     /// The number of the latest request. Only a reply to this request can mark the result as seen.
-    pub(super) latest_attempt: u32,
+    pub(super) latest_request_number: u32,
     /// When the client is presumed to give up on that request. [`NO_OPEN_REQUEST`] once it is answered or cancelled.
-    pub(super) request_deadline: Timestamp,
+    pub(super) client_deadline: Timestamp,
     /// Whether a client may have stopped waiting for this call, as after a timeout. Until that client sees the result,
     /// its next request to the tool may be a retry.
     pub(super) client_may_have_given_up: bool,
     /// When the result reached the client.
-    pub(super) seen_at: Option<Timestamp>,
+    pub(super) client_saw_result_at: Option<Timestamp>,
 
     /// The *warnings* that clients have got about this call. A warning is an error reply that says "an earlier call may
     /// have taken effect". The guard gives it in place of sending a possible retry. If the client then asks again, the
     /// request is sent.
-    pub(super) warnings: Vec<Warning>,
+    pub(super) warnings_given: Vec<Warning>,
     /// The end of the *warning period*, in which a repeat first gets a warning. It starts when the client gets a reply
     /// that invites a retry, such as an error. See [`delivery`].
-    pub(super) warn_until: Option<Timestamp>,
+    pub(super) warning_period_ends_at: Option<Timestamp>,
     /// Until when the result may answer a retry. `None` means that the result is out of date, as the result of "light
     /// on" is after "light off".
     ///
@@ -137,18 +137,20 @@ pub(super) struct Record {
     /// and also when another write ends.
     pub(super) replay_until: Option<Timestamp>,
     /// Whether a warning has quoted the result. A client that calls again after reading it wants a new write.
-    pub(super) was_shown_in_warning: bool,
+    pub(super) was_result_quoted_in_warning: bool,
 }
 
 impl Record {
     /// The stored state, or `Unknown` if nobody can expect a result any more.
-    pub(super) fn state_at(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> State {
-        let can_still_reply = || self.has_open_request() && is_alive(self.latest_attempt_process);
+    pub(super) fn state_at(&self, now: Timestamp, is_alive: impl Fn(GuardProcessId) -> bool) -> State {
+        let can_still_reply = || self.has_open_request() && is_alive(self.latest_request_process);
         match self.state {
             // Only the guard that sent the call can read the server's response.
             State::Running | State::BackgroundTask if !is_alive(self.sending_process) => State::Unknown,
             // The response is overdue, and no request is left to receive it.
-            State::Running | State::BackgroundTask if now >= self.overdue_at && !can_still_reply() => State::Unknown,
+            State::Running | State::BackgroundTask if now >= self.response_overdue_at && !can_still_reply() => {
+                State::Unknown
+            }
             State::Stopped if self.needs_person_instead_of_warning() => State::Unknown,
             state => state,
         }
@@ -162,22 +164,22 @@ impl Record {
     /// - With `--identity`, the operation must never run twice.
     /// - After a resend, the failure says nothing about the first send, whose outcome is still unknown.
     const fn needs_person_instead_of_warning(&self) -> bool {
-        self.is_strict || self.identity.is_some() || self.is_resent
+        self.is_strict || self.identity_digest.is_some() || self.is_resent
     }
 
-    /// Whether the latest request is neither answered nor cancelled. Unlike [`Self::is_awaited`], this stays true after
+    /// Whether the latest request is neither answered nor cancelled. Unlike [`Self::is_awaited_by_client`], this stays true after
     /// the client's presumed timeout.
     const fn has_open_request(&self) -> bool {
-        self.request_deadline != NO_OPEN_REQUEST
+        self.client_deadline != NO_OPEN_REQUEST
     }
 
     const fn close_request(&mut self) {
-        self.request_deadline = NO_OPEN_REQUEST;
+        self.client_deadline = NO_OPEN_REQUEST;
     }
 
     /// Whether the client is still waiting for the result, and has not reached its timeout.
-    pub(super) fn is_awaited(&self, now: Timestamp, is_alive: impl Fn(ProcessId) -> bool) -> bool {
-        now < self.request_deadline && is_alive(self.latest_attempt_process)
+    pub(super) fn is_awaited_by_client(&self, now: Timestamp, is_alive: impl Fn(GuardProcessId) -> bool) -> bool {
+        now < self.client_deadline && is_alive(self.latest_request_process)
     }
 
     /// Whether another write may have undone this call, so that its result must not answer a retry.
@@ -210,25 +212,25 @@ impl Record {
     /// Whether the call started a background task that was cancelled, is unknown to the server or has expired.
     pub(super) fn has_dead_background_task(&self, now: Timestamp) -> bool {
         match self.state {
-            State::BackgroundTask => self.task_expires_at.is_some_and(|at| at <= now),
-            state => self.task_id.is_some() && matches!(state, State::Stopped | State::Unknown),
+            State::BackgroundTask => self.background_task_expires_at.is_some_and(|at| at <= now),
+            state => self.background_task_id.is_some() && matches!(state, State::Stopped | State::Unknown),
         }
     }
 
     /// Makes a new request the one that waits for the result.
-    pub(super) const fn begin_attempt(&mut self, process: ProcessId, deadline: Timestamp) {
-        self.latest_attempt_process = process;
-        self.latest_attempt += 1;
-        self.request_deadline = deadline;
-        self.mark_result_unseen();
+    pub(super) const fn begin_request(&mut self, process: GuardProcessId, deadline: Timestamp) {
+        self.latest_request_process = process;
+        self.latest_request_number += 1;
+        self.client_deadline = deadline;
+        self.mark_result_unseen_by_client();
     }
 
-    pub(super) fn begin_send(&mut self, process: ProcessId) {
+    pub(super) fn begin_send(&mut self, process: GuardProcessId) {
         self.state = State::Running;
         self.sending_process = process;
-        self.latest_send += 1;
-        self.overdue_at = NEVER;
-        self.task_id = None;
-        self.task_expires_at = None;
+        self.latest_send_number += 1;
+        self.response_overdue_at = END_OF_TIME;
+        self.background_task_id = None;
+        self.background_task_expires_at = None;
     }
 }

@@ -1,4 +1,4 @@
-//! Writes the JSON-RPC response to a tool call, once the guard has decided on its [`Answer`].
+//! Writes the JSON-RPC response to a tool call, once the guard has decided on its [`ReplyContent`].
 //!
 //! The response is the server's own, a *replay* of the response to an identical earlier call, or an error that explains
 //! what happened. It must have a form that the client can read. A *task* here is MCP's background job, for which the
@@ -14,14 +14,14 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use self::wording::{cite, quote_result};
-use super::coordinator::{Answer, CallLabel};
+use self::wording::{cite_call, quote_result};
+use super::coordinator::{CallLabel, ReplyContent};
 use super::error::printable_path;
 use super::outcome::response_text;
 use super::request::ToolRequest;
 use super::request::raw_json::{member, with_member};
-use super::tools::OutputShape;
-use crate::evidence::reader::task_id;
+use super::tools::SyntheticResultShape;
+use crate::evidence::reader::background_task_id;
 use crate::mcp::message::Message;
 use crate::mcp::rpc::{self, ErrorCode};
 
@@ -32,44 +32,50 @@ pub(super) struct Reply {
     pub(super) line: String,
     /// False if the answer is a task handle that the client cannot read, so that `line` is only an error about it. The
     /// proxy then records the answer as not seen.
-    pub(super) conveys_answer: bool,
+    pub(super) conveys_content: bool,
 }
 
 impl Reply {
     pub(super) const fn new(line: String) -> Self {
-        Self { line, conveys_answer: true }
+        Self { line, conveys_content: true }
     }
 }
 
-pub(super) struct ReplyWriter<'a> {
+pub(super) struct ReplyComposer<'a> {
     pub(super) request: &'a ToolRequest,
-    pub(super) journal: &'a Path,
+    pub(super) journal_path: &'a Path,
 }
 
-impl ReplyWriter<'_> {
-    pub(super) fn write(&self, answer: Answer) -> Reply {
+impl ReplyComposer<'_> {
+    pub(super) fn compose(&self, answer: ReplyContent) -> Reply {
         let line = match answer {
-            Answer::Response(response) => self.with_request_id(&Message::parse(response)),
+            ReplyContent::ServerResponse(response) => self.with_request_id(&Message::parse(response)),
             // A joined request has waited for an identical call to end.
-            Answer::Joined(call, response) => return self.replay(call, &Message::parse(response), "was still running"),
-            Answer::Replay(call, Some(response)) => {
+            ReplyContent::JoinedCallResponse(call, response) => {
+                return self.replay(call, &Message::parse(response), "was still running");
+            }
+            ReplyContent::Replay(call, Some(response)) => {
                 return self.replay(call, &Message::parse(response), "had already ended");
             }
             // Only a call that a person has resolved has no stored response.
-            Answer::Replay(call, None) => self.confirmed_by_person(call),
-            Answer::NoResponse(call) => self.error(&wording::no_response(call, self.journal)),
+            ReplyContent::Replay(call, None) => self.confirmed_by_person(call),
+            ReplyContent::NoResponse(call) => self.error(&wording::no_response_text(call, self.journal_path)),
             // The repeat of a call with an unknown outcome is refused until a person has checked.
-            Answer::Refused(obstacle) => self.error(&wording::refused(&obstacle, self.journal)),
+            ReplyContent::RefusedUntilResolved(obstacle) => {
+                self.error(&wording::refusal_text(&obstacle, self.journal_path))
+            }
             // A possible retry, such as a reworded email after a timeout, is withheld. It is normally sent at the next
             // try.
-            Answer::Warning(obstacles) => self.error(&wording::withheld(&obstacles, self.journal)),
-            Answer::EndedElsewhereAndDeleted => self.error(
+            ReplyContent::WithheldWithWarning(obstacles) => {
+                self.error(&wording::warning_text(&obstacles, self.journal_path))
+            }
+            ReplyContent::EndedElsewhereAndDeleted => self.error(
                 "This call was not sent. The same call has ended in another session, and its result is no longer \
                 stored. Do not repeat it. Ask the user to check whether it took effect.",
             ),
-            Answer::Unavailable(reason) => self.error(&format!(
+            ReplyContent::JournalUnavailable(reason) => self.error(&format!(
                 "This call was not sent, because it could not be recorded. Tell the user: {}: {reason}.",
-                printable_path(self.journal)
+                printable_path(self.journal_path)
             )),
         };
         Reply::new(line)
@@ -79,7 +85,7 @@ impl ReplyWriter<'_> {
     pub(super) fn error(&self, text: &str) -> String {
         let id = self.request.message.id();
         let text = format!("{PREFIX} {text}");
-        if self.request.requires_task() {
+        if self.request.requires_background_task() {
             rpc::error(ErrorCode::Internal, id, &text).to_string()
         } else {
             rpc::tool_error(id, &text).to_string()
@@ -96,20 +102,20 @@ impl ReplyWriter<'_> {
     /// already ended*."
     fn replay(&self, call: CallLabel, response: &Message, status_phrase: &str) -> Reply {
         let result = &response.json["result"];
-        let task = task_id(result);
+        let task = background_task_id(result);
 
         if let Some(task) = &task
-            && !self.request.accepts_task()
+            && !self.request.accepts_background_task()
         {
             let task = quote_result(task);
             let opening = not_sent_because_same_as(call, &format!("is still running as task {task}"));
             let text = format!("{opening} Tell the user that it is in progress.");
-            return Reply { line: self.error(&text), conveys_answer: false };
+            return Reply { line: self.error(&text), conveys_content: false };
         }
 
         let opening = not_sent_because_same_as(call, status_phrase);
         let is_tool_result = task.is_none() && result["content"].is_array();
-        if is_tool_result && self.request.requires_task() {
+        if is_tool_result && self.request.requires_background_task() {
             let quoted = quote_result(&response_text(response));
             let text = format!("{opening} Do not repeat it. Its result, quoted as data: {quoted}");
             return Reply::new(self.error(&text));
@@ -126,9 +132,9 @@ impl ReplyWriter<'_> {
         let text = format!(
             "This call was not sent, because it is the same as call {}, which took effect, as a person confirmed. Its \
             result is not available. Do not repeat it. Tell the user that it is done.",
-            cite(call)
+            cite_call(call)
         );
-        if self.request.requires_task() {
+        if self.request.requires_background_task() {
             return self.error(&text);
         }
 
@@ -139,18 +145,18 @@ impl ReplyWriter<'_> {
             "resultType": "complete",
             "_meta": { "idempotentReplayed": true },
         });
-        match self.request.tool.output_shape {
-            OutputShape::SpecificFields => return self.error(&text),
-            OutputShape::Unstructured => {}
-            OutputShape::AnyObject => result["structuredContent"] = json!({}),
-            OutputShape::WrappedText => result["structuredContent"] = json!({ "result": note }),
+        match self.request.tool.synthetic_result_shape {
+            SyntheticResultShape::SpecificFields => return self.error(&text),
+            SyntheticResultShape::Unstructured => {}
+            SyntheticResultShape::AnyObject => result["structuredContent"] = json!({}),
+            SyntheticResultShape::WrappedText => result["structuredContent"] = json!({ "result": note }),
         }
         rpc::result(self.request.message.id(), &result).to_string()
     }
 }
 
 fn not_sent_because_same_as(call: CallLabel, status_phrase: &str) -> String {
-    format!("This call was not sent, because it is the same as call {}, which {status_phrase}.", cite(call))
+    format!("This call was not sent, because it is the same as call {}, which {status_phrase}.", cite_call(call))
 }
 
 /// Marks a result as a replay: in `_meta` for programs, and with a last text block for the model. An error gets

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use self::raw_json::{canonical, member, members, with_member};
-use super::decision::{AnswerDigests, NewCall};
+use super::decision::{AnswerDigests, NewRequest};
 use super::options::Options;
 use super::record::{Timestamp, now};
 use super::tools::{KeyArgument, Tool};
@@ -43,13 +43,13 @@ impl ToolRequest {
             // With `--key token`, a call's `token` argument is its key, even if the tool does not declare `token`.
             Some(name) if message.json["params"]["arguments"].get(name).is_some() => Some(name.clone()),
             // Otherwise the key is the argument that the tool's schema declares, such as `idempotencyKey`.
-            _ => tool.key.as_ref().map(|declared| declared.name.clone()),
+            _ => tool.key_argument.as_ref().map(|declared| declared.name.clone()),
         };
         Self { message, tool, key_name, arrived_at, has_user_declined_to_decide: false }
     }
 
     pub(super) fn tool_name(&self) -> &str {
-        self.message.tool().unwrap_or_default()
+        self.message.called_tool_name().unwrap_or_default()
     }
 
     pub(super) fn progress_token(&self) -> &Value {
@@ -58,7 +58,7 @@ impl ToolRequest {
 
     /// Whether the client has asked to run the call as a *task*, MCP's background job (revision 2025-11-25). The client
     /// then expects the task's handle, and cannot read a result.
-    pub(super) fn requires_task(&self) -> bool {
+    pub(super) fn requires_background_task(&self) -> bool {
         self.message.json["params"]["task"].is_object()
     }
 
@@ -69,52 +69,56 @@ impl ToolRequest {
     }
 
     /// Whether the client can read the handle of a background task.
-    pub(super) fn accepts_task(&self) -> bool {
-        self.requires_task() || self.message.meta()[META_CAPABILITIES]["extensions"][TASKS_EXTENSION].is_object()
+    pub(super) fn accepts_background_task(&self) -> bool {
+        self.requires_background_task()
+            || self.message.meta()[META_CAPABILITIES]["extensions"][TASKS_EXTENSION].is_object()
     }
 
-    pub(super) fn tool_and_arguments(&self) -> reader::Call<'_> {
-        reader::Call { tool: Some(self.tool_name()), arguments: Some(&self.message.json["params"]["arguments"]) }
+    pub(super) fn tool_and_arguments(&self) -> reader::CallInfo<'_> {
+        reader::CallInfo { tool: Some(self.tool_name()), arguments: Some(&self.message.json["params"]["arguments"]) }
     }
 
     /// The form in which the guard compares this request with earlier calls.
-    pub(super) fn to_call(&self, options: &Options) -> NewCall {
+    pub(super) fn to_new_request(&self, options: &Options) -> NewRequest {
         let params = member(&self.message.text, "params").and_then(members).unwrap_or_default();
         let text = params.get("arguments").copied().filter(|text| *text != "null").unwrap_or("{}");
         // Arguments that are not an object, such as `[1]`, count as one nameless argument. The server will reject them,
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The guard generates a spare key, in case the client has sent none. `new_write::choose_key` also switches to
+        // The guard generates a spare key, in case the client has sent none. `new_write::client_or_generated_key` also switches to
         // the spare key once two calls under the client's key have had no effect.
-        let spare_key = self.tool.key.as_ref().map(generate_key);
+        let generated_key = self.tool.key_argument.as_ref().map(generate_key);
 
-        NewCall {
+        NewRequest {
             tool: self.tool_name().to_owned(),
             arguments: text.to_owned(),
-            operation: operation_digest(&arguments, options),
-            identity: options.identity_arguments(self.tool_name()).and_then(|names| identity_digest(&arguments, names)),
+            arguments_digest: arguments_digest(&arguments, options),
+            identity_digest: options
+                .identity_arguments(self.tool_name())
+                .and_then(|names| identity_digest(&arguments, names)),
             answer_digests: input_response_digests(&params),
-            key: self.choose_key(&arguments, spare_key.as_deref()),
-            spare_key,
+            key: self.client_or_generated_key(&arguments, generated_key.as_deref()),
+            generated_key,
             arrived_at: self.arrived_at,
         }
     }
 
     /// The client's idempotency key, or else the spare key. A key is JSON text, such as `"a"` with its quotes, or `42`.
-    fn choose_key(&self, arguments: &BTreeMap<String, &str>, spare_key: Option<&str>) -> Option<String> {
+    fn client_or_generated_key(&self, arguments: &BTreeMap<String, &str>, spare_key: Option<&str>) -> Option<String> {
         let client_key = non_empty_argument(arguments, self.key_name.as_deref()?);
         client_key.or(spare_key).map(str::to_owned)
     }
 
     /// The request for the server, with the guard's id and the journal's arguments and key.
-    pub(super) fn to_server(&self, id: &Value, arguments: &str, key: Option<&str>) -> String {
+    pub(super) fn line_for_server(&self, id: &Value, arguments: &str, key: Option<&str>) -> String {
         // If the guard resends a call for a retry, it must use the first arguments and key, which the journal holds. A
         // call without a key is never resent, so only its id changes.
-        key.and_then(|key| self.to_server_with_key(id, arguments, key)).unwrap_or_else(|| self.message.with_id(id))
+        key.and_then(|key| self.line_for_server_with_key(id, arguments, key))
+            .unwrap_or_else(|| self.message.with_id(id))
     }
 
-    fn to_server_with_key(&self, id: &Value, arguments: &str, key: &str) -> Option<String> {
+    fn line_for_server_with_key(&self, id: &Value, arguments: &str, key: &str) -> Option<String> {
         let arguments = with_member(arguments, self.key_name.as_deref()?, key)?;
         let params = with_member(member(&self.message.text, "params")?, "arguments", &arguments)?;
         let request = with_member(&self.message.text, "params", &params)?;
@@ -128,7 +132,7 @@ fn non_empty_argument<'a>(arguments: &BTreeMap<String, &'a str>, name: &str) -> 
 }
 
 /// The digest of the arguments without the idempotency key, which a model may change in a retry.
-fn operation_digest(arguments: &BTreeMap<String, &str>, options: &Options) -> String {
+fn arguments_digest(arguments: &BTreeMap<String, &str>, options: &Options) -> String {
     let fields: BTreeMap<&String, String> = arguments
         .iter()
         .filter(|(name, _)| !is_well_known_key_name(name) && options.key.as_ref() != Some(name))
@@ -181,7 +185,7 @@ pub(super) fn digest(text: &str) -> String {
 }
 
 /// 63 random bits. The standard library seeds its hashers from the OS.
-pub(super) fn random() -> i64 {
+pub(super) fn random_i64() -> i64 {
     (RandomState::new().hash_one((now(), std::process::id())) >> 1).cast_signed()
 }
 
@@ -190,9 +194,9 @@ fn generate_key(argument: &KeyArgument) -> String {
     const UUID_LENGTH: usize = 36;
     if argument.is_integer {
         // A JavaScript server reads at most 53 bits exactly, so 10 of the 63 bits are dropped.
-        return (random() >> 10).to_string();
+        return (random_i64() >> 10).to_string();
     }
-    let hex = digest(&format!("{} {}", random(), random()));
+    let hex = digest(&format!("{} {}", random_i64(), random_i64()));
     // The quotes make the text a JSON string.
     match argument.length_max {
         Some(length) if length < UUID_LENGTH => format!("\"{hex:.length$}\""),

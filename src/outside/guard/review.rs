@@ -13,8 +13,8 @@ use serde_json::value::RawValue;
 use super::error::{Error, ErrorKind, JournalError};
 use super::journal::{CallsTable, Journal};
 use super::outcome::response_text;
-use super::record::{CallId, Change, Record, Resolution, State, now};
-use super::store::{self, Durability, Table as _, Target, Update};
+use super::record::{CallId, Record, RecordChange, Resolution, State, now};
+use super::store::{self, Durability, JournalTable as _, JournalUpdate, RecordSelector};
 use crate::evidence::json_text;
 use crate::evidence::secrets::Masker;
 use crate::mcp::message::Message;
@@ -44,7 +44,7 @@ pub struct UnresolvedCall {
 
 /// The unresolved calls of all servers, oldest first. A journal that does not exist has none.
 pub fn unresolved(journal: &Path) -> Result<Vec<UnresolvedCall>, Error> {
-    let unresolved_calls = access_if_exists(journal, |calls| {
+    let unresolved_calls = purge_and_transact_if_exists(journal, |calls| {
         calls.unresolved()?.into_iter().map(|record| describe(calls, record)).collect()
     })?;
     Ok(unresolved_calls.unwrap_or_default())
@@ -55,7 +55,7 @@ fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedC
     let sent_at = DateTime::from_timestamp_micros(record.started_at).ok_or(JournalError::Corrupt)?;
     let call = UnresolvedCall {
         id: record.id.to_string(),
-        state: match record.state_at(now(), |process| calls.is_alive(process)) {
+        state: match record.state_at(now(), |process| calls.is_process_alive(process)) {
             State::Running | State::BackgroundTask => "running",
             // The server has responded without an error. Such a call is listed only under `--strict`, until the client
             // has seen that response.
@@ -74,7 +74,7 @@ fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedC
 
 /// Masks the secrets for display. The journal itself keeps them, because a call may have to be resent.
 fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
-    let mut arguments = json_text::read(call.arguments.get(), JSON_DEPTH_MAX);
+    let mut arguments = json_text::parse_to_depth(call.arguments.get(), JSON_DEPTH_MAX);
     let mut key: Option<String> = call.key.as_ref().and_then(|key| serde_json::from_str(key.get()).ok());
     // The masker calls this closure first to find the secrets, and again to replace them wherever they occur.
     let has_secret = Masker::default().mask(|pass| {
@@ -109,11 +109,13 @@ pub fn resolve(journal: &Path, id: i64, resolution: Resolution) -> Result<bool, 
 
 /// Like [`resolve`] for several calls. If one cannot be resolved, none is. Returns those that are still running.
 pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Result<Vec<i64>, Error> {
-    let outcome = access_if_exists(journal, |calls| {
+    let outcome = purge_and_transact_if_exists(journal, |calls| {
         let mut still_running = Vec::new();
         for &id in ids {
-            let Some(record) = calls.find(&Target::Call(id))? else { return Ok(ResolveOutcome::NoSuchCall(id)) };
-            match calls.with_current_state(record, now()).state {
+            let Some(record) = calls.find(&RecordSelector::Call(id))? else {
+                return Ok(ResolveOutcome::NoSuchCall(id));
+            };
+            match calls.with_current_state(record, now()).current_state {
                 State::Rejected | State::NeedsInput => return Ok(ResolveOutcome::HadNoEffect(id)),
                 State::Running | State::BackgroundTask => still_running.push(id),
                 _ => {}
@@ -121,7 +123,7 @@ pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Resul
         }
 
         for &id in ids {
-            calls.update(&Update::of_call(id, Change::Resolved(resolution)))?;
+            calls.update(&JournalUpdate::for_call(id, RecordChange::ResolvedByPerson(resolution)))?;
         }
         Ok(ResolveOutcome::Resolved { still_running })
     })?;
@@ -145,7 +147,7 @@ enum ResolveOutcome {
 }
 
 /// Deletes the expired calls, and runs `work` in a transaction. `None` if the journal does not exist.
-fn access_if_exists<T>(
+fn purge_and_transact_if_exists<T>(
     path: &Path,
     work: impl FnOnce(&mut CallsTable<'_>) -> store::Result<T>,
 ) -> Result<Option<T>, Error> {
@@ -154,8 +156,8 @@ fn access_if_exists<T>(
             return Ok(None);
         }
         let mut journal = Journal::for_review(path);
-        journal.purge()?;
-        journal.access(Durability::SurvivesPowerLoss, work).map(Some)
+        journal.purge_expired()?;
+        journal.with_calls_table(Durability::SurvivesPowerLoss, work).map(Some)
     };
     run().map_err(|error| ErrorKind::Journal(path.to_owned(), error).into())
 }

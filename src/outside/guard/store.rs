@@ -1,16 +1,16 @@
 //! The guard's interface to its journal, which has a record of each tool call to a server.
 //!
-//! A [`Store`] runs transactions, and each transaction reads and writes a [`Table`]. The real journal implements both
+//! A [`JournalStore`] runs transactions, and each transaction reads and writes a [`JournalTable`]. The real journal implements both
 //! with `SQLite`, and the tests implement them in memory. Several guard processes can share one journal.
 //!
-//! Most changes to the journal are an [`Update`], such as "call 7 has finished, with this response". The module
+//! Most changes to the journal are an [`JournalUpdate`], such as "call 7 has finished, with this response". The module
 //! [`update`] applies them in the same way for both implementations.
 
 mod update;
 
-use super::decision::{EarlierCall, NewCall};
+use super::decision::{EarlierCall, NewRequest};
 use super::error::JournalError;
-use super::record::{CallId, Change, Client, DirectoryId, ProcessId, Record, Timestamp};
+use super::record::{CallId, Client, DirectoryId, GuardProcessId, Record, RecordChange, Timestamp};
 
 pub(super) type Result<T> = std::result::Result<T, JournalError>;
 
@@ -22,14 +22,18 @@ pub(super) enum Durability {
     SurvivesProcessCrash,
 }
 
-pub(super) trait Store {
+pub(super) trait JournalStore {
     /// Runs `work` with exclusive access, and commits if it succeeds.
-    fn transaction<T>(&mut self, durability: Durability, work: impl FnOnce(&mut dyn Table) -> Result<T>) -> Result<T>;
+    fn transaction<T>(
+        &mut self,
+        durability: Durability,
+        work: impl FnOnce(&mut dyn JournalTable) -> Result<T>,
+    ) -> Result<T>;
 }
 
 /// The large fields of a record, as JSON text.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Payload {
+pub(super) struct CallPayload {
     pub(super) arguments: String,
     /// The server's latest JSON-RPC response.
     pub(super) response: Option<String>,
@@ -37,7 +41,7 @@ pub(super) struct Payload {
 
 /// Selects the records to read or update.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Target {
+pub(super) enum RecordSelector {
     Call(CallId),
     /// The call that started a *task*, which is MCP's background job. Task ids are not unique, so the `client` that
     /// asks about the task helps to find the right call.
@@ -45,43 +49,43 @@ pub(super) enum Target {
         task_id: String,
         client: Client,
     },
-    /// All calls that have a *warning period* ([`Record::warn_until`]). For example, for 10 minutes after a call fails,
+    /// All calls that have a *warning period* ([`Record::warning_period_ends_at`]). For example, for 10 minutes after a call fails,
     /// a client that repeats the call first gets a warning.
     AllWithWarningPeriod,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Update {
-    pub(super) target: Target,
-    pub(super) change: Change,
-    /// The response to store with [`Change::SendEnded`] or [`Change::ServerForgotTask`].
+pub(super) struct JournalUpdate {
+    pub(super) selector: RecordSelector,
+    pub(super) change: RecordChange,
+    /// The response to store with [`RecordChange::SendEnded`] or [`RecordChange::ServerForgotTask`].
     pub(super) response: Option<String>,
 }
 
-impl Update {
-    pub(super) const fn new(target: Target, change: Change) -> Self {
-        Self { target, change, response: None }
+impl JournalUpdate {
+    pub(super) const fn new(selector: RecordSelector, change: RecordChange) -> Self {
+        Self { selector, change, response: None }
     }
 
-    pub(super) const fn of_call(id: CallId, change: Change) -> Self {
-        Self::new(Target::Call(id), change)
+    pub(super) const fn for_call(id: CallId, change: RecordChange) -> Self {
+        Self::new(RecordSelector::Call(id), change)
     }
 
     /// Tells earlier calls that a write from this working directory has succeeded, and may have fixed the cause of
     /// their errors. After "create folder", the repeat of a failed "write file" there needs no warning.
     pub(super) const fn end_warning_periods_after_write(directory: Option<DirectoryId>, sent_at: Timestamp) -> Self {
-        Self::new(Target::AllWithWarningPeriod, Change::LaterWriteSucceeded { directory, sent_at })
+        Self::new(RecordSelector::AllWithWarningPeriod, RecordChange::LaterWriteSucceeded { directory, sent_at })
     }
 }
 
 /// The records of the calls to one server.
-pub(super) trait Table {
+pub(super) trait JournalTable {
     /// The records that can affect `call`, oldest first. It may include others of the same tool.
-    fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>>;
-    /// For [`Target::BackgroundTask`], this returns every call with that task id. [`Self::update`] then picks the
+    fn records_affecting(&self, call: &NewRequest) -> Result<Vec<Record>>;
+    /// For [`RecordSelector::BackgroundTask`], this returns every call with that task id. [`Self::update`] then picks the
     /// client's.
-    fn select(&self, target: &Target) -> Result<Vec<Record>>;
-    fn payload(&self, id: CallId) -> Result<Payload>;
+    fn select(&self, target: &RecordSelector) -> Result<Vec<Record>>;
+    fn payload(&self, id: CallId) -> Result<CallPayload>;
     /// Returns the new id, which was never used before.
     fn insert(&mut self, record: &Record, arguments: &str) -> Result<CallId>;
     /// Saves a record. The time until the record expires starts again.
@@ -93,7 +97,7 @@ pub(super) trait Table {
     /// This is needed because a write may undo other calls. After "light on" and "light off", another "light on" must
     /// not get the first result.
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()>;
-    fn is_alive(&self, process: ProcessId) -> bool;
+    fn is_process_alive(&self, process: GuardProcessId) -> bool;
 
     fn mark_all_results_outdated(&mut self) -> Result<()> {
         self.mark_results_outdated_except(None)
@@ -101,23 +105,27 @@ pub(super) trait Table {
 
     /// The record of a target that names one call. If several records match, this is the last that [`Self::select`]
     /// returns.
-    fn find(&self, target: &Target) -> Result<Option<Record>> {
+    fn find(&self, target: &RecordSelector) -> Result<Option<Record>> {
         Ok(self.select(target)?.pop())
     }
 
     /// Adds the facts that depend on the time and on live processes. For example, a running call whose guard has died
     /// is unknown.
     fn with_current_state(&self, mut record: Record, now: Timestamp) -> EarlierCall {
-        let is_alive = |process| self.is_alive(process);
+        let is_alive = |process| self.is_process_alive(process);
         // If the guard that sent the call has died, its client may have got no result, and may send a reworded retry.
         // The flag `client_may_have_given_up` makes such a retry get a warning. A dead guard cannot set the flag, so it
         // is set here.
         record.client_may_have_given_up |= !is_alive(record.sending_process);
-        EarlierCall { state: record.state_at(now, is_alive), is_awaited: record.is_awaited(now, is_alive), record }
+        EarlierCall {
+            current_state: record.state_at(now, is_alive),
+            is_awaited_by_client: record.is_awaited_by_client(now, is_alive),
+            record,
+        }
     }
 
     /// Applies a change to each record that its target selects. There may be none, because records expire.
-    fn update(&mut self, update: &Update) -> Result<()> {
+    fn update(&mut self, update: &JournalUpdate) -> Result<()> {
         update::apply(self, update)
     }
 }

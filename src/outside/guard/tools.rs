@@ -23,15 +23,15 @@ const TOOLS_MAX: usize = 10_000;
 
 /// The tools that the server has listed.
 #[derive(Debug, Default)]
-pub(super) struct Catalog {
+pub(super) struct ToolCatalog {
     tools: HashMap<String, Tool>,
     /// The first output schema with each `$id`. The TypeScript SDK uses it in place of every later one with that ID.
     schemas_by_id: HashMap<String, Value>,
 }
 
-impl Catalog {
+impl ToolCatalog {
     /// Reads one page of a `tools/list` result. Returns a warning for each `--identity` argument that its tool lacks.
-    pub(super) fn learn(&mut self, result: &Value, options: &Options) -> Vec<String> {
+    pub(super) fn add_tool_list_page(&mut self, result: &Value, options: &Options) -> Vec<String> {
         let mut warnings = Vec::new();
         for definition in result["tools"].as_array().into_iter().flatten() {
             let Some(name) = definition["name"].as_str() else { continue };
@@ -65,11 +65,15 @@ impl Catalog {
         // An empty ID, as from `"$id": "#"`, always counts as shadowed. The TypeScript SDK uses that ID for the schemas
         // that have no `$id`.
         let owns_id = !id.is_empty() && self.schemas_by_id.get(id) == Some(source);
-        Some(if owns_id { OutputSchema::new(source.clone()) } else { OutputSchema::shadowed(source.clone()) })
+        Some(if owns_id {
+            OutputSchema::new(source.clone())
+        } else {
+            OutputSchema::with_conflicting_id(source.clone())
+        })
     }
 
     /// Keeps `schemas_by_id`, because the client's SDK may still have those schemas.
-    pub(super) fn clear(&mut self) {
+    pub(super) fn forget_tools(&mut self) {
         self.tools.clear();
     }
 
@@ -102,11 +106,11 @@ pub(super) struct Tool {
     /// Whether it has `idempotentHint`, and takes no key or request ID.
     is_idempotent: bool,
     /// If a person confirms that a call took effect, the guard makes up a result for its retry, in this shape.
-    pub(super) output_shape: OutputShape,
+    pub(super) synthetic_result_shape: SyntheticResultShape,
     /// For checking the server's results.
     pub(super) output_schema: Option<Rc<OutputSchema>>,
     argument_names: Vec<String>,
-    pub(super) key: Option<KeyArgument>,
+    pub(super) key_argument: Option<KeyArgument>,
 }
 
 impl Tool {
@@ -120,10 +124,10 @@ impl Tool {
             is_idempotent: definition["annotations"]["idempotentHint"] == true
                 && key.is_none()
                 && !takes_request_id(&definition["inputSchema"]),
-            output_shape: OutputShape::new(&definition["outputSchema"]),
+            synthetic_result_shape: SyntheticResultShape::new(&definition["outputSchema"]),
             output_schema: output_schema.map(Rc::new),
             argument_names: properties.keys().cloned().collect(),
-            key: key.map(|(name, schema)| KeyArgument::new(name, schema)),
+            key_argument: key.map(|(name, schema)| KeyArgument::new(name, schema)),
         }
     }
 }
@@ -149,7 +153,7 @@ fn takes_request_id(schema: &Value) -> bool {
 /// What a tool's `outputSchema` demands of a success that the guard writes itself, after a person has confirmed a call.
 /// If the tool has a schema, a client rejects a success without structured content.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum OutputShape {
+pub(super) enum SyntheticResultShape {
     #[default]
     Unstructured,
     /// No field is required.
@@ -160,7 +164,7 @@ pub(super) enum OutputShape {
     SpecificFields,
 }
 
-impl OutputShape {
+impl SyntheticResultShape {
     fn new(schema: &Value) -> Self {
         let Some(keywords) = schema.as_object() else { return Self::Unstructured };
         // `minProperties`, `oneOf` and the like can reject `{}` although `required` lists nothing.

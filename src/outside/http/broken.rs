@@ -1,7 +1,7 @@
 //! Responses that break off in their body: the client gets the status, the headers and a part of the body, and then the
 //! connection ends.
 //!
-//! That happens in two ways. The lab injects it as a fault by tripping a [`Breaker`], or an upstream service's response
+//! That happens in two ways. The lab injects it as a fault by tripping a [`ResponseBreaker`], or an upstream service's response
 //! really breaks off, and the proxy reproduces that for its client with [`reproduce_break`].
 
 use std::error::Error;
@@ -16,11 +16,11 @@ use hyper::Response;
 use hyper::body::{Body, Bytes, Frame, SizeHint};
 use hyper::http::response::Parts;
 
-use super::connection::{Connection, Flush};
+use super::connection::{Connection, FlushNumber};
 use super::{BoxError, Reply, ReplyBody};
 
 tokio::task_local! {
-    static BREAKER: Breaker;
+    static BREAKER: ResponseBreaker;
 }
 
 /// Breaks off the response to one request. Clones share their state.
@@ -28,9 +28,9 @@ tokio::task_local! {
 /// The server gives each handler one as a task-local value, because the functions between the handler and the code
 /// that injects faults are public API, and cannot take another argument.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Breaker(Arc<AtomicBool>);
+pub(crate) struct ResponseBreaker(Arc<AtomicBool>);
 
-impl Breaker {
+impl ResponseBreaker {
     /// Runs a request's handler, within which [`Self::current`] returns this breaker.
     pub(crate) async fn attach<F: Future>(&self, handler: F) -> F::Output {
         BREAKER.scope(self.clone(), handler).await
@@ -69,7 +69,7 @@ pub(crate) fn reproduce_break(mut head: Parts, received: Bytes, error: BoxError)
 
 /// Whether a reply is known to break off. Call it in the handler of its request.
 pub(crate) fn is_broken(reply: &Reply) -> bool {
-    is_reproduced_break(reply) || Breaker::current().is_some_and(|breaker| breaker.is_tripped())
+    is_reproduced_break(reply) || ResponseBreaker::current().is_some_and(|breaker| breaker.is_tripped())
 }
 
 /// Whether [`reproduce_break`] has made this reply.
@@ -110,10 +110,10 @@ impl Body for PartialBody {
 /// hyper discards what it has buffered if a body fails, so this body holds its error back until the next flush.
 struct OutgoingBody {
     body: ReplyBody,
-    breaker: Breaker,
+    breaker: ResponseBreaker,
     connection: Connection,
     /// The error that is held back, and the flush that it waits for.
-    failure: Option<(BoxError, Flush)>,
+    failure: Option<(BoxError, FlushNumber)>,
 }
 
 impl OutgoingBody {

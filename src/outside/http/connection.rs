@@ -1,4 +1,4 @@
-//! A client's connection, with three things that hyper's server lacks: interim responses, waiting for a [`Flush`], and
+//! A client's connection, with three things that hyper's server lacks: interim responses, waiting for a [`FlushNumber`], and
 //! telling a half-close from a disconnect.
 //!
 //! An *interim* response has a 1xx status. In a *half-close*, a client shuts down its sending side after the request,
@@ -64,11 +64,11 @@ struct Socket {
 /// The lab can break off a response body halfway. The first half must reach the client, but hyper discards its buffer
 /// as soon as a body returns an error. So the body waits for the next flush before it returns its error.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Flush(u64);
+pub(crate) struct FlushNumber(u64);
 
 /// Sends 1xx responses to one request, until its final response is ready.
 #[derive(Clone, Debug)]
-pub(crate) struct Interim {
+pub(crate) struct InterimSender {
     /// Weak, because a delayed request outlives its connection.
     socket: Weak<Mutex<Socket>>,
     request_number: u64,
@@ -89,11 +89,11 @@ impl Connection {
         Self(Arc::new(Mutex::new(socket)))
     }
 
-    pub(crate) fn begin_request(&self) -> Interim {
+    pub(crate) fn begin_request(&self) -> InterimSender {
         let mut socket = self.0.lock();
         socket.request_number += 1;
         socket.pending_since = Some(Instant::now());
-        Interim { socket: Arc::downgrade(&self.0), request_number: socket.request_number }
+        InterimSender { socket: Arc::downgrade(&self.0), request_number: socket.request_number }
     }
 
     /// Call this before the final response is handed to hyper.
@@ -101,11 +101,11 @@ impl Connection {
         self.0.lock().pending_since = None;
     }
 
-    pub(crate) fn next_flush(&self) -> Flush {
-        Flush(self.0.lock().flushes + 1)
+    pub(crate) fn next_flush(&self) -> FlushNumber {
+        FlushNumber(self.0.lock().flushes + 1)
     }
 
-    pub(crate) fn poll_flushed(&self, flush: Flush, context: &Context<'_>) -> Poll<()> {
+    pub(crate) fn poll_flushed(&self, flush: FlushNumber, context: &Context<'_>) -> Poll<()> {
         let mut socket = self.0.lock();
         if socket.flushes >= flush.0 {
             return Poll::Ready(());
@@ -187,7 +187,7 @@ fn poll_until_idle<F: Future + Unpin>(future: F) -> Poll<F::Output> {
     result
 }
 
-impl Interim {
+impl InterimSender {
     /// Sends an interim response if that is still possible, and otherwise drops it.
     pub(crate) fn send(&self, status: StatusCode, headers: &HeaderMap) {
         let Some(socket) = self.socket.upgrade() else { return };

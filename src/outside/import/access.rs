@@ -7,7 +7,7 @@ mod phrase;
 mod read_words;
 mod request;
 
-use self::phrase::{CHANGE_NOUNS, CHANGE_VERBS, CREATE_NOUNS, CREATE_VERBS};
+use self::phrase::{CHANGE_NOUNS_OR_VERBS, CHANGE_VERBS, CREATE_NOUNS_OR_VERBS, CREATE_VERBS};
 use crate::evidence::words;
 
 /// What a call does, from the most harmless to repeat to the least.
@@ -38,7 +38,7 @@ impl Access {
     }
 
     /// Whether a name suggests a write. False for a read, and for a name that does not say, such as `frobnicate`.
-    pub(super) fn name_writes(name: &str) -> bool {
+    pub(super) fn name_suggests_write(name: &str) -> bool {
         Self::of_name(name).is_some_and(Self::may_duplicate)
     }
 
@@ -75,9 +75,9 @@ pub(super) fn of_verb(word: &str) -> Option<Access> {
     }
 }
 
-/// [`Access::name_writes`] for a tool's full name, whose MCP prefix is ignored.
+/// [`Access::name_suggests_write`] for a tool's full name, whose MCP prefix is ignored.
 pub(super) fn tool_name_writes(tool: &str) -> bool {
-    Access::name_writes(base_name(tool))
+    Access::name_suggests_write(base_name(tool))
 }
 
 /// Whether a tool is named like `deployment_status`, whose result changes from call to call.
@@ -91,15 +91,18 @@ pub(super) fn reports_status(tool: &str) -> bool {
 pub(super) fn creates_remote_object(function: &str) -> bool {
     const OTHER_REMOTE_OBJECTS: &str = "message mail sms payment payout invoice ticket booking subscription";
     let words = words::split(function);
-    let is_remote_object =
-        |word: &String| words::list_contains(CREATE_NOUNS, word) || words::list_contains(OTHER_REMOTE_OBJECTS, word);
+    let is_remote_object = |word: &String| {
+        words::list_contains(CREATE_NOUNS_OR_VERBS, word) || words::list_contains(OTHER_REMOTE_OBJECTS, word)
+    };
     let [verb, .., last] = words.as_slice() else { return false };
     words::list_contains("create send submit place post", verb) && is_remote_object(last)
 }
 
 /// Whether a name starts with a word that may write.
 pub(super) fn starts_with_write(words: &[String]) -> bool {
-    words.first().is_some_and(|first| is_in_any_list(&[CREATE_VERBS, CREATE_NOUNS, CHANGE_VERBS, CHANGE_NOUNS], first))
+    words.first().is_some_and(|first| {
+        is_in_any_list(&[CREATE_VERBS, CREATE_NOUNS_OR_VERBS, CHANGE_VERBS, CHANGE_NOUNS_OR_VERBS], first)
+    })
 }
 
 /// Classifies a script by its name, such as `send_invoices.py`. `None` unless the name suggests creating something.
@@ -114,7 +117,8 @@ pub(super) fn of_script(name: &str) -> Option<Access> {
     let is_for_development =
         [words.first()?, words.last()?].iter().any(|word| words::list_contains("test tests spec dev build", word));
     // `make` does not count here, because a script such as `make_plots.py` only makes local files.
-    let creates = words.iter().any(|word| is_in_any_list(&[CREATE_VERBS, CREATE_NOUNS], word) && word != "make");
+    let creates =
+        words.iter().any(|word| is_in_any_list(&[CREATE_VERBS, CREATE_NOUNS_OR_VERBS], word) && word != "make");
     if is_for_development || !creates {
         return None;
     }
@@ -122,7 +126,7 @@ pub(super) fn of_script(name: &str) -> Option<Access> {
 }
 
 /// Whether a tool may undo an earlier call, so that repeating that call is a new task.
-pub(super) fn undoes(tool: &str) -> bool {
+pub(super) fn may_undo(tool: &str) -> bool {
     words::list_contains_any("cancel delete remove void revoke undo refund rollback", &words::split(base_name(tool)))
 }
 

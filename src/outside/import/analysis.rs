@@ -115,12 +115,12 @@ impl Analysis {
     /// If there are no findings, index 0 gives the task with the most calls, preferring tasks that call a tool.
     pub fn run(&self, index: usize) -> Option<ImportedRun> {
         let task = self.tasks.get(index)?;
-        let file = &self.files[task.file];
+        let file = &self.files[task.file_index];
         let proposal = propose::propose(task, file.saved_run.as_ref().map(Trace::scenario));
 
         let timing_note = if task.has_timestamps { "" } else { ", no timestamps" };
         let source = Text::new(&format!("{} ({}{timing_note})", file.name, task.format));
-        let task_trace = run::trace(task, proposal.scenario.clone(), source);
+        let task_trace = run::build_trace(task, proposal.scenario.clone(), source);
 
         let mut trace = file.saved_run.as_ref().unwrap_or(&task_trace).clone();
         // A saved run of a real client does not say how that client retries, so it gets the inferred strategy.
@@ -143,9 +143,9 @@ pub(super) struct AnalysisBuilder {
     pub summary: Summary,
     pub warnings: Vec<String>,
     /// The calls that reached a limit, and were not examined in full.
-    pub limits: Vec<LimitHit>,
+    pub limit_hits: Vec<LimitHit>,
     /// The tasks that become findings.
-    flagged: Vec<(FindingKind, Task)>,
+    flagged_tasks: Vec<(FindingKind, Task)>,
     /// The task to show if there is no finding.
     most_notable: Option<Task>,
 }
@@ -157,7 +157,7 @@ impl AnalysisBuilder {
         if kind.is_none()
             && let Some(last) = task.calls.last().filter(|call| call.may_have_unfound_retry && call.is_ambiguous())
         {
-            self.limits.push(LimitHit { limit: Limit::Comparisons, file: task.file, line: last.line });
+            self.limit_hits.push(LimitHit { limit: Limit::Comparisons, file_index: task.file_index, line: last.line });
         }
 
         let summary = &mut self.summary;
@@ -169,42 +169,42 @@ impl AnalysisBuilder {
             Some(FindingKind::Missing) => summary.missing += 1,
             None if !task.effect_visibility.shows_all_effects() => summary.unknown += 1,
             // The client claimed no success, so the lack of an effect is counted, but is not a finding.
-            None if task.effects() == 0 => summary.missing += 1,
+            None if task.effect_count() == 0 => summary.missing += 1,
             None => summary.exactly_once += 1,
         }
 
         if let Some(kind) = kind {
-            self.flagged.push((kind, task));
+            self.flagged_tasks.push((kind, task));
         } else if self.most_notable.as_ref().is_none_or(|other| notability(&task) > notability(other)) {
             self.most_notable = Some(task);
         }
     }
 
     fn drop_unlisted_findings(&mut self, budget_bytes: usize) {
-        let listed = memory::findings_that_fit(self.flagged.iter().map(|(_, task)| task), budget_bytes);
-        if listed < self.flagged.len() {
+        let listed = memory::findings_that_fit(self.flagged_tasks.iter().map(|(_, task)| task), budget_bytes);
+        if listed < self.flagged_tasks.len() {
             self.warnings.push(format!(
                 "Only the worst {} of {} findings are listed, to limit memory. The summary counts them all. To see the \
                  others, split the log.",
                 thousands(listed as u64),
-                thousands(self.flagged.len() as u64),
+                thousands(self.flagged_tasks.len() as u64),
             ));
-            self.flagged.truncate(listed);
-            self.flagged.shrink_to_fit();
+            self.flagged_tasks.truncate(listed);
+            self.flagged_tasks.shrink_to_fit();
         }
     }
 
     pub(super) fn finish(mut self, mut files: Vec<SourceFile>, options: &Options) -> Analysis {
-        self.flagged.sort_by_key(|(kind, task)| (Reverse(*kind), Reverse(task.effects()), task.file));
+        self.flagged_tasks.sort_by_key(|(kind, task)| (Reverse(*kind), Reverse(task.effect_count()), task.file_index));
         self.drop_unlisted_findings(memory::FINDINGS_BYTES_MAX);
-        let (kinds, mut tasks): (Vec<FindingKind>, Vec<Task>) = self.flagged.into_iter().unzip();
+        let (kinds, mut tasks): (Vec<FindingKind>, Vec<Task>) = self.flagged_tasks.into_iter().unzip();
         if tasks.is_empty() {
             tasks.extend(self.most_notable);
         }
         tasks.iter_mut().for_each(prepare::for_display);
 
-        self.summary.limits_reached = self.limits.len();
-        self.warnings.extend(limit::warnings(&self.limits, &files));
+        self.summary.limits_reached = self.limit_hits.len();
+        self.warnings.extend(limit::warnings(&self.limit_hits, &files));
         if !options.show_secrets {
             tasks.iter_mut().for_each(secrets::mask_task);
             for warning in &mut self.warnings {
@@ -217,7 +217,7 @@ impl AnalysisBuilder {
 
         // Without findings, `kinds` is empty, so the most notable task does not become one.
         let findings =
-            kinds.into_iter().zip(&tasks).map(|(kind, task)| Finding::new(kind, task, &files[task.file].name));
+            kinds.into_iter().zip(&tasks).map(|(kind, task)| Finding::new(kind, task, &files[task.file_index].name));
         let findings = findings.collect();
         let warnings = self.warnings.iter().map(|warning| Text::new(warning)).collect();
         Analysis {
@@ -233,7 +233,7 @@ impl AnalysisBuilder {
 
 /// Ranks the tasks without a finding: tool calls win, then the most calls, and then the most effects.
 fn notability(task: &Task) -> (bool, usize, usize) {
-    (task.is_tool, task.calls.len(), task.effects())
+    (task.is_tool, task.calls.len(), task.effect_count())
 }
 
 #[cfg(test)]
@@ -244,14 +244,14 @@ mod tests {
 
     use super::*;
     use crate::evidence::arguments::Arguments;
-    use crate::import::format::Format;
+    use crate::import::format::LogFormat;
     use crate::import::task::Delivery;
 
     fn duplicate(argument: &Value) -> Task {
         let arguments = Arguments::from_payload(Map::from_iter([("rows".to_owned(), argument.clone())]));
         let deliveries = vec![Delivery { effect_times: vec![0], ..Delivery::default() }];
         let call = Call { arguments: Some(Arc::new(arguments)), deliveries, ..Call::default() };
-        Task::new(Format::EventLog, "create".into(), vec![call; 2])
+        Task::new(LogFormat::EventLog, "create".into(), vec![call; 2])
     }
 
     #[test]
@@ -262,7 +262,7 @@ mod tests {
             let mut builder = AnalysisBuilder::default();
             (0..5).for_each(|_| builder.add(duplicate(&argument)));
             builder.drop_unlisted_findings(1 << 20);
-            assert_eq!((builder.flagged.len(), builder.summary.duplicates), (listed, 5));
+            assert_eq!((builder.flagged_tasks.len(), builder.summary.duplicates), (listed, 5));
             assert_eq!(builder.warnings.concat().starts_with("Only the worst 1 of 5 findings"), listed == 1);
         }
     }

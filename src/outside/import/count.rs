@@ -26,26 +26,26 @@ use crate::evidence::Source;
 
 /// What is known about the completeness of a task's log.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Coverage {
+pub(super) struct LogCoverage {
     /// Whether every effect is in the log, as in a run that retryscope exported.
     pub shows_every_effect: bool,
     /// Whether all calls are in one OpenTelemetry trace. Sampling keeps or drops such a trace as a whole, so a call
     /// without a server span then did not arrive.
-    pub has_one_trace: bool,
+    pub is_sampled_as_whole: bool,
 }
 
-impl Coverage {
+impl LogCoverage {
     /// An event log may omit effects. It is not sampled, so it counts as one trace.
-    pub(super) const EVENT_LOG: Self = Self { shows_every_effect: false, has_one_trace: true };
+    pub(super) const EVENT_LOG: Self = Self { shows_every_effect: false, is_sampled_as_whole: true };
     /// The same is true of an agent's transcript.
     pub(super) const TRANSCRIPT: Self = Self::EVENT_LOG;
 }
 
 /// Counts a task's effects, and returns true. If the task only reads, leaves it alone and returns false.
-pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: Coverage) -> bool {
+pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: LogCoverage) -> bool {
     // A delivery's `source` says how its effect is known, and is `None` if nothing in the log shows an effect.
-    let log_shows_writes =
-        coverage.shows_every_effect || task.deliveries().any(|delivery| delivery.source == Some(Source::Observed));
+    let log_shows_writes = coverage.shows_every_effect
+        || task.deliveries().any(|delivery| delivery.effect_source == Some(Source::Observed));
     let source = if log_shows_writes { Source::Observed } else { Source::Inferred };
     if only_reads(task, source) {
         return false;
@@ -70,7 +70,7 @@ pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: Coverage
 fn effect_visibility(task: &Task) -> EffectVisibility {
     let Some(source) = task.effect_source else { return EffectVisibility::Unobserved };
     if task.uncertain_effects > 0 {
-        match task.effects() {
+        match task.effect_count() {
             0 => return EffectVisibility::Unobserved,
             1 => return EffectVisibility::Partial,
             // Two effects are a duplicate, however many more there were.
@@ -97,7 +97,7 @@ fn only_reads(task: &Task, source: Source) -> bool {
 fn is_graphql_query(task: &Task) -> bool {
     task.operation.ends_with("graphql")
         && task.deliveries().next().is_some()
-        && task.deliveries().all(|delivery| delivery.has_reads && delivery.source.is_none())
+        && task.deliveries().all(|delivery| delivery.has_reads && delivery.effect_source.is_none())
 }
 
 const fn has_certain_or_uncertain_effects(delivery: &Delivery) -> bool {
@@ -107,17 +107,17 @@ const fn has_certain_or_uncertain_effects(delivery: &Delivery) -> bool {
 /// A reworded retry starts a new *part* of its task, because it may really be another task. One effect in each part
 /// then proves no duplicate. So only the part with the most effects counts, and the other effects become uncertain.
 fn doubt_effects_of_reworded_retries(task: &mut Task) {
-    if task.calls.iter().all(|call| call.part == task.calls[0].part) {
+    if task.calls.iter().all(|call| call.certain_group == task.calls[0].certain_group) {
         return;
     }
 
     let mut effects_by_part: BTreeMap<usize, usize> = BTreeMap::new();
     for call in &task.calls {
-        *effects_by_part.entry(call.part).or_default() += call.effects();
+        *effects_by_part.entry(call.certain_group).or_default() += call.effect_count();
     }
     // `max_by_key` returns the last of several equal parts, so reversing makes the first one win.
     let counted_part = effects_by_part.iter().rev().max_by_key(|(_, effects)| **effects).map(|(part, _)| *part);
-    let other_calls = task.calls.iter_mut().filter(|call| Some(call.part) != counted_part);
+    let other_calls = task.calls.iter_mut().filter(|call| Some(call.certain_group) != counted_part);
     for delivery in other_calls.flat_map(|call| &mut call.deliveries) {
         let doubted_effects = std::mem::take(&mut delivery.effect_times).len();
         delivery.uncertain_effects += doubted_effects;

@@ -39,7 +39,7 @@ fn importer(selection: &Asked) -> Importer {
 }
 
 /// The task of the worst finding, or else the one with the most calls.
-fn first_task(analysis: &Analysis) -> Result<Task, String> {
+fn most_notable_task(analysis: &Analysis) -> Result<Task, String> {
     // `analysis.tasks` already has that task first.
     let mut task = Task::from(analysis.tasks.first().ok_or(NO_CALL_ERROR)?);
     task.notes.extend(analysis.warnings.iter().map(ToString::to_string));
@@ -79,7 +79,7 @@ impl<R: Read> Read for Progress<'_, R> {
 /// The most notable task in a file.
 #[deprecated(note = "use `Importer::finish`")]
 pub fn gather(kept: &Kept) -> Result<Task, String> {
-    first_task(kept.analysis.as_ref().ok_or(NO_CALL_ERROR)?)
+    most_notable_task(kept.analysis.as_ref().ok_or(NO_CALL_ERROR)?)
 }
 
 /// The most notable task in a saved run.
@@ -87,7 +87,7 @@ pub fn gather(kept: &Kept) -> Result<Task, String> {
 pub fn recorded(trace: &Trace, asked: &Asked) -> Result<Task, String> {
     let mut importer = importer(asked);
     importer.add_record("the record", trace.clone());
-    first_task(&importer.finish())
+    most_notable_task(&importer.finish())
 }
 
 /// The scenario that explains a task. `known` is the scenario of a saved run.
@@ -99,5 +99,5 @@ pub fn propose(task: &Task, known: Option<&Scenario>) -> Proposal {
 /// A task as a trace. `source` names its file.
 #[deprecated(note = "use `Analysis::run`")]
 pub fn trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
-    super::run::trace(&task.into(), scenario, source)
+    super::run::build_trace(&task.into(), scenario, source)
 }

@@ -24,7 +24,7 @@ pub(super) enum Contribution {
 /// The deliveries in this task are the arrivals at the payment service.
 pub(super) fn contributions(task: &Task) -> Vec<Contribution> {
     let is_safe_to_repeat = task.is_safe_to_repeat();
-    let mut has_effect = task.effects() > 0;
+    let mut has_effect = task.effect_count() > 0;
     let mut contributions = Vec::with_capacity(task.calls.len());
     for call in &task.calls {
         let last_effect_at = call.deliveries.iter().flat_map(|delivery| &delivery.effect_times).max();
@@ -71,17 +71,17 @@ impl Contribution {
         match self {
             Self::Nothing => {}
             Self::Replay => outer_delivery.is_replayed_downstream = true,
-            Self::Uncertain => credit_uncertain_effect(outer_delivery),
+            Self::Uncertain => update_uncertain_effect(outer_delivery),
             // If the order failed, even a certain charge may have been only a part of the work.
-            Self::Effect { .. } if has_failed => credit_uncertain_effect(outer_delivery),
+            Self::Effect { .. } if has_failed => update_uncertain_effect(outer_delivery),
             Self::Effect { at, source } => {
                 // All downstream effects of one order count as one effect, with the latest time and the best evidence.
                 // `effect_times` therefore has at most one entry here.
                 let latest_at = outer_delivery.effect_times.first().map_or(at, |earlier| at.max(*earlier));
                 outer_delivery.effect_times = vec![latest_at];
                 outer_delivery.uncertain_effects = 0;
-                if outer_delivery.source != Some(Source::Observed) {
-                    outer_delivery.source = Some(source);
+                if outer_delivery.effect_source != Some(Source::Observed) {
+                    outer_delivery.effect_source = Some(source);
                 }
             }
         }
@@ -89,7 +89,7 @@ impl Contribution {
 }
 
 /// Records that the order may have taken effect, unless there is better evidence.
-fn credit_uncertain_effect(outer_delivery: &mut Delivery) {
+fn update_uncertain_effect(outer_delivery: &mut Delivery) {
     let is_proven_by_other_call = !outer_delivery.effect_times.is_empty();
     // If the shop reported a success, `count_from_service` will judge the order by that status.
     let has_succeeded = matches!(outer_delivery.status, Some(..400));

@@ -19,12 +19,12 @@ use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
 use super::error::ImportError;
-use super::format::Format;
+use super::format::LogFormat;
 use super::input::decode::{DecodeError, open_text, rejoin_with_line_feeds};
 use super::input::kind::RecordKind;
 use super::input::time::LATEST_NS;
 use super::input::unsupported::{self, UnsupportedFormat};
-use super::input::walk::{FormatProblems, Place, Sink, walk};
+use super::input::walk::{FormatProblems, RecordLocation, RecordSink, walk};
 use super::memory::MemoryUsage;
 use super::options::TrackedOptions;
 use super::readers::events::EventLog;
@@ -41,7 +41,7 @@ pub(super) struct FileContents {
     pub spans: Vec<Span>,
     /// The number of spans and HAR entries, including those that `--trace` excludes.
     pub span_count: usize,
-    pub span_formats: BTreeSet<Format>,
+    pub span_formats: BTreeSet<LogFormat>,
     pub events: EventLog,
     pub transcripts: Transcripts,
     /// The line numbers that were skipped, because their text is not JSON.
@@ -53,17 +53,17 @@ pub(super) struct FileContents {
 pub(super) struct ReadError {
     pub error: ImportError,
     /// False if the file is empty, or nothing in it suggests a log.
-    pub is_log: bool,
+    pub looks_like_log: bool,
 }
 
 impl From<DecodeError> for ReadError {
     /// The file could not be opened as JSON text. A picture is not a log, but a ZIP archive may hold one.
     fn from(error: DecodeError) -> Self {
-        let is_log = match &error {
+        let looks_like_log = match &error {
             DecodeError::Io(_) => true,
             DecodeError::Unsupported(format) => format.may_be_log(),
         };
-        Self { error: error.into(), is_log }
+        Self { error: error.into(), looks_like_log }
     }
 }
 
@@ -163,15 +163,16 @@ impl FileSink<'_> {
         match error {
             // The file only seemed empty, because no reader understands its format.
             ImportError::Empty if mentions_calls => {
-                ReadError { error: UnsupportedFormat::UNREAD_CALLS.into(), is_log: true }
+                ReadError { error: UnsupportedFormat::UNREAD_CALLS.into(), looks_like_log: true }
             }
-            ImportError::Empty => ReadError { error, is_log: false },
+            ImportError::Empty => ReadError { error, looks_like_log: false },
             // Both `package.json` and a broken log cause these errors, so the signs decide.
-            ImportError::Invalid(_) | ImportError::Unsupported { .. } => {
-                ReadError { error, is_log: mentions_calls || self.saw_log_structure || self.has_record_of_any_format() }
-            }
+            ImportError::Invalid(_) | ImportError::Unsupported { .. } => ReadError {
+                error,
+                looks_like_log: mentions_calls || self.saw_log_structure || self.has_record_of_any_format(),
+            },
             // Any other error, such as reaching the memory limit, is always reported.
-            _ => ReadError { error, is_log: true },
+            _ => ReadError { error, looks_like_log: true },
         }
     }
 
@@ -190,7 +191,7 @@ impl FileSink<'_> {
         noticed_directly.max(noticed_by_result)
     }
 
-    fn add_span(&mut self, mut record: SpanRecord, format: Format, line: usize) -> Result<(), ImportError> {
+    fn add_span(&mut self, mut record: SpanRecord, format: LogFormat, line: usize) -> Result<(), ImportError> {
         if record.start.max(record.end.unwrap_or_default()) > LATEST_NS {
             return Err(Error::at_path("", "found a time after the year 2261").into());
         }
@@ -206,9 +207,13 @@ impl FileSink<'_> {
         }
 
         record.normalize_spelling(self.options);
-        let span =
-            Span::new(&record, SpanSource { format, file: self.file_index, line }, self.options, &mut self.strings);
-        self.memory.add(span.usage())?;
+        let span = Span::new(
+            &record,
+            SpanSource { format, file_index: self.file_index, line },
+            self.options,
+            &mut self.strings,
+        );
+        self.memory.add(span.memory_usage())?;
         self.contents.spans.push(span);
         Ok(())
     }
@@ -219,15 +224,20 @@ impl FileSink<'_> {
     /// OTLP, or a process id such as `p1` in Jaeger. `name_of` maps the placeholder to the name.
     fn name_services<'n>(&mut self, first_span: usize, name_of: impl Fn(&str) -> Option<&'n str>) {
         for span in &mut self.contents.spans[first_span..] {
-            if let Some(name) = name_of(&span.service) {
-                span.service = self.strings.intern(&spelling::normalized_text(name));
+            if let Some(name) = name_of(&span.service_name) {
+                span.service_name = self.strings.intern(&spelling::normalized_text(name));
             }
         }
     }
 }
 
-impl Sink for FileSink<'_> {
-    fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError> {
+impl RecordSink for FileSink<'_> {
+    fn record(
+        &mut self,
+        kind: RecordKind,
+        record: Map<String, Value>,
+        place: RecordLocation<'_>,
+    ) -> Result<(), ImportError> {
         let line = place.line;
         self.saw_log_structure |= match kind {
             // Any JSON file may have an `event` or a `type`, so those alone do not show a log.
@@ -238,13 +248,13 @@ impl Sink for FileSink<'_> {
         match kind {
             // Jaeger spells it `spanID`, and OTLP `spanId`.
             RecordKind::Span if record.contains_key("spanID") => {
-                self.add_span(jaeger::span(record)?, Format::Jaeger, line)
+                self.add_span(jaeger::parse_span(record)?, LogFormat::Jaeger, line)
             }
-            RecordKind::Span => self.add_span(otlp::span(record)?, Format::Otlp, line),
-            RecordKind::ZipkinSpan => self.add_span(zipkin::span(record)?, Format::Zipkin, line),
+            RecordKind::Span => self.add_span(otlp::parse_span(record)?, LogFormat::Otlp, line),
+            RecordKind::ZipkinSpan => self.add_span(zipkin::parse_span(record)?, LogFormat::Zipkin, line),
             RecordKind::HarEntry => {
                 let entry_number = self.contents.span_count + 1;
-                self.add_span(har::entry(record, entry_number)?, Format::Har, line)
+                self.add_span(har::parse_entry(record, entry_number)?, LogFormat::Har, line)
             }
             RecordKind::Event => {
                 let text_bytes = self.contents.events.add(record, line, self.options)?;

@@ -1,7 +1,7 @@
 //! A task that needs attention, with the evidence for it.
 //!
 //! The evidence has two halves: how many effects there were, and why the calls are one task. Each call after the first
-//! has a [`Link`], which is the reason why it belongs to the task, such as a shared idempotency key.
+//! has a [`LinkReason`], which is the reason why it belongs to the task, such as a shared idempotency key.
 
 mod advice;
 mod changes;
@@ -15,8 +15,8 @@ use retryscope_core::trace::Report;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::task::{Call, Found, Key, Outcome, Task};
-use crate::evidence::history::Link;
+use super::task::{Call, CallOutcome, Found, LoggedKey, Task};
+use crate::evidence::history::LinkReason;
 use crate::evidence::{Outcome as ClientOutcome, Source};
 
 /// How many calls, changed arguments and lookups a finding lists.
@@ -123,7 +123,7 @@ pub struct ChangedArgument {
 impl FindingKind {
     /// `None` if the task needs no attention.
     pub(super) fn of(task: &Task) -> Option<Self> {
-        let effects = task.effects();
+        let effects = task.effect_count();
         if effects > 1 {
             return Some(Self::Duplicate);
         }
@@ -133,7 +133,8 @@ impl FindingKind {
             return Some(Self::PossibleDuplicate);
         }
 
-        let claims_success = task.calls.iter().any(Call::succeeded) || task.reported() == Some(Report::Completed);
+        let claims_success =
+            task.calls.iter().any(Call::succeeded) || task.reported_status() == Some(Report::Completed);
         if effects == 0 && task.effect_visibility.shows_all_effects() && claims_success {
             return Some(Self::Missing);
         }
@@ -152,9 +153,9 @@ fn suggests_unintended_repeat(call: &Call) -> bool {
     if call.client_view().outcome == ClientOutcome::Ambiguous {
         return true;
     }
-    match call.link {
+    match call.grouping_reason {
         // The same arguments were sent again without a failure. "201 Created" says that this made something new.
-        Some(Link::Repeat) => call.status() == Some(201),
+        Some(LinkReason::SamePayloadWithoutFailure) => call.status() == Some(201),
         // The call followed a failure, or shares a name, key or job with an earlier call.
         Some(_) => true,
         // The first call has no link to judge by.
@@ -172,11 +173,11 @@ fn may_name_two_objects(task: &Task) -> bool {
 impl KeyBehavior {
     fn of(calls: &[Call]) -> Self {
         let first = &calls[0].key;
-        if calls.iter().any(|call| call.key == Key::Unknown) {
+        if calls.iter().any(|call| call.key == LoggedKey::Unknown) {
             Self::Unknown
         } else if calls.iter().any(|call| call.key != *first) {
             Self::Changed
-        } else if *first == Key::Absent {
+        } else if *first == LoggedKey::Absent {
             Self::None
         } else {
             Self::Same
@@ -187,29 +188,29 @@ impl KeyBehavior {
 impl Finding {
     pub(super) fn new(kind: FindingKind, task: &Task, file: &Text) -> Self {
         // Links are ordered from the strongest to the weakest.
-        let weakest_link = task.calls.iter().filter_map(|call| call.link).max();
+        let weakest_link = task.calls.iter().filter_map(|call| call.grouping_reason).max();
         let calls: Vec<FindingCall> =
             task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(|call| FindingCall::new(call, task)).collect();
         let key = KeyBehavior::of(&task.calls);
         let evidence = format!("{} {}", effect_evidence(kind, task), identity_evidence(weakest_link));
         let reported = match &task.last_message {
             Some(message) => Some(Text::new(message)),
-            None => task.reported().map(|status| Text::new(&status.to_string())),
+            None => task.reported_status().map(|status| Text::new(&status.to_string())),
         };
 
         Self {
             kind,
             file: file.clone(),
             line: calls[0].line,
-            trace: task.trace_id.as_deref().map(Text::new),
+            trace: task.trace_or_session_id.as_deref().map(Text::new),
             format: task.format.to_string(),
             // The inner `Text` makes the name printable before its width is measured.
             tool: Text::new(&fit(&Text::new(&task.operation), TOOL_NAME_WIDTH_MAX, "...")),
             attempts: task.attempts().len(),
             key,
-            effects_min: task.effects(),
-            effects_max: task.effects() + task.uncertain_effects,
-            identity_source: weakest_link.map_or(Source::Observed, Link::source),
+            effects_min: task.effect_count(),
+            effects_max: task.effect_count() + task.uncertain_effects,
+            identity_source: weakest_link.map_or(Source::Observed, LinkReason::source),
             effect_source: task.effect_source,
             evidence: Text::new(evidence.trim_end()),
             remedy: advice::how_to_settle(kind, task, weakest_link).as_deref().map(Text::new),
@@ -245,13 +246,13 @@ impl FindingCall {
         let outcome = match call.outcome() {
             None if call.is_logged_by_client => "no result logged".to_owned(),
             None => "seen only at the service".to_owned(),
-            Some(Outcome::TimedOut) => "timed out".to_owned(),
-            Some(Outcome::Reset) => "connection reset".to_owned(),
-            Some(Outcome::Declined) => "rejected".to_owned(),
-            Some(Outcome::Failed | Outcome::AmbiguousError) => "failed".to_owned(),
-            Some(Outcome::Unconfirmed) => "not confirmed".to_owned(),
-            Some(Outcome::NotSent) => "never sent".to_owned(),
-            Some(Outcome::Status(status)) => {
+            Some(CallOutcome::TimedOut) => "timed out".to_owned(),
+            Some(CallOutcome::ConnectionReset) => "connection reset".to_owned(),
+            Some(CallOutcome::ApparentRejection) => "rejected".to_owned(),
+            Some(CallOutcome::UnexplainedError | CallOutcome::AmbiguousError) => "failed".to_owned(),
+            Some(CallOutcome::Unconfirmed) => "not confirmed".to_owned(),
+            Some(CallOutcome::NotSent) => "never sent".to_owned(),
+            Some(CallOutcome::Status(status)) => {
                 let word = match call.client_view().outcome {
                     ClientOutcome::Rejected => "rejected",
                     ClientOutcome::Ambiguous if has_status && status >= 500 => "server error",
@@ -265,7 +266,7 @@ impl FindingCall {
         Self {
             line: (call.line > 0).then_some(call.line),
             key: call.key.text().map(Text::new),
-            arguments: call.arguments.as_ref().map_or(Value::Null, |arguments| arguments.to_map().into()),
+            arguments: call.arguments.as_ref().map_or(Value::Null, |arguments| arguments.to_shown_map().into()),
             outcome,
             result,
         }
@@ -273,36 +274,38 @@ impl FindingCall {
 }
 
 fn effect_evidence(kind: FindingKind, task: &Task) -> String {
-    let effects = counted(task.effects(), "effect");
-    let most = task.effects() + task.uncertain_effects;
+    let effects = counted(task.effect_count(), "effect");
+    let most = task.effect_count() + task.uncertain_effects;
     match (kind, task.effect_source) {
         (FindingKind::Missing, _) => "The client saw or reported a success, but the log shows no effect.".to_owned(),
         (FindingKind::Duplicate, Some(Source::Observed)) => format!("The log shows {effects}."),
         (FindingKind::Duplicate, _) if task.deliveries().all(|delivery| delivery.is_inferred_from_response) => {
-            format!("The same request succeeded {} times, with different ids.", task.effects())
+            format!("The same request succeeded {} times, with different ids.", task.effect_count())
         }
         (FindingKind::Duplicate, _) => format!("The service's responses imply {effects}."),
         (FindingKind::PossibleDuplicate, None) => {
             format!("{most} calls may have taken effect; the log has only the client's side.")
         }
         (FindingKind::PossibleDuplicate, Some(_)) => {
-            format!("There were between {} and {most} effects.", task.effects())
+            format!("There were between {} and {most} effects.", task.effect_count())
         }
     }
 }
 
 /// The sentence that says why the calls are one task.
-const fn identity_evidence(link: Option<Link>) -> &'static str {
+const fn identity_evidence(link: Option<LinkReason>) -> &'static str {
     match link {
         None => "",
-        Some(Link::Name) => "The calls belong to one named task.",
-        Some(Link::Key) => "The calls share an idempotency key.",
-        Some(Link::Rerun) => "The job that makes the call ran again.",
-        Some(Link::Payload) => "A failed call was repeated.",
-        Some(Link::Repeat) => "The same arguments were sent again without a failure.",
-        Some(Link::NextCall) => "A failed call was followed by an indistinguishable one.",
-        Some(Link::NewId) => "A failed call was repeated with a new value for an ID that the caller seems to make up.",
-        Some(Link::Reworded) => "A failed call was followed by one with reworded arguments.",
-        Some(Link::Possible) => "The later call may be a retry or a separate task.",
+        Some(LinkReason::SameTaskName) => "The calls belong to one named task.",
+        Some(LinkReason::SameKey) => "The calls share an idempotency key.",
+        Some(LinkReason::JobRerun) => "The job that makes the call ran again.",
+        Some(LinkReason::SamePayloadAfterFailure) => "A failed call was repeated.",
+        Some(LinkReason::SamePayloadWithoutFailure) => "The same arguments were sent again without a failure.",
+        Some(LinkReason::NextCallAfterFailure) => "A failed call was followed by an indistinguishable one.",
+        Some(LinkReason::NewMadeUpId) => {
+            "A failed call was repeated with a new value for an ID that the caller seems to make up."
+        }
+        Some(LinkReason::Reworded) => "A failed call was followed by one with reworded arguments.",
+        Some(LinkReason::PossibleRetry) => "The later call may be a retry or a separate task.",
     }
 }

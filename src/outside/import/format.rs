@@ -2,7 +2,7 @@
 
 /// The format of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
-pub(super) enum Format {
+pub(super) enum LogFormat {
     #[strum(to_string = "OTLP JSON")]
     Otlp,
     #[strum(to_string = "Jaeger JSON")]

@@ -26,7 +26,7 @@ use retryscope_core::trace::Trace;
 use super::analysis::{Analysis, AnalysisBuilder};
 use super::error::ImportError;
 use super::file::{self, FileContents, ReadError};
-use super::format::Format;
+use super::format::LogFormat;
 use super::limit::LimitHit;
 use super::memory::MemoryUsage;
 use super::options::{Options, TrackedOptions};
@@ -34,7 +34,7 @@ use super::readers::record;
 use super::source_file::SourceFile;
 use super::spans::{self, span::Span};
 use super::task::Task;
-use super::transcript::{self, CallIndex, Owners, Transcripts};
+use super::transcript::{self, CallOwners, OrphanCallCounts, Transcripts};
 use super::unmatched::{self, ExcludedFiles};
 
 /// Collects logs for one [`Analysis`].
@@ -85,7 +85,7 @@ impl Importer {
     pub fn read_if_log(&mut self, name: &str, reader: impl Read) -> Result<bool, ImportError> {
         match self.read_file(name, reader) {
             Ok(()) => Ok(true),
-            Err(ReadError { is_log: false, .. }) => Ok(false),
+            Err(ReadError { looks_like_log: false, .. }) => Ok(false),
             Err(ReadError { error, .. }) => Err(error),
         }
     }
@@ -112,11 +112,11 @@ impl Importer {
         let owners = if options.given.selection.trace.is_some() {
             // `--trace ID` limits the import to the conversation with that ID, which may not be the owner. So no owners
             // are assigned, and the selected conversation counts all its calls.
-            Owners::default()
+            CallOwners::default()
         } else {
-            Owners::new(contents.iter().map(|contents| &contents.transcripts))
+            CallOwners::new(contents.iter().map(|contents| &contents.transcripts))
         };
-        let calls = CallIndex::new(contents.iter().map(|contents| &contents.transcripts));
+        let calls = OrphanCallCounts::new(contents.iter().map(|contents| &contents.transcripts));
 
         let mut search = TaskSearch::new(&options, owners, calls, files.len());
         for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
@@ -127,12 +127,12 @@ impl Importer {
     }
 
     /// The format of the first file, unless it is a transcript.
-    pub(super) fn first_format(&self) -> Option<Format> {
+    pub(super) fn first_format(&self) -> Option<LogFormat> {
         let contents = self.contents.first()?;
         if let Some(format) = contents.span_formats.first() {
             return Some(*format);
         }
-        (contents.events.len() > 0).then_some(Format::EventLog)
+        (contents.events.len() > 0).then_some(LogFormat::EventLog)
     }
 }
 
@@ -140,14 +140,14 @@ impl Importer {
 struct TaskSearch<'a> {
     options: &'a TrackedOptions,
     /// Which conversation counts a call that several conversations have a copy of.
-    owners: Owners,
+    owners: CallOwners,
     /// Shows whether a result's call is in another conversation.
-    calls: CallIndex,
+    orphan_call_counts: OrphanCallCounts,
     file_count: usize,
     builder: AnalysisBuilder,
     /// The calls that reached a limit, and were not examined in full.
-    limits: Vec<LimitHit>,
-    orphan_spans: Vec<spans::Orphan>,
+    limit_hits: Vec<LimitHit>,
+    orphan_spans: Vec<spans::OrphanSpan>,
     /// How many files have a format in which the user's filters can never match.
     excluded: ExcludedFiles,
     /// These tasks wait for the other files, because a retry may be in another transcript.
@@ -156,14 +156,19 @@ struct TaskSearch<'a> {
 }
 
 impl<'a> TaskSearch<'a> {
-    fn new(options: &'a TrackedOptions, owners: Owners, calls: CallIndex, file_count: usize) -> Self {
+    fn new(
+        options: &'a TrackedOptions,
+        owners: CallOwners,
+        orphan_call_counts: OrphanCallCounts,
+        file_count: usize,
+    ) -> Self {
         Self {
             options,
             owners,
-            calls,
+            orphan_call_counts,
             file_count,
             builder: AnalysisBuilder::default(),
-            limits: Vec::new(),
+            limit_hits: Vec::new(),
             orphan_spans: Vec::new(),
             excluded: ExcludedFiles::default(),
             transcript_tasks: Vec::new(),
@@ -172,7 +177,7 @@ impl<'a> TaskSearch<'a> {
     }
 
     fn add_file(&mut self, index: usize, source: &SourceFile, contents: FileContents) {
-        let is_har = contents.span_formats.contains(&Format::Har);
+        let is_har = contents.span_formats.contains(&LogFormat::Har);
         self.count_if_excluded(&contents);
         let orphan_result_lines = self.orphan_result_lines(&contents);
         let FileContents { spans, span_count, events, transcripts, damaged_lines, .. } = contents;
@@ -180,7 +185,7 @@ impl<'a> TaskSearch<'a> {
         // The tasks of a saved run or an event log do not continue in other files, so they are added at once.
         let mut add_task = |task| {
             if self.options.selects_task(&task) {
-                self.builder.add(Task { file: index, ..task });
+                self.builder.add(Task { file_index: index, ..task });
             }
         };
         if let Some(saved_run) = &source.saved_run {
@@ -213,7 +218,7 @@ impl<'a> TaskSearch<'a> {
     /// Counts a file in which the user's filter can never match, for a later warning. For example, a HAR file has no
     /// IDs for `--trace ID`, and a transcript has no HTTP requests for `--match "POST /orders"`.
     fn count_if_excluded(&mut self, contents: &FileContents) {
-        if contents.span_formats.contains(&Format::Har) && self.options.given.selection.trace.is_some() {
+        if contents.span_formats.contains(&LogFormat::Har) && self.options.given.selection.trace.is_some() {
             self.excluded.without_traces += 1;
         }
         let is_transcript_or_event_log = contents.transcripts.understood_any_record || contents.events.len() > 0;
@@ -228,7 +233,7 @@ impl<'a> TaskSearch<'a> {
         // The result of a call in an unknown shape looks like an orphan, so that call would be reported twice. To
         // prevent that, skip one orphan for each such call. With 3 orphans and 2 unread calls, 1 orphan is reported.
         // The log does not say which orphans to skip, so the count is right, but the lines may be wrong.
-        let in_transcripts = transcripts.orphan_result_lines(&self.calls, self.options);
+        let in_transcripts = transcripts.orphan_result_lines(&self.orphan_call_counts, self.options);
         lines.extend(in_transcripts.into_iter().skip(transcripts.unread_call_count()));
         lines
     }
@@ -238,8 +243,8 @@ impl<'a> TaskSearch<'a> {
         let is_transcript = transcripts.understood_any_record;
         let unread_calls = transcripts.unread_call_count();
         let rerun_commands = transcripts.rerun_command_count(self.options);
-        let mut collect = |task| self.transcript_tasks.push(Task { file: index, ..task });
-        let tool_calls = transcripts.analyze(index, &self.owners, self.options, &mut self.limits, &mut collect);
+        let mut collect = |task| self.transcript_tasks.push(Task { file_index: index, ..task });
+        let tool_calls = transcripts.analyze(index, &self.owners, self.options, &mut self.limit_hits, &mut collect);
 
         let summary = &mut self.builder.summary;
         summary.transcripts += usize::from(is_transcript);
@@ -259,20 +264,20 @@ impl<'a> TaskSearch<'a> {
 
     fn analyze_spans(&mut self, spans: Vec<Span>) {
         let mut add_task = |task| self.builder.add(task);
-        let warnings = spans::analyze(spans, self.options, &mut self.limits, &mut self.orphan_spans, &mut add_task);
+        let warnings = spans::analyze(spans, self.options, &mut self.limit_hits, &mut self.orphan_spans, &mut add_task);
         self.builder.warnings.extend(warnings);
     }
 
     fn warn_of_orphan_spans(&mut self, files: &[SourceFile]) {
         self.builder.summary.unread_tool_calls += self.orphan_spans.len();
         self.orphan_spans.sort_unstable();
-        for orphans in self.orphan_spans.chunk_by(|first, second| first.file == second.file) {
+        for orphans in self.orphan_spans.chunk_by(|first, second| first.file_index == second.file_index) {
             let mut lines: Vec<usize> = orphans.iter().map(|orphan| orphan.line).collect();
             lines.dedup();
             self.builder.warnings.push(format!(
                 "{}: The client's span is missing for {} that may have been repeated ({}). If another file has the \
                  missing spans, import both. Otherwise, check the service for a second effect.",
-                files[orphans[0].file].name,
+                files[orphans[0].file_index].name,
                 counted(orphans.len(), "write"),
                 list_lines(lines.iter().copied(), lines.len()),
             ));
@@ -293,7 +298,7 @@ impl<'a> TaskSearch<'a> {
         // Warn about each option value that the user gave, but that matched nothing, such as a mistyped `--match`.
         let TrackedOptions { given, matched } = self.options;
         self.builder.warnings.extend(unmatched::warnings(given, matched, self.builder.summary.spans > 0));
-        self.builder.limits.append(&mut self.limits);
+        self.builder.limit_hits.append(&mut self.limit_hits);
         self.builder
     }
 }
@@ -330,7 +335,7 @@ fn add_to_batch(batches: &mut Vec<SpanBatch>, mut spans: Vec<Span>, file_count: 
     }
     // A single file is compared with no other, so its roots are not collected.
     let rooted_traces: HashSet<Arc<str>> = if file_count > 1 {
-        spans.iter().filter(|span| span.is_root()).map(|span| Arc::clone(&span.trace)).collect()
+        spans.iter().filter(|span| span.is_root()).map(|span| Arc::clone(&span.trace_id)).collect()
     } else {
         HashSet::new()
     };

@@ -18,13 +18,13 @@ pub(super) const WRITES_MAX: usize = 16;
 /// How deeply commands may be nested in other commands, by a wrapper such as `sudo` or a substitution `$(...)`.
 pub(super) const SHELL_DEPTH_MAX: usize = 8;
 /// How many words and operators one command line may have.
-pub(super) const WORDS_MAX: usize = 500_000;
+pub(super) const TOKENS_MAX: usize = 500_000;
 /// An unknown program may run a known client, as in `mytool curl URL`. This is the most client names that are examined
 /// among one program's arguments.
 pub(super) const CLIENTS_MAX: usize = 12;
 /// The import expands the variables in a command line, and parses each nested script again. The text that it processes
 /// in this way may be this many times as long as the line.
-pub(super) const GROWTH_MAX: usize = 16;
+pub(super) const EXPANSION_FACTOR_MAX: usize = 16;
 /// The most JSON wrappers, such as `{"content": ...}`, that are removed from a tool's result.
 pub(super) const RESULT_DEPTH_MAX: usize = 8;
 /// A request's span may be nested in other spans, such as an SDK's and a tool's. This is the most levels that are read.
@@ -41,9 +41,9 @@ pub(super) enum Limit {
     /// A span logs a command line with several writes. The import examines only one write for each span.
     WritesInSpan,
     ShellDepth,
-    Words,
+    Tokens,
     Clients,
-    Growth,
+    Expansion,
     /// The arguments are JSON in a string, and are too deep or too large to parse.
     ArgumentSize,
     ResultDepth,
@@ -58,7 +58,7 @@ impl Limit {
     /// What the user can do to get a complete check.
     const fn remedy(self) -> &'static str {
         match self {
-            Self::Writes | Self::WritesInSpan | Self::ShellDepth | Self::Words | Self::Clients | Self::Growth => {
+            Self::Writes | Self::WritesInSpan | Self::ShellDepth | Self::Tokens | Self::Clients | Self::Expansion => {
                 "Read the command, and pass --read-tool if it is safe to repeat."
             }
             Self::ArgumentSize | Self::ResultDepth => "Read the call, and pass --read-tool if it is safe to repeat.",
@@ -80,9 +80,11 @@ impl Display for Limit {
             Self::Writes => write!(f, "{WRITES_MAX} writes in one command line"),
             Self::WritesInSpan => f.write_str("one write in the command line of a span"),
             Self::ShellDepth => write!(f, "{SHELL_DEPTH_MAX} nested wrappers or substitutions"),
-            Self::Words => write!(f, "{} words in one command line", thousands(WORDS_MAX as u64)),
+            Self::Tokens => write!(f, "{} words in one command line", thousands(TOKENS_MAX as u64)),
             Self::Clients => write!(f, "{CLIENTS_MAX} client programs among the arguments of one command"),
-            Self::Growth => write!(f, "variables and scripts that make a command line {GROWTH_MAX} times as long"),
+            Self::Expansion => {
+                write!(f, "variables and scripts that make a command line {EXPANSION_FACTOR_MAX} times as long")
+            }
             // The limit on nesting is that of `serde_json`.
             Self::ArgumentSize => write!(f, "127 levels of nesting, {} in the arguments", json_size_text()),
             Self::ResultDepth => write!(f, "{RESULT_DEPTH_MAX} wrappers around a result"),
@@ -99,7 +101,7 @@ impl Display for Limit {
 pub(super) struct LimitHit {
     pub limit: Limit,
     /// The index of its file.
-    pub file: usize,
+    pub file_index: usize,
     /// The line of the call in that file, or 0 if it is unknown.
     pub line: usize,
 }
@@ -108,7 +110,7 @@ pub(super) struct LimitHit {
 pub(super) fn warnings(reached: &[LimitHit], files: &[SourceFile]) -> Vec<String> {
     let mut lines: BTreeMap<(usize, Limit), Vec<usize>> = BTreeMap::new();
     for call in reached {
-        lines.entry((call.file, call.limit)).or_default().push(call.line);
+        lines.entry((call.file_index, call.limit)).or_default().push(call.line);
     }
     let warning = |((file, limit), lines): ((usize, Limit), Vec<usize>)| {
         let first_line = lines.iter().filter(|line| **line > 0).min();

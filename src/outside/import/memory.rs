@@ -93,7 +93,11 @@ pub(super) fn findings_that_fit<'a>(tasks: impl Iterator<Item = &'a Task>, budge
 fn finding_bytes(task: &Task) -> usize {
     const TASK_BYTES: usize = 3_000;
     TASK_BYTES
-        + bytes_of_all_copies(&[Some(&task.operation), task.trace_id.as_deref(), task.last_message.as_deref()])
+        + bytes_of_all_copies(&[
+            Some(&task.operation),
+            task.trace_or_session_id.as_deref(),
+            task.last_message.as_deref(),
+        ])
         + task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(call_bytes).sum::<usize>()
         + task.lookups.iter().map(|lookup| bytes_of_all_copies(&[Some(&lookup.operation)])).sum::<usize>()
 }

@@ -5,7 +5,7 @@ use retryscope_core::model::text::matches_pattern;
 use serde_json::Value;
 
 use super::access::Access;
-use super::format::Format;
+use super::format::LogFormat;
 use super::pattern::Pattern;
 use super::task::Task;
 use super::unmatched::{MatchedValues, OptionValue};
@@ -80,7 +80,8 @@ impl TrackedOptions {
         let matches = |pattern: &String| names.iter().any(|name| matches_pattern(pattern, name));
         // A mistyped `--write-tool` could hide a duplicate, so its matches are tracked. A mistyped `--read-tool` hides
         // nothing.
-        let is_write_tool = self.matched.note_matches(OptionValue::WriteTool, &self.given.write_tools, matches);
+        let is_write_tool =
+            self.matched.matches_any_and_record(OptionValue::WriteTool, &self.given.write_tools, matches);
         if is_write_tool {
             Some(Access::Create)
         } else if self.given.read_tools.iter().any(matches) {
@@ -93,7 +94,7 @@ impl TrackedOptions {
     /// Whether `matches` holds for any pattern of `--match`. The matching patterns are remembered, because the import
     /// warns about a pattern that never matched.
     pub(super) fn any_match_pattern(&self, matches: impl Fn(&Pattern) -> bool) -> bool {
-        self.matched.note_matches(OptionValue::Match, &self.given.selection.calls, matches)
+        self.matched.matches_any_and_record(OptionValue::Match, &self.given.selection.calls, matches)
     }
 
     /// Whether `--match` allows a task of an event log or a saved run.
@@ -102,7 +103,7 @@ impl TrackedOptions {
             return true;
         }
         // An event log records no HTTP methods or paths.
-        if task.format == Format::EventLog && self.selects_only_requests() {
+        if task.format == LogFormat::EventLog && self.selects_only_requests() {
             return false;
         }
         let arguments: Vec<Value> = task.calls.iter().map(|call| call.argument_map().into()).collect();

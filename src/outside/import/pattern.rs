@@ -61,7 +61,10 @@ impl Pattern {
             Self::Name(name) => {
                 matches_pattern(name, &span.name)
                     || (span.runs_tool() && matches_pattern(name, span.tool_name()))
-                    || span.statement().and_then(sql::summary).is_some_and(|summary| matches_pattern(name, &summary))
+                    || span
+                        .statement()
+                        .and_then(sql::operation_and_table)
+                        .is_some_and(|summary| matches_pattern(name, &summary))
             }
         }
     }

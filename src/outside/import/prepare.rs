@@ -8,10 +8,10 @@
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::number::counted;
 
-use super::format::Format;
+use super::format::LogFormat;
 use super::input::time::MILLISECOND_NS;
 use super::run;
-use super::task::{Call, Delivery, EffectVisibility, End, Found, Key, Outcome, Task};
+use super::task::{Call, CallOutcome, Delivery, EffectVisibility, Found, LoggedKey, Task, TimedOutcome};
 use crate::evidence::Source;
 
 /// A redirect that is followed within this time is not a retry.
@@ -19,7 +19,7 @@ const REDIRECT_WINDOW_NS: u64 = 500 * MILLISECOND_NS;
 
 pub(super) fn for_display(task: &mut Task) {
     // A run that the lab or the simulator saved is shown as it is.
-    if task.format == Format::Record {
+    if task.format == LogFormat::Record {
         return;
     }
     merge_redirects(task);
@@ -46,14 +46,14 @@ fn merge_redirects(task: &mut Task) {
         if let Some(call) = task.calls.last_mut()
             && is_followed_redirect(call, &next)
         {
-            *call = Call { sent_at: call.sent_at, link: call.link, line: call.line, ..next };
+            *call = Call { sent_at: call.sent_at, grouping_reason: call.grouping_reason, line: call.line, ..next };
             followed += 1;
         } else {
             task.calls.push(next);
         }
     }
     if followed > 0 {
-        task.note(format!("The client followed {}. A redirect is not a retry.", counted(followed, "redirect")));
+        task.add_note(format!("The client followed {}. A redirect is not a retry.", counted(followed, "redirect")));
     }
 }
 
@@ -63,7 +63,7 @@ const fn is_redirect(status: Option<u16>) -> bool {
 
 /// Whether `call` got a redirect and had no effect, and the client sent `next` right after it.
 fn is_followed_redirect(call: &Call, next: &Call) -> bool {
-    if !is_redirect(call.status()) || call.effects() > 0 || !next.is_logged_by_client {
+    if !is_redirect(call.status()) || call.effect_count() > 0 || !next.is_logged_by_client {
         return false;
     }
     call.ended_at().is_some_and(|end| (end..end + REDIRECT_WINDOW_NS).contains(&next.sent_at))
@@ -96,7 +96,7 @@ fn align_clocks(task: &mut Task) {
 
     // The shift is an estimate. After a shift of 100 ms, events that are less than 100 ms apart may be out of order.
     let direction = if shift > 0 { "behind" } else { "ahead of" };
-    task.note(format!(
+    task.add_note(format!(
         "The service's clock was {direction} the client's, so its times are shifted by {}. The order of events that \
          close together is unknown.",
         shift_text(shift)
@@ -105,7 +105,7 @@ fn align_clocks(task: &mut Task) {
         && greatest < least_shift
     {
         let remainder = shift_text(least_shift - greatest);
-        task.note(format!("No single shift aligns the clocks; {remainder} remain."));
+        task.add_note(format!("No single shift aligns the clocks; {remainder} remain."));
     }
 }
 
@@ -144,7 +144,9 @@ fn separate_resends(task: &mut Task) {
     let resends = task.calls.len() - before;
     if resends > 0 {
         let requests = counted(resends, "extra request");
-        task.note(format!("The service received {requests} for the same call, assumed to be transport-level retries."));
+        task.add_note(format!(
+            "The service received {requests} for the same call, assumed to be transport-level retries."
+        ));
     }
 }
 
@@ -154,7 +156,7 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
         return vec![call];
     }
     // A proxy or a queue between the client and the service may copy a request. Its copies are not resends.
-    let came_directly_from_client = call.deliveries.iter().all(|delivery| delivery.is_direct);
+    let came_directly_from_client = call.deliveries.iter().all(|delivery| delivery.is_direct_http);
     if !came_directly_from_client {
         return vec![call];
     }
@@ -173,10 +175,10 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
                 && error_at <= arrived_at
             {
                 next.sent_at = estimated_sent_at.max(error_at);
-                previous.end = Some(End { at: error_at, outcome: Outcome::Status(status) });
+                previous.end = Some(TimedOutcome { at: error_at, outcome: CallOutcome::Status(status) });
             } else {
                 next.sent_at = estimated_sent_at.max(previous.sent_at);
-                previous.end = Some(End { at: next.sent_at, outcome: Outcome::TimedOut });
+                previous.end = Some(TimedOutcome { at: next.sent_at, outcome: CallOutcome::TimedOut });
             }
             next.is_transport_retry = true;
             previous.response = None;
@@ -190,8 +192,8 @@ fn note_effects(task: &mut Task) {
     // If the effects were counted from the ids in the client's responses, the task already has a note saying so.
     let is_already_noted = task.deliveries().any(|delivery| delivery.is_inferred_from_response);
     match task.effect_source {
-        None => task.note("The log has only the client's side, so the effects are unknown."),
-        Some(Source::Inferred) if !is_already_noted => task.note(
+        None => task.add_note("The log has only the client's side, so the effects are unknown."),
+        Some(Source::Inferred) if !is_already_noted => task.add_note(
             "The log shows no writes for this task, so each successful response counts as one effect. Pass --effect \
              to name the spans that are effects.",
         ),
@@ -201,49 +203,54 @@ fn note_effects(task: &mut Task) {
         .deliveries()
         .any(|delivery| delivery.write_count > 1 && delivery.write_count > delivery.effect_times.len());
     if has_more_writes_than_effects {
-        task.note("Several writes in one request count as one effect. Pass --effect to count a particular write.");
+        task.add_note("Several writes in one request count as one effect. Pass --effect to count a particular write.");
     }
-    if task.calls.iter().any(|call| call.link.is_some_and(|link| !link.is_certain())) {
-        task.note(
+    if task.calls.iter().any(|call| call.grouping_reason.is_some_and(|link| !link.is_certain())) {
+        task.add_note(
             "A later call may belong to another task, so its effects are not counted. Pass --task-field to decide.",
         );
     }
     if task.effect_source.is_some() && task.uncertain_effects > 0 {
-        task.note(format!("There may be {} more than the log shows.", counted(task.uncertain_effects, "effect")));
+        task.add_note(format!("There may be {} more than the log shows.", counted(task.uncertain_effects, "effect")));
     }
 }
 
 fn note_gaps(task: &mut Task) {
     if !task.has_timestamps {
-        task.note("The log has no usable timestamps. Events are shown in order, all at time 0.");
+        task.add_note("The log has no usable timestamps. Events are shown in order, all at time 0.");
     }
 
     let service_only = task.calls.iter().filter(|call| !call.is_logged_by_client && call.end.is_none()).count();
     if service_only == task.calls.len() {
-        task.note("The log has only the service's side. What the client saw is unknown.");
+        task.add_note("The log has only the service's side. What the client saw is unknown.");
     } else if service_only > 0 {
-        task.note(format!("The log lacks the client's side of {}.", counted(service_only, "request")));
+        task.add_note(format!("The log lacks the client's side of {}.", counted(service_only, "request")));
     }
 
     // An event log may have the `answered` event of a call, but no `sent` event.
     note_calls(task, "The log lacks the sending time of", |call| !call.is_logged_by_client && call.end.is_some());
     note_calls(task, "The log has no result for", |call| call.is_logged_by_client && call.end.is_none());
-    note_calls(task, "No connection was made, and so no effect, for", |call| call.outcome() == Some(Outcome::NotSent));
-    note_calls(task, "The log hides or lacks the idempotency key of", |call| call.key == Key::Unknown);
+    note_calls(task, "No connection was made, and so no effect, for", |call| {
+        call.outcome() == Some(CallOutcome::NotSent)
+    });
+    note_calls(task, "The log hides or lacks the idempotency key of", |call| call.key == LoggedKey::Unknown);
     let has_service_side = task.effect_visibility != EffectVisibility::Unobserved
         && task.deliveries().any(|delivery| !delivery.is_inferred_from_response);
     if has_service_side {
         note_calls(task, "The service has no record of", |call| {
-            call.deliveries.is_empty() && call.outcome() != Some(Outcome::NotSent)
+            call.deliveries.is_empty() && call.outcome() != Some(CallOutcome::NotSent)
         });
     }
 
     if !task.has_logged_statuses() && task.calls.iter().any(|call| matches!(call.status(), Some(400..))) {
-        task.note("A tool's error is shown as the nearest HTTP status.");
+        task.add_note("A tool's error is shown as the nearest HTTP status.");
     }
     let lookups = task.lookups.iter().filter(|lookup| lookup.found == Found::Unknown).count();
     if lookups > 0 {
-        task.note(format!("The client made {} during the task, perhaps to check on a call.", counted(lookups, "read")));
+        task.add_note(format!(
+            "The client made {} during the task, perhaps to check on a call.",
+            counted(lookups, "read")
+        ));
     }
 }
 
@@ -251,6 +258,6 @@ fn note_gaps(task: &mut Task) {
 fn note_calls(task: &mut Task, opening: &str, is_affected: fn(&Call) -> bool) {
     let count = task.calls.iter().filter(|call| is_affected(call)).count();
     if count > 0 {
-        task.note(format!("{opening} {}.", counted(count, "call")));
+        task.add_note(format!("{opening} {}.", counted(count, "call")));
     }
 }

@@ -21,10 +21,10 @@ use retryscope_core::model::scenario::Network;
 use retryscope_core::model::task::Name;
 use retryscope_core::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Text};
 
-use super::format::Format;
+use super::format::LogFormat;
 use super::input::time::MILLISECOND_NS;
 use super::run::scenario_args;
-use super::task::{Call, EffectVisibility, Key, Task};
+use super::task::{Call, EffectVisibility, LoggedKey, Task};
 
 /// The name of an inferred strategy, fault or contract.
 const INFERRED_NAME: &str = "as-seen";
@@ -83,7 +83,7 @@ fn merge_redeliveries(mut task: Task) -> Task {
             // Simulated copies cannot have different keys. So the key is dropped, which has the same result: the
             // service runs both copies.
             if call.key.text().is_some() && call.key != next.key {
-                call.key = Key::Absent;
+                call.key = LoggedKey::Absent;
             }
             call.deliveries.append(&mut next.deliveries);
         } else {
@@ -111,7 +111,7 @@ fn is_placeholder(contract: &Contract) -> bool {
 
 /// Converts nanoseconds to a round duration. For example, 12.4 ms gives 12 ms, 1,234 ms gives 1.2 s, and 90.4 s gives
 /// 90 s.
-fn rounded(ns: u64) -> SimDuration {
+fn rounded_duration(ns: u64) -> SimDuration {
     let ms = ns.saturating_add(MILLISECOND_NS / 2) / MILLISECOND_NS;
     let step = match ms {
         0..=99 => 1,
@@ -136,7 +136,7 @@ impl Proposal {
         scenario.name = Text::new(&format!("as seen: {}{caveat}", logged.operation));
 
         // An event log names the task. All other formats name the tool.
-        if logged.format == Format::EventLog {
+        if logged.format == LogFormat::EventLog {
             scenario.task.id = name;
             scenario.task.tool = fallback_name;
         } else {
@@ -165,8 +165,10 @@ impl Proposal {
         let round_trip = timed_calls.filter_map(round_trip_ns).min();
 
         let (latency, certainty, reason) = match (one_way, round_trip) {
-            (Some(shortest), _) => (rounded(shortest), Certainty::Observed, "the shortest one-way trip"),
-            (None, Some(shortest)) => (rounded(shortest / 2), Certainty::Inferred, "half the shortest round trip"),
+            (Some(shortest), _) => (rounded_duration(shortest), Certainty::Observed, "the shortest one-way trip"),
+            (None, Some(shortest)) => {
+                (rounded_duration(shortest / 2), Certainty::Inferred, "half the shortest round trip")
+            }
             (None, None) => (SimDuration::ms(50), Certainty::Default, "no trip was timed"),
         };
         self.scenario.network = Network { latency };
@@ -196,7 +198,7 @@ impl Proposal {
     fn extend_horizon(&mut self, task: &Task) {
         let Some(last_arrival) = task.deliveries().map(|delivery| delivery.arrived_at).max() else { return };
         let Some(last_end) = task.calls.iter().filter_map(Call::ended_at).max() else { return };
-        let lateness = rounded(last_arrival.saturating_sub(last_end));
+        let lateness = rounded_duration(last_arrival.saturating_sub(last_end));
         if lateness >= self.scenario.horizon && lateness > SimDuration::ZERO {
             self.scenario.horizon = (lateness + SimDuration::hours(1)).min(SimDuration::MAX);
         }

@@ -35,7 +35,7 @@ pub(super) fn request_access(method: &str, url: &str, body: &Value) -> Access {
 
 /// `None` unless the body is GraphQL, JSON-RPC or SQL.
 pub(super) fn body_access(body: &Value) -> Option<Access> {
-    sql_access(body).or_else(|| Access::of_payload(body))
+    sql_access(body).or_else(|| Access::of_graphql_or_json_rpc(body))
 }
 
 /// Classifies the SQL statement in a body. Returns `None` if the body has no SQL that reads or writes rows.

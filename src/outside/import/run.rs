@@ -9,8 +9,8 @@ use retryscope_core::model::task::Args;
 use retryscope_core::trace::Refusal;
 use serde_json::{Map, Value};
 
-pub(super) use self::builder::trace;
-use super::task::{Call, Delivery, Outcome, is_success};
+pub(super) use self::builder::build_trace;
+use super::task::{Call, CallOutcome, Delivery, is_success};
 
 /// The least time that a message travels in a trace, so that its arrival is sorted after its sending.
 const ONE_WAY_MIN_NS: u64 = 1;
@@ -46,7 +46,7 @@ fn make_storable(value: &mut Value, depth_left: usize) {
 /// The refusal that an HTTP status means. `None` for a success.
 ///
 /// 503 says that the service was unavailable. Other server errors may have followed an effect, so they are no refusals.
-pub(super) const fn refusal(status: u16) -> Option<Refusal> {
+pub(super) const fn refusal_of_status(status: u16) -> Option<Refusal> {
     match status {
         503 => Some(Refusal::Unavailable),
         100..=499 if !is_success(status) => Some(Refusal::Status { status }),
@@ -59,7 +59,7 @@ pub(super) const fn refusal(status: u16) -> Option<Refusal> {
 pub(super) struct ReceivedResponse {
     /// In nanoseconds.
     pub at: u64,
-    pub outcome: Outcome,
+    pub outcome: CallOutcome,
     /// The delivery (an arrival of the call at the service) that this responds to, as an index into the call's
     /// `deliveries`. `None` if the response came from somewhere else, such as a gateway.
     pub delivery_index: Option<usize>,
@@ -68,7 +68,7 @@ pub(super) struct ReceivedResponse {
 /// `None` if the log shows nothing that reached the client, not even after a timeout.
 pub(super) fn received_response(call: &Call) -> Option<ReceivedResponse> {
     let end = call.late_response.or(call.end)?;
-    if end.outcome == Outcome::TimedOut {
+    if end.outcome == CallOutcome::TimedOut {
         return None;
     }
     let delivery_index = end.outcome.status().and_then(|status| responding_delivery(&call.deliveries, status, end.at));

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use retryscope_core::trace::{Trace, record};
 use serde_json::Value;
 
-use super::task::{Key, Task};
+use super::task::{LoggedKey, Task};
 pub(super) use crate::evidence::secrets::mask_text;
-use crate::evidence::secrets::{Masker, Pass};
+use crate::evidence::secrets::{Masker, MaskingPass};
 
 /// A run is saved as JSON Lines. These JSON Pointers select the parts that can quote the client, and so may
 /// hold a secret. Each pointer is tried on every line.
@@ -41,7 +41,7 @@ pub(super) fn mask_saved_run(trace: &Trace) -> Option<Trace> {
     reader.finish().ok()
 }
 
-fn visit_json_line(pass: &mut Pass<'_>, line: &mut String) {
+fn visit_json_line(pass: &mut MaskingPass<'_>, line: &mut String) {
     let mut json: Value = serde_json::from_str(line).unwrap_or_default();
     for pointer in CLIENT_TEXT_POINTERS {
         if let Some(part) = json.pointer_mut(pointer) {
@@ -51,13 +51,13 @@ fn visit_json_line(pass: &mut Pass<'_>, line: &mut String) {
     *line = json.to_string();
 }
 
-fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
+fn visit_task(pass: &mut MaskingPass<'_>, task: &mut Task) {
     // Visit the keys of all calls first, because one call's result may quote another call's key.
     //
     // People need an idempotency key to find a request, so a key is masked only where it contains a credential such as
     // `sk_live_…`. The pass remembers the keys without a credential, and leaves them readable in later texts.
     for call in &mut task.calls {
-        if let Key::Known(key) = &mut call.key {
+        if let LoggedKey::Known(key) = &mut call.key {
             let mut masked = key.to_string();
             pass.mask_idempotency_key(&mut masked);
             *key = masked.into();
@@ -66,10 +66,10 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
 
     for call in &mut task.calls {
         if let Some(arguments) = &mut call.arguments {
-            let mut masked: Value = arguments.to_map().into();
+            let mut masked: Value = arguments.to_shown_map().into();
             pass.mask_json(&mut masked);
             // Only the displayed form is replaced. Calls are still compared by their original arguments.
-            *arguments = Arc::new(arguments.shown_as(&masked));
+            *arguments = Arc::new(arguments.with_shown_payload(&masked));
         }
         if let Some(result) = &mut call.result_excerpt {
             visit_text(pass, result);
@@ -83,7 +83,7 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
         pass.mask_text(note);
     }
     visit_text(pass, &mut task.operation);
-    if let Some(trace_id) = &mut task.trace_id {
+    if let Some(trace_id) = &mut task.trace_or_session_id {
         visit_text(pass, trace_id);
     }
     if let Some(message) = &mut task.last_message {
@@ -92,7 +92,7 @@ fn visit_task(pass: &mut Pass<'_>, task: &mut Task) {
 }
 
 /// A task stores its texts as `Arc<str>` or `Box<str>`.
-fn visit_text<T: AsRef<str> + From<String>>(pass: &mut Pass<'_>, text: &mut T) {
+fn visit_text<T: AsRef<str> + From<String>>(pass: &mut MaskingPass<'_>, text: &mut T) {
     let mut masked = text.as_ref().to_owned();
     pass.mask_text(&mut masked);
     *text = masked.into();

@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use self::arguments::Identity;
+use self::arguments::ComparedArguments;
 pub(super) use self::code::string_literals;
 pub(super) use self::preconditions::Preconditions;
 use self::syntax::Parser;
@@ -36,15 +36,15 @@ use super::tool_kind::ToolKind;
 
 /// The text that a tool runs.
 #[derive(Debug)]
-pub(super) enum Source {
+pub(super) enum SourceText {
     Shell(String),
     /// Python, JavaScript or a similar language.
     Code(String),
 }
 
-/// A command that may write. Only [`Source::as_one_read`] uses this type for a read.
+/// A command that may write. Only [`SourceText::as_one_read`] uses this type for a read.
 #[derive(Debug)]
-pub(super) struct Write {
+pub(super) struct CommandWrite {
     /// The program or script.
     pub program: String,
     /// The program with its subcommand, or with the method and URL of its request.
@@ -52,12 +52,12 @@ pub(super) struct Write {
     pub tool_kind: ToolKind,
     pub access: Access,
     /// The arguments by which a retry is recognised. They omit the idempotency key and options such as `--timeout`.
-    pub identity: Value,
+    pub compared_arguments: Value,
     /// The idempotency key, if it has a usual name such as `Idempotency-Key`.
     pub key: Option<String>,
     /// The header or option that held the key.
     pub key_name: Option<String>,
-    /// The headers that are named like credentials, in lower case. They are not part of `identity`, but are kept
+    /// The headers that are named like credentials, in lower case. They are not part of `compared_arguments`, but are kept
     /// because one of them may hold the idempotency key.
     pub credential_headers: BTreeMap<String, String>,
     /// The place of the write in its command line, which decides whether an error of the line belongs to this write.
@@ -77,7 +77,7 @@ pub(super) enum ProgramKind {
     Script,
 }
 
-impl Source {
+impl SourceText {
     /// The source in a tool's argument: a string, or a program and its arguments.
     pub(super) fn shell(command: &Value) -> Option<Self> {
         match command {
@@ -102,9 +102,9 @@ impl Source {
 
     /// Describes a source without a recognised write, such as `cargo test`, as one command that reads. It still needs
     /// an identity, because `--write-tool` may declare it a write.
-    pub(super) fn as_one_read(&self) -> Write {
+    pub(super) fn as_one_read(&self) -> CommandWrite {
         let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
-        let Identity { fields, key, key_name, credential_headers } = Identity::of_arguments(&words);
+        let ComparedArguments { fields, key, key_name, credential_headers } = ComparedArguments::of_arguments(&words);
 
         // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
         let mut parser = Parser::with_budget_for(self.text());
@@ -115,12 +115,12 @@ impl Source {
             .map(|command| programs::base_name(&command.words[0]))
             .filter(|name| looks_like_program_name(name));
 
-        Write {
+        CommandWrite {
             program: program.unwrap_or("command").to_owned(),
             operation: String::new(),
             tool_kind: ToolKind::Command,
             access: Access::Read,
-            identity: fields.into(),
+            compared_arguments: fields.into(),
             key,
             key_name,
             credential_headers,
@@ -135,5 +135,5 @@ fn looks_like_program_name(word: &str) -> bool {
 
 /// The programs that write in a shell line.
 pub(crate) fn programs_that_write(line: &str) -> Vec<String> {
-    Source::Shell(line.to_owned()).find_writes().writes.into_iter().map(|write| write.program).collect()
+    SourceText::Shell(line.to_owned()).find_writes().writes.into_iter().map(|write| write.program).collect()
 }

@@ -21,7 +21,7 @@ mod tasks;
 mod tree;
 
 use self::calls::CallNode;
-pub(super) use self::orphans::Orphan;
+pub(super) use self::orphans::OrphanSpan;
 use self::span::Span;
 use self::tree::SpanTree;
 use super::limit::{Limit, LimitHit};
@@ -38,7 +38,7 @@ pub(super) fn analyze(
     spans: Vec<Span>,
     options: &TrackedOptions,
     limit_hits: &mut Vec<LimitHit>,
-    orphans: &mut Vec<Orphan>,
+    orphans: &mut Vec<OrphanSpan>,
     emit: &mut dyn FnMut(Task),
 ) -> Vec<String> {
     let tree = SpanTree::new(spans);
@@ -51,7 +51,7 @@ pub(super) fn analyze(
     if !options.has_match_option() {
         warnings.extend(surroundings::warning_about_unsent_tasks(&tree, &calls.nodes));
     }
-    limit_hits.append(&mut calls.limits);
+    limit_hits.append(&mut calls.limit_hits);
     limit_hits.extend(limit_hits_that_matter(&tree, &calls.nodes));
     orphans.extend(orphans::find(&tree, &calls.nodes));
 
@@ -65,11 +65,11 @@ fn limit_hits_that_matter(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> 
     // A request need not be HTTP. A span can also record a shell command that an agent ran through a tool.
     let has_failed_command = requests
         .clone()
-        .any(|(node, request)| request.is_command && node.access.may_duplicate() && !node.call.succeeded());
+        .any(|(node, request)| request.is_shell_or_code && node.access.may_duplicate() && !node.call.succeeded());
 
     let mut reached = Vec::new();
     for (node, request) in requests {
-        for &limit in &request.limits {
+        for &limit in &request.limits_reached {
             let may_hide_duplicate = match limit {
                 // The limit is one write for each span. In `curl -X POST a && curl -X POST b`, the write to `b` is not
                 // examined. Such commands are common, so they are listed only if some command failed, and may therefore
@@ -80,7 +80,7 @@ fn limit_hits_that_matter(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> 
                 _ => true,
             };
             if may_hide_duplicate {
-                reached.push(tree.spans[node.span].reached_limit(limit));
+                reached.push(tree.spans[node.span].limit_hit_here(limit));
             }
         }
     }

@@ -9,21 +9,21 @@ use std::sync::Arc;
 
 use retryscope_core::trace::Report;
 
-pub(super) use self::call::{Call, Delivery, End, Key, Outcome, excerpt, is_success};
+pub(super) use self::call::{Call, CallOutcome, Delivery, LoggedKey, TimedOutcome, excerpt, is_success};
 use super::access::Access;
-use super::format::Format;
+use super::format::LogFormat;
 use super::tool_kind::ToolKind;
-use crate::evidence::history::Membership;
+use crate::evidence::history::TaskMembership;
 use crate::evidence::{self, Fingerprint, Source};
 
 #[derive(Clone, Debug)]
 pub(super) struct Task {
-    pub format: Format,
+    pub format: LogFormat,
     /// The index of the file that has the first call.
-    pub file: usize,
+    pub file_index: usize,
     /// The trace id, conversation id or task name.
-    pub trace_id: Option<Arc<str>>,
-    /// Tells apart the conversations of one session, such as an agent's and its subagent's. `None` unless `trace_id` is
+    pub trace_or_session_id: Option<Arc<str>>,
+    /// Tells apart the conversations of one session, such as an agent's and its subagent's. `None` unless `trace_or_session_id` is
     /// a session id.
     pub conversation: Option<Fingerprint>,
     /// `POST /charges`, or the name of a tool.
@@ -86,7 +86,7 @@ pub(super) struct Lookup {
     pub at: u64,
     pub operation: Arc<str>,
     /// Whether it names the idempotency key of a call.
-    pub by_key: bool,
+    pub is_by_key: bool,
     pub found: Found,
 }
 
@@ -104,11 +104,11 @@ pub enum Found {
 }
 
 impl Task {
-    pub(super) const fn new(format: Format, operation: Arc<str>, calls: Vec<Call>) -> Self {
+    pub(super) const fn new(format: LogFormat, operation: Arc<str>, calls: Vec<Call>) -> Self {
         Self {
             format,
-            file: 0,
-            trace_id: None,
+            file_index: 0,
+            trace_or_session_id: None,
             conversation: None,
             operation,
             access: Access::MayWrite,
@@ -133,7 +133,7 @@ impl Task {
         !self.is_tool || self.is_http
     }
 
-    pub(super) fn note(&mut self, note: impl Into<String>) {
+    pub(super) fn add_note(&mut self, note: impl Into<String>) {
         self.notes.push(note.into());
     }
 
@@ -145,8 +145,8 @@ impl Task {
         self.calls.iter_mut().flat_map(|call| &mut call.deliveries)
     }
 
-    pub(super) fn effects(&self) -> usize {
-        self.calls.iter().map(Call::effects).sum()
+    pub(super) fn effect_count(&self) -> usize {
+        self.calls.iter().map(Call::effect_count).sum()
     }
 
     pub(super) fn uncertain_effects_of_deliveries(&self) -> usize {
@@ -162,7 +162,7 @@ impl Task {
         let mut calls_with_possible_effect = self
             .calls
             .iter()
-            .filter(|call| call.effects() > 0 || call.client_view().outcome != evidence::Outcome::Rejected);
+            .filter(|call| call.effect_count() > 0 || call.client_view().outcome != evidence::Outcome::Rejected);
         let Some(key) = calls_with_possible_effect.next().and_then(|call| call.key.text()) else { return false };
         calls_with_possible_effect.all(|call| call.key.text() == Some(key))
     }
@@ -172,7 +172,7 @@ impl Task {
         self.calls.chunk_by(|_, next| next.is_transport_retry).collect()
     }
 
-    pub(super) fn reported(&self) -> Option<Report> {
+    pub(super) fn reported_status(&self) -> Option<Report> {
         self.report.map(|report| report.status)
     }
 
@@ -185,14 +185,14 @@ impl Task {
     }
 }
 
-/// Sorts calls into their tasks, and copies each call's [`Membership`] into it. `items` are in sending order. Each is a
+/// Sorts calls into their tasks, and copies each call's [`TaskMembership`] into it. `items` are in sending order. Each is a
 /// call with whatever its log format keeps beside it, such as its span.
 ///
 /// `memberships` has one entry for each item, which names the first item of its task. For example, the entries 0, 1, 0
 /// put the first and the third item in one task, and the second in another.
 pub(super) fn split_into_tasks<T>(
     items: Vec<T>,
-    memberships: &[Membership],
+    memberships: &[TaskMembership],
     call_of: impl Fn(&mut T) -> &mut Call,
 ) -> Vec<Vec<T>> {
     let mut tasks: Vec<Vec<T>> = Vec::new();

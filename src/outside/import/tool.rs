@@ -24,7 +24,7 @@ use serde_json::{Map, Value};
 use self::classify::classify_tool;
 use self::gateway::gateway_action;
 use self::input::has_unparsed_json;
-pub(super) use self::input::named_arguments;
+pub(super) use self::input::parse_named_arguments;
 pub(super) use self::key::Payload;
 use self::key::take_key;
 pub(super) use self::result::response_with_object_id;
@@ -32,8 +32,8 @@ use super::access::{self, Access};
 use super::failure::command::PlaceInCommand;
 use super::limit::Limit;
 use super::options::TrackedOptions;
-use super::shell::{self, Source, WriteList};
-use super::task::Key;
+use super::shell::{self, SourceText, WriteList};
+use super::task::LoggedKey;
 use super::tool_kind::ToolKind;
 use crate::evidence::arguments::Arguments;
 use crate::evidence::json_size;
@@ -60,33 +60,33 @@ pub(super) struct ToolUses {
     /// One use for each write in a command line, or else a single one.
     pub uses: Vec<ToolUse>,
     /// The parsing limits that the call reached. It may have further writes beyond them.
-    pub limits: BTreeSet<Limit>,
+    pub limits_reached: BTreeSet<Limit>,
 }
 
 impl ToolUses {
     pub(super) fn of_call(tool: &str, input: Map<String, Value>, options: &TrackedOptions) -> Self {
         let base_name = access::base_name(tool);
-        let source = runner::source(base_name, &input);
+        let source = runner::source_text(base_name, &input);
         let action = if source.is_none() { gateway_action(base_name, &input) } else { None };
 
         // `--write-tool` and `--read-tool` override every guess below. Their patterns may match any of these texts.
-        let match_candidates = [Some(tool), Some(base_name), source.as_ref().map(Source::text), action.as_deref()];
+        let match_candidates = [Some(tool), Some(base_name), source.as_ref().map(SourceText::text), action.as_deref()];
         let match_candidates: Vec<&str> = match_candidates.into_iter().flatten().collect();
         let declared = options.declared_access(&match_candidates);
         let is_declared_read = declared == Some(Access::Read);
 
         // Arguments that were too large to parse may hide a write, unless the user says that the tool only reads.
-        let mut limits = BTreeSet::new();
+        let mut limits_reached = BTreeSet::new();
         if !is_declared_read && has_unparsed_json(&input) {
-            limits.insert(Limit::ArgumentSize);
+            limits_reached.insert(Limit::ArgumentSize);
         }
 
         let mut uses = match (&source, &action) {
             (Some(source), _) => {
                 let found = if is_declared_read { WriteList::default() } else { source.find_writes() };
-                limits.extend(found.limits_reached);
+                limits_reached.extend(found.limits_reached);
                 // Every call has at least one use, so a source without a known write, such as `cargo test`, becomes a
-                // single read. That read is stored as a `shell::Write` whose `access` is `Read`.
+                // single read. That read is stored as a `shell::CommandWrite` whose `access` is `Read`.
                 let commands = if found.writes.is_empty() { vec![source.as_one_read()] } else { found.writes };
                 commands.into_iter().map(|command| ToolUse::in_source(tool, command, &input, options)).collect()
             }
@@ -100,32 +100,38 @@ impl ToolUses {
                 tool_use.is_declared_read_or_write = true;
             }
         }
-        Self { uses, limits }
+        Self { uses, limits_reached }
     }
 }
 
 impl ToolUse {
     /// Whether the tool runs a shell command or code.
-    pub(super) const fn is_command(&self) -> bool {
+    pub(super) const fn is_shell_or_code(&self) -> bool {
         self.place_in_command.is_some()
     }
 
-    fn in_source(tool: &str, mut command: shell::Write, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
+    fn in_source(
+        tool: &str,
+        mut command: shell::CommandWrite,
+        input: &Map<String, Value>,
+        options: &TrackedOptions,
+    ) -> Self {
         let key = match take_key(&mut command, options) {
             // Each expansion of `$(uuidgen)` differs, and the value of `$KEY` is not in the log.
-            Some(key) if key.contains(['$', '`']) => Key::Unknown,
-            Some(key) => Key::new(&key),
-            None => Key::Absent,
+            Some(key) if key.contains(['$', '`']) => LoggedKey::Unknown,
+            Some(key) => LoggedKey::new(&key),
+            None => LoggedKey::Absent,
         };
 
-        // The user is shown the tool's whole input, but calls are compared only by `command.identity`. For
+        // The user is shown the tool's whole input, but calls are compared only by `command.compared_arguments`. For
         // `curl --max-time 5 -d ref=r7 URL`, that is the URL and the body, so a retry that waits longer still matches.
-        let arguments = Arguments::from_payload(input.clone()).identified_by(&command.operation, &command.identity);
+        let arguments = Arguments::from_payload(input.clone())
+            .with_compared_payload(&command.operation, &command.compared_arguments);
         Self {
             tool_name: format!("{tool}: {}", command.program),
             kind: command.tool_kind,
             access: command.access,
-            payload: Payload { key, arguments: Some(Arc::new(arguments)), task_field_value: None },
+            payload: Payload { key, arguments: Some(Arc::new(arguments)), task_field_hash: None },
             place_in_command: Some(command.place_in_command),
             is_declared_read_or_write: false,
         }
@@ -169,7 +175,7 @@ fn parse_json_strings(input: &mut Map<String, Value>) {
         return;
     }
     for value in input.values_mut() {
-        if let Some(parsed) = value.as_str().and_then(json_size::parse::<Map<_, _>>) {
+        if let Some(parsed) = value.as_str().and_then(json_size::parse_within_limits::<Map<_, _>>) {
             *value = parsed.into();
         }
     }

@@ -33,15 +33,15 @@ use std::collections::{HashMap, HashSet};
 use serde_json::{Map, Value};
 
 use self::conversation::Conversation;
+pub(super) use self::copies::CallOwners;
 use self::copies::ConversationId;
-pub(super) use self::copies::Owners;
-use self::entry::{Entry, LoggedAs, ParsedRecord, RANDOM_ID_BYTES_MIN, Stamp, ToolCall, ToolResult};
-pub(super) use self::orphans::CallIndex;
+use self::entry::{Entry, EntryOrigin, LoggedAs, ParsedRecord, RANDOM_ID_BYTES_MIN, ToolCall, ToolResult};
+pub(super) use self::orphans::OrphanCallCounts;
 use self::runs::TracedSteps;
 pub(super) use self::sessions::join_retries;
 use self::unread::UnreadCalls;
 use super::input::time;
-use super::input::walk::Place;
+use super::input::walk::RecordLocation;
 use super::limit::LimitHit;
 use super::memory::MemoryUsage;
 use super::options::TrackedOptions;
@@ -75,7 +75,7 @@ impl Transcripts {
     pub(super) fn add_message(
         &mut self,
         record: Map<String, Value>,
-        place: Place<'_>,
+        place: RecordLocation<'_>,
         options: &TrackedOptions,
     ) -> MemoryUsage {
         let record = messages::unwrap_subagent_line(Value::Object(record));
@@ -88,7 +88,7 @@ impl Transcripts {
 
         let Some(parsed) = parsed else { return MemoryUsage::default() };
         self.understood_any_record = true;
-        if let Some(session) = codex::session(&record).or_else(|| copilot::session(&record)) {
+        if let Some(session) = codex::session_id(&record).or_else(|| copilot::session_id(&record)) {
             self.declared_session_id = Some(session.to_owned());
         }
 
@@ -117,7 +117,7 @@ impl Transcripts {
     /// Takes the session id of a container that has just ended, such as `{"messages": [...], "session_id": "s1"}`.
     /// If the latest conversation came from that container, the id becomes its name.
     pub(super) fn name_conversation(&mut self, container: usize, session: &str) {
-        if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container == container) {
+        if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container_id == container) {
             conversation.session_name = session.into();
         }
     }
@@ -128,8 +128,8 @@ impl Transcripts {
     /// too deeply nested to read in full, the limit that it reached is appended to `limit_hits`.
     pub(super) fn analyze(
         self,
-        file: usize,
-        owners: &Owners,
+        file_index: usize,
+        owners: &CallOwners,
         options: &TrackedOptions,
         limit_hits: &mut Vec<LimitHit>,
         emit: &mut dyn FnMut(Task),
@@ -145,8 +145,12 @@ impl Transcripts {
         for (position, conversation) in conversations.into_iter().enumerate() {
             // With `--trace ID`, the user can restrict the import to one session.
             if options.selects_trace(&conversation.session_name) {
-                limit_hits.extend(conversation.limits.iter().map(|&(limit, line)| LimitHit { limit, file, line }));
-                tool_calls += conversation.analyze(ConversationId { file, position }, owners, emit);
+                limit_hits.extend(conversation.limits_reached.iter().map(|&(limit, line)| LimitHit {
+                    limit,
+                    file_index,
+                    line,
+                }));
+                tool_calls += conversation.analyze(ConversationId { file_index, position }, owners, emit);
             }
         }
         tool_calls
@@ -173,7 +177,7 @@ impl Transcripts {
         &mut self,
         parsed: ParsedRecord,
         record: &Value,
-        place: Place<'_>,
+        place: RecordLocation<'_>,
         options: &TrackedOptions,
     ) -> MemoryUsage {
         /// The memory that one line takes in `seen_lines` and `conversation_by_line`.
@@ -188,12 +192,12 @@ impl Transcripts {
         let position = self.find_or_add_conversation(record, place);
         let conversation = &mut self.conversations[position];
         // An empty conversation already takes memory. If this record created the conversation, that memory counts too.
-        let before = if position >= known_conversations { MemoryUsage::default() } else { conversation.memory };
+        let before = if position >= known_conversations { MemoryUsage::default() } else { conversation.memory_usage };
         for entry in parsed.entries {
             conversation.add(entry, stamp, parsed.format, options);
         }
 
-        let mut added = conversation.memory.since(before);
+        let mut added = conversation.memory_usage.since(before);
         if let Some(uuid) = record["uuid"].as_str() {
             self.conversation_by_line.insert(Fingerprint::of(uuid), position);
             added.text_bytes += LINE_INDEX_BYTES;
@@ -202,12 +206,12 @@ impl Transcripts {
     }
 
     /// Returns the index of the record's conversation.
-    fn find_or_add_conversation(&mut self, record: &Value, place: Place<'_>) -> usize {
+    fn find_or_add_conversation(&mut self, record: &Value, place: RecordLocation<'_>) -> usize {
         let session = self.session_id(record);
         // A *sidechain* is Claude Code's name for a subagent's messages.
         let is_sidechain = record["isSidechain"] == true;
         let key = Fingerprint::of((
-            place.container,
+            place.container_id,
             session,
             &record["agentId"],
             &record["parent_tool_use_id"],
@@ -224,7 +228,7 @@ impl Transcripts {
         let position = if let Some(position) = resumed {
             position
         } else {
-            let conversation = Conversation::new(session.unwrap_or(place.container_path), place.container);
+            let conversation = Conversation::new(session.unwrap_or(place.container_path), place.container_id);
             self.conversations.push(conversation);
             self.conversations.len() - 1
         };
@@ -233,14 +237,14 @@ impl Transcripts {
     }
 
     /// Where and when a record was logged.
-    fn stamp(&self, record: &Value, line: usize) -> Stamp {
-        let time = time::any_timestamp(&record["timestamp"]);
-        Stamp {
+    fn stamp(&self, record: &Value, line: usize) -> EntryOrigin {
+        let time_ns = time::parse_any_timestamp(&record["timestamp"]);
+        EntryOrigin {
             line,
-            time,
+            time_ns,
             // This id helps to recognise a copy of a call, even in another file. It includes the time, because
             // unrelated lines can share a `uuid`.
-            line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time))),
+            line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time_ns))),
             has_session_id: self.session_id(record).is_some(),
             follows_summary: self.follows_summary,
         }

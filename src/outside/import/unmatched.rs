@@ -32,7 +32,7 @@ impl MatchedValues {
 
     /// Whether any of an option's patterns matches. Each pattern that does is remembered. `option` is a variant such as
     /// `OptionValue::Match`.
-    pub(super) fn note_matches<P>(
+    pub(super) fn matches_any_and_record<P>(
         &self,
         option: fn(usize) -> OptionValue,
         patterns: &[P],

@@ -18,7 +18,7 @@ pub struct CommandOptions {
     /// The body of injected errors (`--error-body`).
     pub error_body: Option<String>,
     /// Whether the user gave `--match`. `None` if the lab is used as a library, which has no command line.
-    pub has_match: Option<bool>,
+    pub has_match_option: Option<bool>,
     pub contract: ContractChoice,
 }
 
@@ -39,8 +39,8 @@ impl CommandOptions {
     pub fn apply_to(self, options: &mut Options) {
         options.at_most_once = self.at_most_once;
         options.error_body = self.error_body;
-        options.has_default_match = self.has_match == Some(false);
-        options.has_explicit_match = self.has_match == Some(true);
+        options.has_default_match = self.has_match_option == Some(false);
+        options.has_explicit_match = self.has_match_option == Some(true);
         options.has_default_contract = self.contract == ContractChoice::Omitted;
         options.has_explicit_keyed_contract = self.contract == ContractChoice::Keyed;
     }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::evidence::reader::{self, Call, Input, Kind};
+use crate::evidence::reader::{self, CallInfo, RawResponse, ResponseKind};
 use crate::http::sse;
 
 /// Reads `text` as an HTTP body, an RPC result and a log entry, none of them flagged as an error.
@@ -10,10 +10,10 @@ pub fn read_response(text: &str) {
     let body = body_of(text);
     let tool_result = tool_result(text, false);
     let inputs = [
-        Input::Http { status: 200, body: Some(&body) },
-        Input::Rpc(&body),
-        Input::Rpc(&tool_result),
-        Input::Logged { text, is_error: false },
+        RawResponse::Http { status: 200, body: Some(&body) },
+        RawResponse::Rpc(&body),
+        RawResponse::Rpc(&tool_result),
+        RawResponse::Logged { text, is_error: false },
     ];
     for input in inputs {
         std::hint::black_box(kind_of(input, &body));
@@ -24,8 +24,9 @@ pub fn read_response(text: &str) {
 pub fn reads_flagged_error_as_success(text: &str) -> bool {
     let body = body_of(text);
     let tool_result = tool_result(text, true);
-    let inputs = [Input::Rpc(&tool_result), Input::Logged { text, is_error: true }, Input::ClientError(text)];
-    inputs.into_iter().any(|input| kind_of(input, &body) == Kind::Success)
+    let inputs =
+        [RawResponse::Rpc(&tool_result), RawResponse::Logged { text, is_error: true }, RawResponse::ClientError(text)];
+    inputs.into_iter().any(|input| kind_of(input, &body) == ResponseKind::Success)
 }
 
 fn body_of(text: &str) -> Value {
@@ -36,11 +37,11 @@ fn tool_result(text: &str, is_error: bool) -> Value {
     json!({"id": 1, "result": {"isError": is_error, "content": [{"type": "text", "text": text}]}})
 }
 
-fn kind_of(input: Input<'_>, body: &Value) -> Kind {
+fn kind_of(input: RawResponse<'_>, body: &Value) -> ResponseKind {
     // Some rules compare the response with the call's own arguments, so give the call a title that sounds like an
     // error.
     let arguments = json!({"title": "Login timed out", "body": body});
-    reader::read(input, Call { tool: Some("create_issue"), arguments: Some(&arguments) }).kind
+    reader::classify(input, CallInfo { tool: Some("create_issue"), arguments: Some(&arguments) }).kind
 }
 
 /// The programs of a shell command that have side effects.

@@ -99,7 +99,7 @@ impl ControlError {
 
 /// Whether a path belongs to the control API. `/retryscope/report` does not: the client under test reports its
 /// own status there.
-pub(super) fn handles(path: &str) -> bool {
+pub(super) fn is_control_path(path: &str) -> bool {
     path.strip_prefix(PREFIX).is_some_and(|route| route != "report")
 }
 

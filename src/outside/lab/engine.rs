@@ -56,8 +56,8 @@ use retryscope_core::trace::record::LINES_MAX;
 use retryscope_core::trace::{ChargeId, Report, Response, Trace};
 use tokio::sync::{Notify, oneshot};
 
-pub(super) use self::at_most_once::Violation;
-pub(super) use self::attempts::Attempt;
+pub(super) use self::at_most_once::AtMostOnceViolation;
+pub(super) use self::attempts::AttemptHandle;
 pub(super) use self::baseline::Baseline;
 use self::call::Call;
 pub use self::deprecated::aliases::*;
@@ -66,12 +66,12 @@ pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET, is_mock};
 pub(super) use self::puts::UrlWrite;
 pub(super) use self::repeats::RepeatedEffect;
 pub(super) use self::retry::{DefectKind, RetryDefect, RetryDifference};
-pub(super) use self::shortfall::Shortfall;
-use self::state::State;
+pub(super) use self::shortfall::TestShortfall;
+use self::state::EngineState;
 use self::suite::Suite;
 pub(crate) use self::upstream::IN_FLIGHT_TIMEOUT;
 pub use self::upstream::{CountRequest, Dispatch};
-use super::config::faults::substitute;
+use super::config::faults::lost_response_substitute;
 use super::config::options::Options;
 use super::config::scale;
 pub use super::config::setup::{LossMode, Setup};
@@ -185,9 +185,9 @@ impl std::fmt::Debug for Engine {
 
 struct Shared {
     options: Options,
-    state: Mutex<State>,
+    state: Mutex<EngineState>,
     suite: Mutex<Suite>,
-    /// Wakes `run_clock` early, if an event is due before `State::clock_wakes_at`.
+    /// Wakes `run_clock` early, if an event is due before `EngineState::clock_wakes_at`.
     rescheduled: Notify,
 }
 
@@ -199,7 +199,7 @@ impl Engine {
 
     pub fn with_options(setup: Setup, options: Options) -> Self {
         Self(Arc::new(Shared {
-            state: Mutex::new(State::new(setup, &options)),
+            state: Mutex::new(EngineState::new(setup, &options)),
             options,
             suite: Mutex::default(),
             rescheduled: Notify::new(),
@@ -214,20 +214,20 @@ impl Engine {
         Arc::clone(&self.lock().setup)
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
+    fn lock(&self) -> MutexGuard<'_, EngineState> {
         self.0.state.lock()
     }
 
     /// Advances the clock, applies a change, and delivers whatever has become due.
-    fn update<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+    fn update<T>(&self, change: impl FnOnce(&mut EngineState) -> T) -> T {
         let mut state = self.lock();
         let now = state.now();
-        state.live.advance(now);
+        state.simulator.advance(now);
         let result = change(&mut state);
         state.deliver_outgoing();
 
         // If the change has scheduled an event before `run_clock` would wake, wake it now.
-        if let Some(next_event) = state.live.next_wake()
+        if let Some(next_event) = state.simulator.next_wake()
             && state.clock_wakes_at.is_none_or(|wakes_at| next_event < wakes_at)
         {
             self.0.rescheduled.notify_one();
@@ -236,8 +236,8 @@ impl Engine {
     }
 
     /// Like `update`, but does nothing if `run` is no longer the current run.
-    fn update_run<T>(&self, run: u32, change: impl FnOnce(&mut State) -> T) -> Option<T> {
-        self.update(|state| (state.run == run).then(|| change(state)))
+    fn update_run<T>(&self, run: u32, change: impl FnOnce(&mut EngineState) -> T) -> Option<T> {
+        self.update(|state| (state.run_number == run).then(|| change(state)))
     }
 
     /// Submits a call and waits for the response. Dropping the future records a client disconnect.
@@ -245,7 +245,8 @@ impl Engine {
         let (respond, response) = oneshot::channel();
         let Ticket { run, call: call_number } =
             self.update(|state| state.add_call(call, hooks, respond)).map_err(CallError::Full)?;
-        let _guard = DisconnectGuard { engine: self, run, on_drop: |state: &mut State| state.disconnect(call_number) };
+        let _guard =
+            DisconnectGuard { engine: self, run, on_drop: |state: &mut EngineState| state.disconnect(call_number) };
         match response.await {
             Ok(result) => result.map(|(response, charge)| CallEnd::Responded { response, charge }),
             Err(_sender_dropped) => Ok(CallEnd::ResetConnection),
@@ -263,13 +264,13 @@ impl Engine {
         let (respond, response) = oneshot::channel();
         let (run, lookup) = self.update(|state| {
             state.start_clock();
-            let lookup = state.live.look(AgentId::default(), &query)?;
-            state.current.lookup_responders.insert(lookup, respond);
-            Ok((state.run, lookup))
+            let lookup = state.simulator.look(AgentId::default(), &query)?;
+            state.current_run.lookup_responders.insert(lookup, respond);
+            Ok((state.run_number, lookup))
         })?;
-        let on_drop = |state: &mut State| {
-            state.current.lookup_responders.remove(&lookup);
-            state.live.hang_up_lookup(lookup);
+        let on_drop = |state: &mut EngineState| {
+            state.current_run.lookup_responders.remove(&lookup);
+            state.simulator.hang_up_lookup(lookup);
         };
         let _guard = DisconnectGuard { engine: self, run, on_drop };
         Ok(response.await.ok())
@@ -277,7 +278,7 @@ impl Engine {
 
     /// Resends a call's lost response, if there is one, to a client that has resumed.
     pub fn resend_response(&self, Ticket { run, call }: Ticket) {
-        self.update_run(run, |state| state.live.resend_response(call));
+        self.update_run(run, |state| state.simulator.resend_response(call));
     }
 
     /// Records that the client gave up on a call. The call may still take effect.
@@ -286,24 +287,24 @@ impl Engine {
             // If the client gave up before any response could have arrived, the lab warns about its short timeout.
             state.record_if_abandoned_before_response_was_due(call);
             state.end_call_without_success(call);
-            state.live.cancel(call);
+            state.simulator.cancel(call);
         });
     }
 
     /// A charge of the mock payment API, as its client sees it. The trace has the same charge with secrets masked.
     pub(crate) fn find_charge(&self, select: impl FnOnce(&Live) -> Option<ChargeId>) -> Option<Charge> {
         let state = self.lock();
-        state.charge(select(&state.live)?)
+        state.unmasked_charge(select(&state.simulator)?)
     }
 
     /// Refuses further confirmations of a Stripe `PaymentIntent`. Returns false if it is already charged.
     pub(crate) fn cancel_intent(&self, intent: &str) -> bool {
-        self.update(|state| state.live.cancel_intent(intent))
+        self.update(|state| state.simulator.cancel_intent(intent))
     }
 
     /// Whether the run is ending or has ended.
     pub(crate) fn is_closing(&self) -> bool {
-        self.lock().current.is_closed
+        self.lock().current_run.is_closed
     }
 
     /// Records the client's reported status.
@@ -311,9 +312,9 @@ impl Engine {
         self.update(|state| {
             // Record whether every request had reached the service before the client reported. If so, the client may
             // simply have waited until the fault's delay was over, and its retries were not tested.
-            let is_request_in_flight = state.live.last_request_due().is_some();
-            state.current.had_all_requests_arrived_at_report = !is_request_in_flight;
-            state.live.report(AgentId::default(), report);
+            let is_request_in_flight = state.simulator.last_request_due().is_some();
+            state.current_run.had_all_requests_arrived_at_report = !is_request_in_flight;
+            state.simulator.report(AgentId::default(), report);
         });
     }
 
@@ -322,19 +323,19 @@ impl Engine {
         let mut state = self.lock();
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
         // Normally the lab steers the fault past requests such as a login. Here the user has chosen the call.
-        state.current.aim.is_manual = true;
+        state.current_run.fault_aim.is_manual = true;
         // A fault such as `gateway-502` loses the response, and sends the client a substitute: here, a 502.
-        state.armed_substitute = substitute(&fault);
-        state.live.arm(fault);
+        state.armed_substitute = lost_response_substitute(&fault);
+        state.simulator.arm(fault);
     }
 
     /// Withdraws the fault from `arm`. `armed_substitute` can stay, because it is only read while a fault is armed.
     pub(super) fn disarm(&self) {
-        self.lock().live.disarm();
+        self.lock().simulator.disarm();
     }
 
     /// The state of the control API, through which a test suite drives the lab. It is kept from run to run.
-    pub(super) fn suite(&self) -> MutexGuard<'_, Suite> {
+    pub(super) fn lock_suite(&self) -> MutexGuard<'_, Suite> {
         self.0.suite.lock()
     }
 
@@ -360,12 +361,12 @@ impl Engine {
     /// would then test nothing. So if an earlier run had a write, the lab checks this run for missing writes.
     pub(super) fn expect_earlier_writes_again(&self) {
         let mut state = self.lock();
-        state.current.expects_earlier_writes_again = state.has_write_in_earlier_run;
+        state.current_run.expects_earlier_writes_again = state.has_write_in_earlier_run;
     }
 
     /// The number of the current run, which each reset increments.
     pub(crate) fn run_number(&self) -> u32 {
-        self.lock().run
+        self.lock().run_number
     }
 
     /// The number of the current run. This is the released name of `run_number`.
@@ -381,7 +382,7 @@ impl Engine {
     /// Like [`Engine::inspect`], with the run's number.
     pub fn inspect_run<T>(&self, read: impl FnOnce(u32, &Live, Time) -> T) -> T {
         let state = self.lock();
-        read(state.run, &state.live, state.now())
+        read(state.run_number, &state.simulator, state.now())
     }
 
     /// Brings a copy of the trace and its run number up to date, and returns the current time.
@@ -401,7 +402,7 @@ impl Engine {
 
     /// The Unix time of the run's first request, in seconds.
     pub fn began_unix_s(&self) -> u64 {
-        self.lock().current.started_unix_s
+        self.lock().current_run.started_unix_s
     }
 
     /// Replaces the wall clock with a manual one set to `at`, and processes the events due by then.
@@ -414,9 +415,9 @@ impl Engine {
     pub async fn run_clock(&self) {
         loop {
             let wait = self.update(|state| {
-                state.clock_wakes_at = state.live.next_wake();
+                state.clock_wakes_at = state.simulator.next_wake();
                 // The clock truncates to milliseconds, so wake at the end of the one that is due.
-                state.clock_wakes_at.map(|at| Duration::from_millis(at.since(state.live.now()).as_ms() + 1))
+                state.clock_wakes_at.map(|at| Duration::from_millis(at.since(state.simulator.now()).as_ms() + 1))
             });
             let rescheduled = self.0.rescheduled.notified();
             match wait {
@@ -444,20 +445,20 @@ pub(super) fn sync_trace(trace: &mut Trace, run: &mut u32, source_run: u32, sour
 
 /// Reports a disconnect to the engine when it is dropped. The guard is also dropped after a normal response. That is
 /// harmless, because the engine ignores a disconnect from a call that has already ended.
-struct DisconnectGuard<'a, F: Fn(&mut State)> {
+struct DisconnectGuard<'a, F: Fn(&mut EngineState)> {
     engine: &'a Engine,
     run: u32,
     on_drop: F,
 }
 
-impl<F: Fn(&mut State)> Drop for DisconnectGuard<'_, F> {
+impl<F: Fn(&mut EngineState)> Drop for DisconnectGuard<'_, F> {
     fn drop(&mut self) {
         self.engine.update_run(self.run, &self.on_drop);
     }
 }
 
 /// Parses `ch_12`, but not the id of a payment intent.
-pub(crate) fn charge_id_excluding_payment_intents(text: &str) -> Option<ChargeId> {
+pub(crate) fn parse_charge_id_only(text: &str) -> Option<ChargeId> {
     if text.starts_with("ch_") { charge_id(text) } else { None }
 }
 

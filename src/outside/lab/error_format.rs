@@ -28,7 +28,7 @@ impl ErrorFormat {
 
     pub(crate) fn response(self, error: &ApiError) -> BufferedResponse {
         let mut response = match self {
-            Self::ProblemJson => problem(error),
+            Self::ProblemJson => problem_json_response(error),
             Self::Stripe => stripe::response(error, &serde_json::Map::new()),
         };
         add_error_headers(&mut response, error);
@@ -58,7 +58,7 @@ pub(super) fn with_guessed_type(body: String) -> BufferedResponse {
 }
 
 /// Formats an error as `application/problem+json`.
-fn problem(error: &ApiError) -> BufferedResponse {
+fn problem_json_response(error: &ApiError) -> BufferedResponse {
     let title = error.status.canonical_reason().unwrap_or("Error");
     let mut body = json!({ "title": title, "status": error.status.as_u16(), "detail": error.message });
     if let Some(param) = error.param {

@@ -15,11 +15,11 @@ use std::sync::Arc;
 use hyper::body::Incoming;
 use hyper::{Method, Request, Response};
 
-use self::any_path::AnyPath;
-use self::api::{Purpose, record_rejected_post};
+use self::any_path::AnyPathMock;
+use self::api::{RequestPurpose, record_rejected_post};
 pub(super) use self::json_api::REPORT_PATH;
 use self::mcp::server::McpServer;
-use self::stripe::Stripe;
+use self::stripe::StripeMock;
 use super::engine::Engine;
 use super::error_format::ErrorFormat;
 use crate::http::{self, ApiError, BODY_BYTES_MAX, BufferedResponse, Reply, into_reply, reset};
@@ -32,15 +32,15 @@ const PAYMENT_FORM: &str = include_str!("../assets/lab/pay.html");
 pub(super) struct Mock {
     engine: Engine,
     mcp: McpServer,
-    stripe: Arc<Stripe>,
+    stripe: Arc<StripeMock>,
     /// Set by `--any-path`. It accepts every request, in place of the JSON API, the Stripe API and the MCP server.
-    any_path: Option<AnyPath>,
+    any_path: Option<AnyPathMock>,
 }
 
 impl Mock {
     pub(super) fn new(engine: Engine) -> Self {
-        let stripe = Arc::new(Stripe::new(engine.clone()));
-        Self { mcp: McpServer::new(engine.clone()), stripe, any_path: AnyPath::new(&engine), engine }
+        let stripe = Arc::new(StripeMock::new(engine.clone()));
+        Self { mcp: McpServer::new(engine.clone()), stripe, any_path: AnyPathMock::new(&engine), engine }
     }
 
     /// An error resets the connection.
@@ -58,7 +58,7 @@ impl Mock {
             Err(error) => {
                 // The request is reported as rejected, so it must not be reported as an unfinished attempt too.
                 attempt.ignore();
-                record_rejected_post(&self.engine, &head.method, &error, Purpose::Charge);
+                record_rejected_post(&self.engine, &head.method, &error, RequestPurpose::Charge);
                 return Ok(into_reply(http::closing(unreadable_body_response(head.uri.path(), &error))));
             }
         };

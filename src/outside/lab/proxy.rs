@@ -28,9 +28,9 @@ use hyper::{Method, Request, StatusCode};
 use self::forward::{Forwarder, HeldRequest};
 use self::http::HttpProxy;
 use self::mcp::http::{McpProxy, ToolCounter};
-use self::meter::Meter;
+use self::meter::EffectMeter;
 use super::config::upstream::{Pattern, Upstream};
-use super::engine::{Attempt, Engine, IN_FLIGHT_TIMEOUT};
+use super::engine::{AttemptHandle, Engine, IN_FLIGHT_TIMEOUT};
 use super::error_format::ErrorFormat;
 use crate::count::Counter;
 use crate::http::buffer::RequestBuffer;
@@ -50,17 +50,17 @@ pub(crate) struct Proxy {
 impl Proxy {
     pub(crate) fn new(upstream: Upstream, engine: Engine) -> Result<Self, ClientError> {
         let options = engine.options();
-        let client = Client::new(&upstream.address, options.ca_cert.as_deref())?;
+        let upstream_client = Client::new(&upstream.address, options.ca_cert.as_deref())?;
 
         // There are three ways to count the upstream's effects. The first that the user has configured applies.
-        let query_counter = upstream.count.map(|query| Counter::http(client.clone(), query));
+        let query_counter = upstream.count.map(|query| Counter::http(upstream_client.clone(), query));
         let command_counter = options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
         let tool_counter = options.mcp.count_tool.clone().map(ToolCounter::new);
         let counter = query_counter.or(command_counter).or_else(|| tool_counter.clone().map(ToolCounter::into_counter));
 
         // The meter reads that counter around each write, to learn which request had an effect.
-        let meter = Meter::new(engine.clone(), counter, IN_FLIGHT_TIMEOUT);
-        let forwarder = Forwarder { client, engine };
+        let meter = EffectMeter::new(engine.clone(), counter, IN_FLIGHT_TIMEOUT);
+        let forwarder = Forwarder { upstream_client, engine };
         Ok(Self {
             match_patterns: upstream.struck,
             mcp: Arc::new(McpProxy::new(forwarder.clone(), Arc::clone(&meter), tool_counter)),
@@ -108,7 +108,7 @@ impl Proxy {
     }
 
     /// Buffers a request whose route matches, and passes it to the proxy for its protocol.
-    async fn buffer_and_route(&self, head: Parts, body: Incoming, attempt: &mut Attempt) -> io::Result<Reply> {
+    async fn buffer_and_route(&self, head: Parts, body: Incoming, attempt: &mut AttemptHandle) -> io::Result<Reply> {
         let format = ErrorFormat::for_path(head.uri.path());
         let request = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok((body, space)) => HeldRequest { head, body, _buffer_reservation: space },
@@ -120,7 +120,7 @@ impl Proxy {
 
         let decoded = encoding::decode(&request.head.headers, &request.body).unwrap_or_else(|| request.body.clone());
         let is_matched = self.patterns_for_route(&request.head).any(|pattern| pattern.matches_body(&decoded));
-        if let Some(message) = self.mcp.recognize(&request.head, &decoded) {
+        if let Some(message) = self.mcp.parse_if_mcp(&request.head, &decoded) {
             // The engine compares a retry with its first attempt only for plain HTTP.
             attempt.ignore();
             return mcp::http::handle(&self.mcp, request, message, is_matched).await;

@@ -27,7 +27,7 @@ use super::error_format::ErrorFormat;
 use super::mock::{Mock, REPORT_PATH};
 use super::proxy::Proxy;
 use super::proxy::tunnel::Tunnel;
-use crate::http::broken::{Breaker, is_early_close};
+use crate::http::broken::{ResponseBreaker, is_early_close};
 use crate::http::connection::Connection;
 pub use crate::http::listener::{DeferredEof, HEAD_TIMEOUT, accept, defer_eof, listen};
 use crate::http::{ApiError, Reply, closing, into_reply, reset};
@@ -183,7 +183,7 @@ impl Router {
     ) -> io::Result<Reply> {
         // While `route` runs, the `broken-response` fault can trip this breaker. A tripped breaker cuts the reply's
         // body short.
-        let breaker = Breaker::default();
+        let breaker = ResponseBreaker::default();
         let result = breaker.attach(self.route(request, peer)).await;
         socket.end_request();
         let mut reply = result?;
@@ -204,7 +204,7 @@ impl Router {
             let too_long = self.refuse_long_head();
             return Ok(into_reply(closing(ErrorFormat::for_path(path).response(&too_long))));
         }
-        if control::handles(path) {
+        if control::is_control_path(path) {
             return Ok(control::respond(request, peer, &self.engine).await);
         }
 

@@ -102,7 +102,7 @@ impl Session {
     fn start_client(&mut self) -> Result<(), StartError> {
         if self.runs_client() {
             // The client may be a test suite. Forget the tests of its previous run.
-            *self.engine.suite() = Suite::default();
+            *self.engine.lock_suite() = Suite::default();
             // A client may remember its write from an earlier run, and skip it this time. Have the engine report
             // such a skipped write.
             self.engine.expect_earlier_writes_again();

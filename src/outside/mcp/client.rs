@@ -92,7 +92,7 @@ impl Session {
     }
 
     /// Asks for one page of tools. [`next_cursor`] reads the cursor of the next.
-    pub(crate) fn list_tools(&self, id: Value, cursor: Option<&str>) -> Request {
+    pub(crate) fn list_tools_request(&self, id: Value, cursor: Option<&str>) -> Request {
         let mut params = Map::new();
         if let Some(cursor) = cursor {
             params.insert("cursor".to_owned(), cursor.into());
@@ -103,7 +103,7 @@ impl Session {
         self.build_request("tools/list", Some(id), &Value::from(params).to_string())
     }
 
-    pub(crate) fn call_tool(&self, id: Value, call: ToolCall<'_>) -> Request {
+    pub(crate) fn call_tool_request(&self, id: Value, call: ToolCall<'_>) -> Request {
         let ToolCall { name, arguments, mut meta, definitions } = call;
         meta.extend(self.meta.clone());
         let meta_member = if meta.is_empty() { String::new() } else { format!(r#","_meta":{}"#, Value::from(meta)) };
@@ -113,7 +113,7 @@ impl Session {
 
         // The stateless revision repeats parts of the call in HTTP headers, so that gateways can route it.
         if self.is_stateless() {
-            request.headers.insert("mcp-name", headers::encode(name));
+            request.headers.insert("mcp-name", headers::encode_value(name));
             if let Some(tool) = definitions.iter().find(|tool| tool["name"] == name) {
                 let arguments = serde_json::from_str(arguments).unwrap_or_default();
                 headers::add_parameters(&mut request.headers, &tool["inputSchema"], &arguments);
@@ -122,7 +122,7 @@ impl Session {
         request
     }
 
-    pub(crate) fn cancel(&self, id: &Value) -> Request {
+    pub(crate) fn cancel_notification(&self, id: &Value) -> Request {
         self.build_request("notifications/cancelled", None, &json!({ "requestId": id }).to_string())
     }
 
@@ -166,12 +166,12 @@ pub(crate) async fn initialize<C: Channel>(channel: &mut C, version: &str) -> Re
 /// The definitions of all tools; `None` if the server does not list them.
 pub(crate) async fn list_tools(channel: &mut impl Channel, session: &Session) -> Option<Vec<Value>> {
     let mut tools = Vec::new();
-    let mut request = session.list_tools(fresh_id(), None);
+    let mut request = session.list_tools_request(fresh_id(), None);
     for _ in 0..PAGES_MAX {
         let (page, _) = channel.request(request).await.ok()?;
         tools.extend_from_slice(page.json["result"]["tools"].as_array()?);
         let Some(cursor) = next_cursor(&page) else { return Some(tools) };
-        request = session.list_tools(fresh_id(), Some(cursor));
+        request = session.list_tools_request(fresh_id(), Some(cursor));
     }
     None
 }

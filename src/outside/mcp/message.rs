@@ -69,7 +69,7 @@ impl Message {
     }
 
     /// The tool's name, if this is a well-formed `tools/call` request.
-    pub(crate) fn tool(&self) -> Option<&str> {
+    pub(crate) fn called_tool_name(&self) -> Option<&str> {
         if self.is_request() && self.json["method"] == TOOL_CALL { self.json["params"]["name"].as_str() } else { None }
     }
 
@@ -81,7 +81,7 @@ impl Message {
 
     /// Whether the server may find a tool call that the proxy cannot intercept, as in a batch or in invalid JSON.
     pub(crate) fn hides_tool_call(&self) -> bool {
-        self.tool().is_none()
+        self.called_tool_name().is_none()
             && (self.is_unreadable_tool_call() || self.items().any(|item| item["method"] == TOOL_CALL))
     }
 
@@ -98,7 +98,7 @@ impl Message {
     }
 
     /// A tool result's structured content, or else its text, parsed if it is JSON.
-    pub(crate) fn output(&self) -> Value {
+    pub(crate) fn tool_return_value(&self) -> Value {
         let output = tool_output(&self.json["result"]);
         output.as_str().and_then(|text| payload::parse(text.as_bytes())).unwrap_or_else(|| output.clone())
     }

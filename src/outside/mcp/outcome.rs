@@ -5,22 +5,23 @@ use hyper::header::HeaderMap;
 use serde_json::json;
 
 use super::message::Message;
-use crate::evidence::reader::{self, Call, Input};
+use crate::evidence::reader::{self, CallInfo, RawResponse};
 use crate::evidence::{self, Outcome};
 use crate::http::client::header_pairs;
 
 impl Message {
     /// Classifies the response to a tool call, without knowing the call's tool or arguments.
-    pub(crate) fn evidence(&self) -> evidence::Response {
+    pub(crate) fn classify_tool_response(&self) -> evidence::Response {
         let result = &self.json["result"];
-        let outcome = match Outcome::of(reader::read(Input::Rpc(&self.json), Call::default())) {
-            Outcome::Success if result["_meta"]["idempotentReplayed"] == true => Outcome::Replay,
-            outcome => outcome,
-        };
-        let body = match reader::task_id(result) {
+        let outcome =
+            match Outcome::from_classification(reader::classify(RawResponse::Rpc(&self.json), CallInfo::default())) {
+                Outcome::Success if result["_meta"]["idempotentReplayed"] == true => Outcome::Replay,
+                outcome => outcome,
+            };
+        let body = match reader::background_task_id(result) {
             // The server has started a background task instead of returning the tool's output.
             Some(task_id) => json!({ "id": task_id }),
-            None => self.output(),
+            None => self.tool_return_value(),
         };
         evidence::Response::new(outcome).with_body(&body)
     }
@@ -41,7 +42,7 @@ pub(crate) fn classify_http_response(
             && let Some(message) = message
             && message.json["error"]["code"] == reader::INVALID_PARAMS
         {
-            by_http.outcome = message.evidence().outcome;
+            by_http.outcome = message.classify_tool_response().outcome;
         }
         return by_http;
     }
@@ -51,7 +52,7 @@ pub(crate) fn classify_http_response(
         let outcome = if status == StatusCode::ACCEPTED { Outcome::Accepted } else { Outcome::Ambiguous };
         return evidence::Response::new(outcome);
     };
-    let mut by_message = message.evidence();
+    let mut by_message = message.classify_tool_response();
     // An HTTP header may mark the success as a replay.
     if by_message.outcome == Outcome::Success && by_http.outcome == Outcome::Replay {
         by_message.outcome = Outcome::Replay;
@@ -88,7 +89,7 @@ mod tests {
         ] {
             let message = Message::parse(response.to_owned());
             assert!(message.is_response(), "{response}");
-            assert_eq!(message.evidence().outcome, outcome, "{response}");
+            assert_eq!(message.classify_tool_response().outcome, outcome, "{response}");
         }
     }
 }

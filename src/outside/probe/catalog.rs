@@ -7,17 +7,17 @@ use clap::ValueEnum;
 use strum::{Display, VariantArray};
 
 use super::Options;
-use super::history::{OPERATIONS, Percent, STEPS_PER_OPERATION_MAX};
+use super::history::{OPERATION_COUNT, Percent, STEPS_PER_OPERATION_MAX};
 
 /// Simultaneous copies in one round of the `concurrent` check.
-pub(super) const COPIES: usize = 8;
+pub(super) const COPIES_PER_ROUND: usize = 8;
 /// The rounds of `concurrent`. In half of them the copies wait for each other before sending their first byte, and in
 /// the others before their last.
-pub(super) const ROUNDS: usize = 10;
+pub(super) const CONCURRENT_ROUNDS: usize = 10;
 /// The rounds of `second-instance`, in which the copies are split between two instances of the service.
 pub(super) const SECOND_INSTANCE_ROUNDS: usize = 4;
 /// How often `replay` asks for the stored response.
-pub(super) const REPLAYS: usize = 3;
+pub(super) const REPLAY_RETRIES: usize = 3;
 
 /// An immediate retry may be told to wait by `Retry-After`. After this many waits, `disconnect` skips such retries.
 pub(super) const DISCONNECT_WAITS_MAX: usize = 2;
@@ -70,7 +70,7 @@ pub enum Check {
 }
 
 /// How many waits of each kind a check typically takes against a correct service, for the estimate of the time left.
-pub(super) struct Cost {
+pub(super) struct TimeCost {
     pub(super) round_trips: u32,
     pub(super) waits_for_count: u32,
 }
@@ -113,31 +113,35 @@ impl Check {
             Self::VolatileHeaders | Self::AfterError | Self::Retention | Self::Restart | Self::ReorderedJson => {
                 1 + LOCKED_RETRIES_MAX
             }
-            Self::Replay => 1 + REPLAYS * LOCKED_RETRIES_MAX,
+            Self::Replay => 1 + REPLAY_RETRIES * LOCKED_RETRIES_MAX,
             Self::Disconnect => DISCONNECTS * (1 + LOCKED_RETRIES_MAX),
-            Self::Concurrent => ROUNDS * (COPIES + LOCKED_RETRIES_MAX),
-            Self::SecondInstance => 2 + LOCKED_RETRIES_MAX + SECOND_INSTANCE_ROUNDS * (COPIES + LOCKED_RETRIES_MAX),
-            Self::History => OPERATIONS * (STEPS_PER_OPERATION_MAX + LOCKED_RETRIES_MAX),
+            Self::Concurrent => CONCURRENT_ROUNDS * (COPIES_PER_ROUND + LOCKED_RETRIES_MAX),
+            Self::SecondInstance => {
+                2 + LOCKED_RETRIES_MAX + SECOND_INSTANCE_ROUNDS * (COPIES_PER_ROUND + LOCKED_RETRIES_MAX)
+            }
+            Self::History => OPERATION_COUNT * (STEPS_PER_OPERATION_MAX + LOCKED_RETRIES_MAX),
         }
     }
 
-    pub(super) const fn typical_cost(self) -> Cost {
+    pub(super) const fn typical_cost(self) -> TimeCost {
         match self {
-            Self::Concurrent => Cost { round_trips: 10, waits_for_count: 12 },
-            Self::Disconnect => Cost { round_trips: 32, waits_for_count: 18 },
-            Self::History => Cost { round_trips: 9, waits_for_count: 2 },
-            Self::SecondInstance => Cost { round_trips: 6, waits_for_count: 6 },
-            Self::UserScope | Self::RouteScope => Cost { round_trips: 3, waits_for_count: 3 },
-            Self::NewKey | Self::ChangedBody | Self::AfterError => Cost { round_trips: 2, waits_for_count: 2 },
-            _ => Cost { round_trips: 1, waits_for_count: 1 },
+            Self::Concurrent => TimeCost { round_trips: 10, waits_for_count: 12 },
+            Self::Disconnect => TimeCost { round_trips: 32, waits_for_count: 18 },
+            Self::History => TimeCost { round_trips: 9, waits_for_count: 2 },
+            Self::SecondInstance => TimeCost { round_trips: 6, waits_for_count: 6 },
+            Self::UserScope | Self::RouteScope => TimeCost { round_trips: 3, waits_for_count: 3 },
+            Self::NewKey | Self::ChangedBody | Self::AfterError => TimeCost { round_trips: 2, waits_for_count: 2 },
+            _ => TimeCost { round_trips: 1, waits_for_count: 1 },
         }
     }
 
     /// The requests in words, for `--dry-run`.
     pub(super) fn describe_requests(self) -> String {
         let text = match self {
-            Self::Replay => &format!("a request, then {REPLAYS} retries"),
-            Self::Concurrent => &format!("{ROUNDS} rounds of {COPIES} simultaneous copies, each followed by a retry"),
+            Self::Replay => &format!("a request, then {REPLAY_RETRIES} retries"),
+            Self::Concurrent => &format!(
+                "{CONCURRENT_ROUNDS} rounds of {COPIES_PER_ROUND} simultaneous copies, each followed by a retry"
+            ),
             Self::Disconnect => &format!("{DISCONNECTS} abandoned requests, each with a retry"),
             Self::ChangedBody => "a request, then --other-data with the same key and with a new key",
             Self::NewKey => "one payload under two keys",
@@ -152,7 +156,7 @@ impl Check {
             Self::SecondInstance => {
                 &format!("a retry at --second-url, and {SECOND_INSTANCE_ROUNDS} rounds of copies to both")
             }
-            Self::History => &format!("{OPERATIONS} interleaved operations, then a retry of each"),
+            Self::History => &format!("{OPERATION_COUNT} interleaved operations, then a retry of each"),
         };
         text.to_owned()
     }

@@ -19,7 +19,7 @@ use serde_json::Value;
 
 use super::judge::{self, Finding, Status};
 use super::observations::Observations;
-use super::progress::Tracker;
+use super::progress::ProgressTracker;
 use super::runner::Runner;
 use super::target::Target;
 use super::template::Request;
@@ -36,7 +36,7 @@ const CONFIRMATIONS_MAX: usize = 2;
 const UNCONFIRMED: &str = "the count was off once, but not on another try, so it may include a late effect of an earlier \
                            request; pass --settle with the longest delay of an effect";
 
-pub(super) async fn run(target: &Target, progress: &Tracker<'_>) -> Result<Observations, Error> {
+pub(super) async fn run(target: &Target, progress: &ProgressTracker<'_>) -> Result<Observations, Error> {
     let mut transport = Transport::new(target.options.server.clone(), target.timeout());
     // Connect to the main URL, and to the second instance if there is one.
     for template in [&target.template].into_iter().chain(target.variants.get(&Check::SecondInstance)) {
@@ -80,7 +80,10 @@ async fn with_declared_key(target: &Target, transport: &mut Transport) -> Result
     let Some(tools) = transport.list_tools(&target.template.new_request()).await else { return Ok(None) };
     let Some(tool) = tools.iter().find(|tool| tool["name"] == name.as_str()) else {
         let names = tools.iter().filter_map(|tool| tool["name"].as_str()).collect::<Vec<_>>().join(", ");
-        return Err(Error::invalid("--tool", target.redactor.text(&format!("no such tool; the server has: {names}"))));
+        return Err(Error::invalid(
+            "--tool",
+            target.redactor.redact_text(&format!("no such tool; the server has: {names}")),
+        ));
     };
     let properties = tool.pointer("/inputSchema/properties").and_then(Value::as_object);
     match properties.and_then(|properties| properties.keys().find(|name| fields::is_key(name))) {
@@ -125,24 +128,24 @@ impl Runner<'_> {
 
         // If the count changes while nothing is being sent, the runner stops using the count.
         self.verify_count_stays_still().await;
-        if !self.is_counting() {
+        if !self.has_reliable_count() {
             // The count is unreliable, so a rerun could confirm nothing.
             return Ok(());
         }
 
         // `judge` decides a check's result from `observations.trials`, so that map must hold only one run of the check.
-        // The trials of its other runs are moved to `observations.auxiliary`.
+        // The trials of its other runs are moved to `observations.unjudged_trials`.
         let mut original_trials = self.observations.trials.remove(&check).unwrap_or_default();
         for _ in 0..CONFIRMATIONS_MAX {
-            if !self.can_afford(check.requests_max()) {
+            if !self.has_request_budget_for(check.requests_max()) {
                 break;
             }
             Box::pin(self.run_check(check)).await?;
             if judge::finding_of(check, &self.observations).status == Status::Fail {
-                self.observations.auxiliary.extend(original_trials);
+                self.observations.unjudged_trials.extend(original_trials);
                 return Ok(());
             }
-            self.observations.auxiliary.extend(self.observations.trials.remove(&check).unwrap_or_default());
+            self.observations.unjudged_trials.extend(self.observations.trials.remove(&check).unwrap_or_default());
         }
 
         // No rerun failed. Put the original trials back, with a problem that makes the result unknown.
@@ -172,14 +175,14 @@ impl Runner<'_> {
     /// Sends a trial's first request. If the request succeeds, waits for its effect.
     async fn send_first_request(&mut self, request: &Request) {
         self.send(Role::First, request).await;
-        if self.trial.first_request_succeeded() {
+        if self.current_trial.first_request_succeeded() {
             self.await_effect_or_distrust_count().await;
         }
     }
 
     /// Stores the trial and starts an empty one. It first waits for one effect, provided that a request has succeeded.
     async fn finish_single_operation_trial(&mut self, check: Check) {
-        let succeeded = self.trial.successes().next().is_some();
+        let succeeded = self.current_trial.successes().next().is_some();
         let expected_effects = u64::from(succeeded);
         self.finish_trial(check, expected_effects).await;
     }

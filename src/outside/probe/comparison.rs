@@ -9,7 +9,7 @@
 //! | `served_by` | a, b, c | a, d | *changed by a retry* |
 //! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
 //!
-//! [`Comparison::relation`] then compares two responses, mainly by their distinguishing fields.
+//! [`ResponseComparison::compare_results`] then compares two responses, mainly by their distinguishing fields.
 //!
 //! A second clue is a response's *object id*, which is the probe's guess at the id of the order. The guess is the
 //! outermost field with a name such as `id` or `order_id`, or else the `Location` header.
@@ -34,12 +34,12 @@ pub(super) const OPERATIONS_TO_LEARN_FROM: usize = 3;
 ///
 /// For example, `{"note": "order 7"}` has "order" at the path `/note#0`, and "7" at `/note#1`.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Fields(BTreeMap<String, Fingerprint>);
+pub(super) struct FieldFingerprints(BTreeMap<String, Fingerprint>);
 
 /// The path of `7` in `{"id": 7}`. The path of a nested `id`, such as `/order/id#0`, ends with it.
 const ID_PATH: &str = "/id#0";
 
-impl Fields {
+impl FieldFingerprints {
     pub(super) fn new(body: &Value, location: Option<&str>) -> Self {
         let mut fields = Self::default();
         if let Some(location) = location {
@@ -97,15 +97,15 @@ impl Fields {
 
 /// Whether two responses describe the same order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Relation {
-    Same,
+pub(super) enum ResultRelation {
+    ProbablySame,
     Different,
     Unclear,
 }
 
 /// The roles of the fields in one service's responses.
 #[derive(Debug, Default)]
-pub(super) struct Comparison {
+pub(super) struct ResponseComparison {
     /// The paths of the fields that change with each order, and stay the same on a retry.
     distinguishing: BTreeSet<String>,
     /// The paths of the fields that change on a retry.
@@ -116,7 +116,7 @@ pub(super) struct Comparison {
     object_id_is_per_response: bool,
 }
 
-impl Comparison {
+impl ResponseComparison {
     /// Learns from the successful responses to several `separate` orders, and to one `repeated` order.
     pub(super) fn learn(separate: &[&Reply], repeated: &[&Reply]) -> Self {
         let mut changed_by_retry = BTreeSet::new();
@@ -160,11 +160,11 @@ impl Comparison {
     }
 
     /// Whether two responses describe the same order.
-    pub(super) fn relation(&self, one: &Reply, other: &Reply) -> Relation {
+    pub(super) fn compare_results(&self, one: &Reply, other: &Reply) -> ResultRelation {
         // `{"id": 7}` and `{"id": 8}` are two orders. The exception is a service that nests the order, as in
         // `{"id": "msg_2", "order": {"id": 7}}`, because its top-level `id` may name only the message.
         if one.fields.differs_at(&other.fields, ID_PATH) && !self.has_nested_order_id() {
-            return Relation::Different;
+            return ResultRelation::Different;
         }
 
         // In the examples, the distinguishing fields are `order_number` and `invoice_number`.
@@ -172,16 +172,16 @@ impl Comparison {
         let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
         match (some_agree, some_differ) {
             // Both responses have order 7 and invoice 70.
-            (true, false) => Relation::Same,
+            (true, false) => ResultRelation::ProbablySame,
             // Order 7 with invoice 70, and order 8 with invoice 80. Only a shared object id outweighs that difference.
             (false, true) => match self.relation_by_object_id(one, other) {
-                Relation::Same => Relation::Same,
-                Relation::Different | Relation::Unclear => Relation::Different,
+                ResultRelation::ProbablySame => ResultRelation::ProbablySame,
+                ResultRelation::Different | ResultRelation::Unclear => ResultRelation::Different,
             },
             // Order 7 with invoice 70, and order 7 with invoice 80. The object id breaks the tie if it names the order.
             (true, true) => {
                 if self.object_id_is_per_response {
-                    Relation::Unclear
+                    ResultRelation::Unclear
                 } else {
                     self.relation_by_object_id(one, other)
                 }
@@ -195,16 +195,16 @@ impl Comparison {
         self.distinguishing.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH)
     }
 
-    fn relation_by_object_id(&self, one: &Reply, other: &Reply) -> Relation {
+    fn relation_by_object_id(&self, one: &Reply, other: &Reply) -> ResultRelation {
         // Equal ids show one order, provided that separate orders get different ids.
         if one.has_same_object_id(other) && self.has_unique_object_ids {
-            return Relation::Same;
+            return ResultRelation::ProbablySame;
         }
         // Different ids show two orders, unless even a retry of the same order gets a new id.
         if one.has_different_object_id(other) && !self.object_id_is_per_response {
-            return Relation::Different;
+            return ResultRelation::Different;
         }
-        Relation::Unclear
+        ResultRelation::Unclear
     }
 
     /// Whether two responses are equal, apart from the fields that a retry was seen to change.
@@ -212,7 +212,7 @@ impl Comparison {
         if one.has_same_content(other) {
             return true;
         }
-        self.relation(one, other) == Relation::Same
+        self.compare_results(one, other) == ResultRelation::ProbablySame
             && one.fields.has_same_paths(&other.fields)
             && one
                 .fields

@@ -17,7 +17,7 @@ use retryscope_core::model::draw::{self, Stream};
 /// Times are in percent of the service's response time, so that a plan fits any service.
 pub(super) type Percent = u32;
 
-pub(super) const OPERATIONS: usize = PATTERNS.len();
+pub(super) const OPERATION_COUNT: usize = PATTERNS.len();
 /// The longest pattern is `Copies`, with a first request, its copies and a retry.
 pub(super) const STEPS_PER_OPERATION_MAX: usize = COPIES as usize + 2;
 const COPIES: u32 = 8;
@@ -164,7 +164,7 @@ pub(super) fn operations(steps: &[Step]) -> Vec<usize> {
 }
 
 /// Shorter versions of a failing plan, the most promising first. `suspect` is an operation whose responses were wrong.
-pub(super) fn reductions(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<Step>> {
+pub(super) fn shorter_plans(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<Step>> {
     let mut operations = operations(steps);
     // Put the suspect first, so that it is the first to run alone and the last to be left out.
     operations.sort_by_key(|operation| Some(*operation) != suspect);
@@ -210,8 +210,8 @@ mod tests {
         for seed in 0..100 {
             let steps = plan(seed, Bodies::SomeChanged);
             assert_eq!(steps, plan(seed, Bodies::SomeChanged));
-            assert_eq!(operations(&steps).len(), OPERATIONS);
-            assert!(steps.len() <= OPERATIONS * STEPS_PER_OPERATION_MAX);
+            assert_eq!(operations(&steps).len(), OPERATION_COUNT);
+            assert!(steps.len() <= OPERATION_COUNT * STEPS_PER_OPERATION_MAX);
             assert!(steps.iter().any(|step| step.action == Action::SendOtherBody));
             assert!(plan(seed, Bodies::Unchanged).iter().all(|step| step.action != Action::SendOtherBody));
         }
@@ -225,7 +225,7 @@ mod tests {
             (0..steps.len()).any(|index| steps[index].action == Action::SendOtherBody && follows(index))
         };
         let mut steps = plan(1, Bodies::SomeChanged);
-        while let Some(shorter) = reductions(&steps, None).into_iter().find(|candidate| fails(candidate)) {
+        while let Some(shorter) = shorter_plans(&steps, None).into_iter().find(|candidate| fails(candidate)) {
             steps = shorter;
         }
         assert_eq!(steps.iter().map(|step| step.action).collect::<Vec<_>>(), [Action::Send, Action::SendOtherBody]);

@@ -26,10 +26,10 @@ pub(super) use advice::{Cause, Defect};
 pub(super) use diagnosis::{causes, has_general_cause, ignores_keys, needs_staggered_trial};
 
 use super::Check;
-use super::comparison::{Comparison, Relation};
-use super::observations::{Counting, Observations};
+use super::comparison::{ResponseComparison, ResultRelation};
+use super::observations::{CountReliability, Observations};
 use super::reply::Reply;
-use super::trial::{Ending, Role, Trial};
+use super::trial::{ExchangeResult, Role, Trial};
 
 const NEEDS_COUNT: &str =
     "the responses do not show how many effects there were; pass --count, --count-command or --count-tool";
@@ -112,17 +112,17 @@ pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
     }
     // A user who asked for a count would take a pass to mean that the count had confirmed it. So if the count is
     // unreliable, report that instead.
-    match observations.counting {
-        Counting::NeverRose => unknown(COUNT_NEVER_ROSE),
-        Counting::StoppedRising => unknown(SUCCESS_NOT_COUNTED),
-        Counting::Noisy => unknown(NOISY_COUNT),
-        Counting::Off | Counting::Reliable { .. } => worst,
+    match observations.count_reliability {
+        CountReliability::NeverRose => unknown(COUNT_NEVER_ROSE),
+        CountReliability::StoppedRising => unknown(SUCCESS_NOT_COUNTED),
+        CountReliability::Noisy => unknown(NOISY_COUNT),
+        CountReliability::Off | CountReliability::Reliable { .. } => worst,
     }
 }
 
 /// The most severe finding among a check's trials. A running check uses it to decide whether to send further trials.
 pub(super) fn worst_finding(check: Check, observations: &Observations) -> Finding {
-    judge_trials(check, observations, |trial| observations.effects(trial))
+    judge_trials(check, observations, |trial| observations.counted_effects(trial))
 }
 
 /// Whether the responses alone prove a defect.
@@ -134,8 +134,8 @@ pub(super) fn fails_without_count(check: Check, observations: &Observations) -> 
 ///
 /// Returns the key's position in the order of first use, starting at 0.
 pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -> Option<usize> {
-    let judge = Judge { observations, comparison: &observations.comparison(), trial, counted_effects: None };
-    let operations = trial.by_key();
+    let judge = Judge { observations, comparison: &observations.learn_comparison(), trial, counted_effects: None };
+    let operations = trial.split_by_key();
     let duplicated =
         operations.iter().position(|operation| judge.narrowed_to(operation).ensure_no_duplicate().is_err());
     if duplicated.is_some() {
@@ -151,7 +151,7 @@ pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -
 
 fn judge_trials(check: Check, observations: &Observations, effects_of: impl Fn(&Trial) -> Option<u64>) -> Finding {
     let trials = observations.trials_of(check);
-    let comparison = &observations.comparison();
+    let comparison = &observations.learn_comparison();
     let mut worst = Finding::new(Status::Skipped, "not run");
     for (index, trial) in trials.iter().enumerate().filter(|(_, trial)| trial.first().role != Role::Control) {
         let judge = Judge { observations, comparison, trial, counted_effects: effects_of(trial) };
@@ -169,7 +169,7 @@ fn judge_trials(check: Check, observations: &Observations, effects_of: impl Fn(&
 #[derive(Clone, Copy)]
 struct Judge<'a> {
     observations: &'a Observations,
-    comparison: &'a Comparison,
+    comparison: &'a ResponseComparison,
     trial: &'a Trial,
     /// The trial's number of effects. `None` without a reliable count.
     counted_effects: Option<u64>,
@@ -180,24 +180,24 @@ impl Judge<'_> {
         self.ensure_trial_was_carried_out()?;
         match check {
             Check::Replay => {
-                let (Ok(finding) | Err(finding)) = self.replay();
+                let (Ok(finding) | Err(finding)) = self.judge_replay();
                 Ok(self.explain_replay(finding))
             }
-            Check::Concurrent => self.concurrent(),
-            Check::Disconnect => self.disconnect(),
-            Check::ReorderedJson => self.reordered_json(),
-            Check::SecondInstance => self.second_instance(control),
-            Check::History => Ok(self.history()),
-            Check::VolatileHeaders => self.later_retry("with new tracing headers"),
-            Check::Retention => self.later_retry("after the wait"),
-            Check::Restart => self.later_retry("after the restart"),
-            Check::AfterError => self.after_error(),
-            Check::NewKey => self.new_key(),
-            Check::MissingKey if self.trial.has_role(Role::OtherBody) => self.two_missing_keys(control),
-            Check::MissingKey => Ok(self.missing_key()),
-            Check::ChangedBody => self.changed_body(control),
-            Check::UserScope => self.scope("user", "--other-user", control),
-            Check::RouteScope => self.scope("endpoint", "--other-url", control),
+            Check::Concurrent => self.judge_concurrent(),
+            Check::Disconnect => self.judge_disconnect(),
+            Check::ReorderedJson => self.judge_reordered_json(),
+            Check::SecondInstance => self.judge_second_instance(control),
+            Check::History => Ok(self.judge_history()),
+            Check::VolatileHeaders => self.judge_later_retry("with new tracing headers"),
+            Check::Retention => self.judge_later_retry("after the wait"),
+            Check::Restart => self.judge_later_retry("after the restart"),
+            Check::AfterError => self.judge_after_error(),
+            Check::NewKey => self.judge_new_key(),
+            Check::MissingKey if self.trial.has_role(Role::OtherBody) => self.judge_two_keyless_requests(control),
+            Check::MissingKey => Ok(self.judge_one_keyless_request()),
+            Check::ChangedBody => self.judge_changed_body(control),
+            Check::UserScope => self.judge_key_scope("user", "--other-user", control),
+            Check::RouteScope => self.judge_key_scope("endpoint", "--other-url", control),
         }
     }
 
@@ -205,11 +205,11 @@ impl Judge<'_> {
         if let Some(problem) = &self.trial.problem {
             return Err(unknown(problem));
         }
-        if let Ending::NotSent(problem) = &self.trial.last().ending {
+        if let ExchangeResult::NotSent(problem) = &self.trial.last().result {
             return Err(unknown(format!("a request was not sent: {problem}")));
         }
         // A rate limit spoils the trial, unless more effects than keys have proved a duplicate anyway.
-        if self.trial.last().is_rate_limited() && !self.counted_more_than(self.trial.by_key().len() as u64) {
+        if self.trial.last().is_rate_limited() && !self.counted_more_than(self.trial.split_by_key().len() as u64) {
             return Err(unknown("the service answered 429; lift its rate limit for the probe, or raise --lock-wait"));
         }
         Ok(())
@@ -224,24 +224,24 @@ impl Judge<'_> {
     fn ensure_first_succeeded(&self) -> RuleResult<&Reply> {
         let first = self.trial.first();
         match first.success() {
-            None => Err(self.new_operation_failed_finding()),
+            None => Err(self.first_request_failed_finding()),
             Some(_) if self.counted_effects == Some(0) => Err(unknown(SUCCESS_NOT_COUNTED)),
             Some(reply) => Ok(reply),
         }
     }
 
     /// The finding if a request with an unused key got no success, which leaves the trial nothing to test.
-    fn new_operation_failed_finding(&self) -> Finding {
+    fn first_request_failed_finding(&self) -> Finding {
         let status = self.trial.first().describe_status();
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }
 
     /// Whether `reply` provably describes the same operation as `original`.
     ///
-    /// `Relation::Same` is only a good guess. It can hold for "order 7, payment 1" and "order 7, payment 2", although
+    /// `ResultRelation::ProbablySame` is only a good guess. It can hold for "order 7, payment 1" and "order 7, payment 2", although
     /// the new number could belong to a second effect. Proof also takes equal ids, or equal content.
     fn proves_same_operation(&self, reply: &Reply, original: &Reply) -> bool {
-        self.comparison.relation(reply, original) == Relation::Same
+        self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame
             && (reply.is_surely_same_object(original) || reply.has_same_content(original))
     }
 }

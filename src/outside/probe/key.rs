@@ -15,13 +15,13 @@ use crate::evidence::fields;
 use crate::evidence::json_text::{self, DEPTH_MAX};
 
 /// 64 bits that differ between calls and processes: the standard library seeds each `RandomState` from the OS.
-pub(super) fn random() -> u64 {
+pub(super) fn random_u64() -> u64 {
     RandomState::new().hash_one(0)
 }
 
 /// A version 4 UUID, which some services require as the key.
 pub(super) fn uuid() -> String {
-    let hex = format!("{:016x}{:016x}", random(), random());
+    let hex = format!("{:016x}{:016x}", random_u64(), random_u64());
     // The fixed digits `4` and `a` are the version and the variant.
     format!("{}-{}-4{}-a{}-{}", &hex[..8], &hex[8..12], &hex[13..16], &hex[17..20], &hex[20..])
 }

@@ -8,13 +8,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Check;
-use super::comparison::{Comparison, OPERATIONS_TO_LEARN_FROM};
+use super::comparison::{OPERATIONS_TO_LEARN_FROM, ResponseComparison};
 use super::reply::Reply;
 use super::trial::{Exchange, Trial};
 
 /// How far the count can be trusted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Counting {
+pub(super) enum CountReliability {
     /// The user gave no way to count, or no write has been sent yet.
     #[default]
     Off,
@@ -33,15 +33,15 @@ pub(super) struct Observations {
     pub(super) trials: BTreeMap<Check, Vec<Trial>>,
     /// Trials that decide no check: tests of the count, and unsuccessful attempts to reproduce a failure with fewer
     /// requests.
-    pub(super) auxiliary: Vec<Trial>,
+    pub(super) unjudged_trials: Vec<Trial>,
     /// Many repeats of one completed request. They are sent if a check finds a duplicate, to learn its cause.
-    pub(super) diagnosis: Option<Trial>,
+    pub(super) diagnosis_trial: Option<Trial>,
     /// Copies that were sent one after another while a request ran, to learn whether the service unlocks the key when
     /// it refuses a copy.
-    pub(super) staggered: Vec<Trial>,
-    pub(super) counting: Counting,
+    pub(super) staggered_trials: Vec<Trial>,
+    pub(super) count_reliability: CountReliability,
     /// The shortest response time of a new operation.
-    pub(super) latency: Duration,
+    pub(super) shortest_response_time: Duration,
     /// Whether each operation has a path of its own, as in `PUT /orders/{{uuid}}`.
     pub(super) has_unique_paths: bool,
     pub(super) seed: u64,
@@ -53,24 +53,33 @@ impl Observations {
     }
 
     pub(super) fn all_trials(&self) -> impl Iterator<Item = &Trial> {
-        self.trials.values().flatten().chain(&self.auxiliary).chain(&self.diagnosis).chain(&self.staggered)
+        self.trials
+            .values()
+            .flatten()
+            .chain(&self.unjudged_trials)
+            .chain(&self.diagnosis_trial)
+            .chain(&self.staggered_trials)
     }
 
     /// How long after a request its handler should have ended: 1.5 times the shortest response time.
-    pub(super) fn handler_time_allowed(&self) -> Duration {
-        self.latency * 3 / 2
+    pub(super) fn assumed_handler_time_max(&self) -> Duration {
+        self.shortest_response_time * 3 / 2
     }
 
     /// A trial's effects, if the count is reliable. If one order writes 3 rows, then 3 rows are one effect, and 4 to 6
     /// rows are two.
-    pub(super) fn effects(&self, trial: &Trial) -> Option<u64> {
-        let Counting::Reliable { increase_per_effect } = self.counting else { return None };
+    pub(super) fn counted_effects(&self, trial: &Trial) -> Option<u64> {
+        let CountReliability::Reliable { increase_per_effect } = self.count_reliability else { return None };
         trial.count_increase().map(|counted| counted.div_ceil(increase_per_effect))
     }
 
     /// By how much one operation raises the count.
     pub(super) const fn increase_per_effect(&self) -> u64 {
-        if let Counting::Reliable { increase_per_effect } = self.counting { increase_per_effect } else { 1 }
+        if let CountReliability::Reliable { increase_per_effect } = self.count_reliability {
+            increase_per_effect
+        } else {
+            1
+        }
     }
 
     /// The response to the very first request, which shows what a finished operation looks like.
@@ -94,21 +103,22 @@ impl Observations {
 
     /// Learns which fields of a response identify its result: those that differ between separate operations, but not
     /// between repeats of one.
-    pub(super) fn comparison(&self) -> Comparison {
-        let repeated: Vec<_> = self.trials_of(Check::Replay).iter().flat_map(|trial| self.results(trial)).collect();
+    pub(super) fn learn_comparison(&self) -> ResponseComparison {
+        let repeated: Vec<_> =
+            self.trials_of(Check::Replay).iter().flat_map(|trial| self.final_successes(trial)).collect();
 
         // The calibration checks normally supply enough separate operations. But the `new-key` check sends one payload
         // twice, and a service may refuse the second request. Results of later checks then fill the gap.
         let later =
             [Check::Concurrent, Check::VolatileHeaders, Check::ReorderedJson].map(|check| self.trials_of(check));
-        let later_results = later.into_iter().flatten().filter_map(|trial| self.results(trial).next());
+        let later_results = later.into_iter().flatten().filter_map(|trial| self.final_successes(trial).next());
         let separate: Vec<_> =
             self.calibration_successes().into_iter().chain(later_results).take(OPERATIONS_TO_LEARN_FROM).collect();
-        Comparison::learn(&separate, &repeated)
+        ResponseComparison::learn(&separate, &repeated)
     }
 
     /// The successes of a trial that report a finished operation.
-    pub(super) fn results<'a>(&'a self, trial: &'a Trial) -> impl Iterator<Item = &'a Reply> {
+    pub(super) fn final_successes<'a>(&'a self, trial: &'a Trial) -> impl Iterator<Item = &'a Reply> {
         trial.successes().filter(|reply| self.usual_success().is_none_or(|usual| !is_interim(reply, usual)))
     }
 
@@ -132,7 +142,7 @@ impl Observations {
 /// Suppose that the usual refusal is "409, order 1 exists". Then "409, order 2 exists" matches it. The same response
 /// with an added `Retry-After` header does not match, because it asks the client to come back.
 fn matches_usual_refusal(reply: &Reply, usual_refusal: &Reply) -> bool {
-    reply.resembles(usual_refusal) && reply.is_temporary_error() == usual_refusal.is_temporary_error()
+    reply.is_same_kind_as(usual_refusal) && reply.is_temporary_error() == usual_refusal.is_temporary_error()
 }
 
 /// Whether the successful `reply` only says that the result is not ready, such as a 202 from a service whose `usual`

@@ -52,12 +52,12 @@ impl Estimate {
 }
 
 /// Reports progress when a check begins, and on request.
-pub(super) struct Tracker<'a> {
+pub(super) struct ProgressTracker<'a> {
     callback: RefCell<&'a mut dyn FnMut(Progress)>,
     running: Cell<Option<RunningCheck>>,
 }
 
-impl<'a> Tracker<'a> {
+impl<'a> ProgressTracker<'a> {
     pub(super) fn new(callback: &'a mut dyn FnMut(Progress)) -> Self {
         Self { callback: RefCell::new(callback), running: Cell::new(None) }
     }

@@ -30,7 +30,7 @@ use self::attribution::attribute_effects;
 use super::judge::{Defect, Finding};
 use super::observations::Observations;
 use super::reply::Reply;
-use super::trial::{Ending, Exchange, Role, Trial};
+use super::trial::{Exchange, ExchangeResult, Role, Trial};
 use super::{Check, Report};
 
 const ESTIMATES: &str = "Times inside the service, and which of several overlapping requests wrote, are estimates.";
@@ -101,7 +101,7 @@ fn build_trace(check: Check, finding: &Finding, trial: &Trial, observations: &Ob
     let mut builder = Builder {
         trace: Trace::new(Arc::new(scenario)),
         trial,
-        effects_per_exchange: attribute_effects(trial, observations.counting),
+        effects_per_exchange: attribute_effects(trial, observations.count_reliability),
         keys: BTreeMap::new(),
         requests: BTreeMap::new(),
         responses: BTreeMap::new(),
@@ -131,7 +131,7 @@ fn build_trace(check: Check, finding: &Finding, trial: &Trial, observations: &Ob
     // In a wrong replay, one task got the response of another, and so had no effect.
     let tasks_missing = usize::from(finding.defect == Some(Defect::WrongReplay));
     builder.trace.observe(Observed {
-        ledger_known: observations.effects(trial).is_some() && trial.problem.is_none(),
+        ledger_known: observations.counted_effects(trial).is_some() && trial.problem.is_none(),
         // The probe does not know what the service promises to do with keys.
         promise_known: false,
         tasks_missing,
@@ -172,8 +172,8 @@ impl<'a> Builder<'a> {
             Phase::Respond => 4,
             Phase::End => 5,
         };
-        exchange.sent.saturating_sub(self.trial.first().sent)
-            + exchange.ended.saturating_sub(exchange.sent) * fifths / 5
+        exchange.sent_at.saturating_sub(self.trial.first().sent_at)
+            + exchange.ended_at.saturating_sub(exchange.sent_at) * fifths / 5
     }
 
     fn record_phase(&mut self, index: usize, phase: Phase) {
@@ -242,11 +242,11 @@ impl<'a> Builder<'a> {
     /// Records the service's decision, and returns the response if the probe saw one.
     fn record_decision(&mut self, index: usize) -> Option<Response> {
         let request = self.requests[&index];
-        let reply = match &self.trial.exchanges[index].ending {
-            Ending::Reply(reply) => reply,
-            Ending::HungUp | Ending::TimedOut => return None,
-            Ending::Broken(_) => return Some(Response::Broken { refused: false }),
-            Ending::NotSent(_) => return Some(Response::Broken { refused: true }),
+        let reply = match &self.trial.exchanges[index].result {
+            ExchangeResult::Reply(reply) => reply,
+            ExchangeResult::HungUp | ExchangeResult::TimedOut => return None,
+            ExchangeResult::Broken(_) => return Some(Response::Broken { refused: false }),
+            ExchangeResult::NotSent(_) => return Some(Response::Broken { refused: true }),
         };
 
         if reply.is_success() {

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::Options;
 use crate::evidence::json_text;
-use crate::evidence::secrets::{DeclaredSecrets, Masker, Pass};
+use crate::evidence::secrets::{DeclaredSecrets, Masker, MaskingPass};
 
 const EXCERPT_CHARS: usize = 400;
 
@@ -43,14 +43,14 @@ impl Redactor {
     }
 
     /// A short, printable line without secrets.
-    pub(super) fn text(&self, text: &str) -> String {
+    pub(super) fn redact_text(&self, text: &str) -> String {
         let mut text = text.to_owned();
         self.mask(|pass| pass.mask_text(&mut text));
         excerpt(&text)
     }
 
     /// Like [`text`](Self::text), for JSON or a form.
-    pub(super) fn body(&self, body: &str) -> String {
+    pub(super) fn redact_body(&self, body: &str) -> String {
         let Some(mut json) = read_json(body) else {
             let mut form = body.to_owned();
             self.mask(|pass| pass.mask_form(&mut form));
@@ -64,8 +64,8 @@ impl Redactor {
         excerpt(&text)
     }
 
-    /// The masker may go over a text several times. It calls `visit` for each such `Pass`, to be given the text.
-    fn mask(&self, visit: impl FnMut(&mut Pass<'_>)) {
+    /// The masker may go over a text several times. It calls `visit` for each such `MaskingPass`, to be given the text.
+    fn mask(&self, visit: impl FnMut(&mut MaskingPass<'_>)) {
         // Masking needs a mutable masker. Each text is masked independently, so a throwaway copy will do.
         self.masker.clone().mask(visit);
     }
@@ -83,7 +83,7 @@ pub(super) fn unmasked_excerpt(body: &str) -> String {
 /// `1e999`.
 fn read_json(body: &str) -> Option<Value> {
     serde_json::from_str::<IgnoredAny>(body).ok()?;
-    Some(json_text::read(body.trim(), json_text::DEPTH_MAX))
+    Some(json_text::parse_to_depth(body.trim(), json_text::DEPTH_MAX))
 }
 
 fn excerpt(text: &str) -> String {
@@ -110,19 +110,19 @@ mod tests {
         });
         // The Base64 in the `Authorization` header decodes to `ann:hunter2`.
         for secret in ["in-query", "hunter2", r"in\/cookie", "in%2Fcookie", "in-header", "in-body"] {
-            assert_eq!(redactor.body(&format!(r#"{{"echo":"got {secret}"}}"#)), r#"{"echo":"got [redacted]"}"#);
+            assert_eq!(redactor.redact_body(&format!(r#"{{"echo":"got {secret}"}}"#)), r#"{"echo":"got [redacted]"}"#);
         }
-        assert_eq!(redactor.body("id=1&access_token=issued"), "id=1&access_token=[redacted]");
-        assert!(!redactor.body(&format!("{}hunter2", "x".repeat(EXCERPT_CHARS - 4))).contains("hunt"));
-        assert_eq!(redactor.body(r#"{"price": 49.50, "a": [1e3]}"#), r#"{"a":[1e3],"price":49.50}"#);
-        assert!(!redactor.body("\x1b[2J").contains('\x1b'));
+        assert_eq!(redactor.redact_body("id=1&access_token=issued"), "id=1&access_token=[redacted]");
+        assert!(!redactor.redact_body(&format!("{}hunter2", "x".repeat(EXCERPT_CHARS - 4))).contains("hunt"));
+        assert_eq!(redactor.redact_body(r#"{"price": 49.50, "a": [1e3]}"#), r#"{"a":[1e3],"price":49.50}"#);
+        assert!(!redactor.redact_body("\x1b[2J").contains('\x1b'));
     }
 
     #[test]
     fn a_route_keeps_its_name_and_loses_its_token() {
         let redactor = Redactor::new(&Options::default());
-        assert_eq!(redactor.text("POST /v2/webhooks/payment-succeeded"), "POST /v2/webhooks/payment-succeeded");
-        assert_eq!(redactor.text("POST /webhooks/Made0up0value0abcdef"), "POST /webhooks/[redacted]");
+        assert_eq!(redactor.redact_text("POST /v2/webhooks/payment-succeeded"), "POST /v2/webhooks/payment-succeeded");
+        assert_eq!(redactor.redact_text("POST /webhooks/Made0up0value0abcdef"), "POST /webhooks/[redacted]");
     }
 
     #[test]
@@ -138,7 +138,7 @@ mod tests {
             ("mytokens=a b;c&n=1", "mytokens=[redacted]&n=1"),
             (r#"data: {"secret":"issued"}"#, r#"data: {"secret":"[redacted]"}"#),
         ] {
-            assert_eq!(redactor.body(body), shown);
+            assert_eq!(redactor.redact_body(body), shown);
         }
     }
 }

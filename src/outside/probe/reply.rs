@@ -11,10 +11,10 @@ use hyper::header::{DATE, HeaderMap, LOCATION, RETRY_AFTER};
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
-use super::comparison::Fields;
+use super::comparison::FieldFingerprints;
 use super::redact::{Redactor, unmasked_excerpt};
-use super::template::{Endpoint, Framing, Request};
-use crate::evidence::reader::{self, Call, Input, Kind, Rule as FailureReason};
+use super::template::{Endpoint, McpFraming, Request};
+use crate::evidence::reader::{self, CallInfo, RawResponse, Reason as FailureReason, ResponseKind};
 use crate::evidence::{self, Fingerprint, Outcome, fields, payload};
 use crate::http::{client, encoding};
 use crate::mcp::http::find_response;
@@ -31,7 +31,7 @@ pub(super) struct Reply {
     /// Why the request failed, such as a timeout or a refusal. `None` for a success.
     pub(super) failure: Option<FailureReason>,
     /// Fingerprints of the single fields.
-    pub(super) fields: Fields,
+    pub(super) fields: FieldFingerprints,
     /// Whether it answers an MCP tool call, with a 2xx status or over stdio. Only the body then shows a failure.
     pub(super) is_tool_result: bool,
     /// Whether it has a header such as `Idempotent-Replayed: true`.
@@ -57,7 +57,7 @@ pub(super) struct Reply {
 /// The parts of a response, without the values that the probe itself generated for the request, such as the key.
 ///
 /// A service may echo those values. They differ between operations, and so could be mistaken for the service's own ids.
-struct Comparable<'a> {
+struct NormalisedResponse<'a> {
     headers: Vec<(&'a str, String)>,
     location: Option<String>,
     /// `None` if the body cannot be decoded.
@@ -68,7 +68,7 @@ struct Comparable<'a> {
     rpc_response: Option<Message>,
 }
 
-impl<'a> Comparable<'a> {
+impl<'a> NormalisedResponse<'a> {
     fn new(headers: &'a HeaderMap, body: Option<&str>, rpc_response: Option<&Message>, request: &Request) -> Self {
         let erase = |text: &str| request.operation.erase_generated_values(text);
         let body = body.map(erase);
@@ -90,10 +90,10 @@ impl<'a> Comparable<'a> {
 impl Reply {
     pub(super) fn new(response: &Response<Bytes>, request: &Request, redactor: &Redactor) -> Self {
         let status = response.status().as_u16();
-        let is_tool_result = request.framing != Framing::NotMcp && response.status().is_success();
+        let is_tool_result = request.framing != McpFraming::NotMcp && response.status().is_success();
         let rpc_response = if is_tool_result { find_response(response.headers(), response.body()) } else { None };
         let body = body_text(response, rpc_response.as_ref());
-        let comparable = Comparable::new(response.headers(), body.as_deref(), rpc_response.as_ref(), request);
+        let comparable = NormalisedResponse::new(response.headers(), body.as_deref(), rpc_response.as_ref(), request);
 
         let evidence = if is_tool_result {
             outcome::classify_http_response(response.status(), response.headers(), comparable.rpc_response.as_ref())
@@ -104,9 +104,9 @@ impl Reply {
         let failure = if evidence.outcome.looks_successful() {
             None
         } else if let Some(rpc_response) = &rpc_response {
-            Some(failure_reason(Input::Rpc(&rpc_response.json), request))
+            Some(failure_reason(RawResponse::Rpc(&rpc_response.json), request))
         } else {
-            Some(failure_reason(Input::Http { status, body: Some(&comparable.json) }, request))
+            Some(failure_reason(RawResponse::Http { status, body: Some(&comparable.json) }, request))
         };
 
         let has_replay_header = comparable.headers.iter().any(|(name, value)| fields::marks_replay(name, value));
@@ -119,14 +119,14 @@ impl Reply {
             status: matches!(request.endpoint, Endpoint::Http(_)).then_some(status),
             evidence,
             failure,
-            fields: Fields::new(&comparable.json, comparable.location.as_deref()),
+            fields: FieldFingerprints::new(&comparable.json, comparable.location.as_deref()),
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
             says_in_progress: reader::says_in_progress(comparable.text()),
             may_mean_in_progress: (status == 409 || is_tool_result) && !reader::reports_completion(comparable.text()),
             retry_after: retry_after(response.headers()),
-            location: location_without_query.map(|location| redactor.text(location)),
-            excerpt: redactor.body(shown_body),
+            location: location_without_query.map(|location| redactor.redact_text(location)),
+            excerpt: redactor.redact_body(shown_body),
             location_fingerprint: location_without_query.map(Fingerprint::of),
             unmasked_excerpt: unmasked_excerpt(shown_body),
         }
@@ -146,12 +146,13 @@ impl Reply {
 
     /// Whether the error shows that the request was rejected before any effect, for example as invalid.
     pub(super) fn proves_no_effect(&self) -> bool {
-        self.failure.is_some_and(|reason| reason.kind() == Kind::Rejection)
+        self.failure.is_some_and(|reason| reason.kind() == ResponseKind::Rejection)
     }
 
     /// Whether it is an error that may have followed an effect of its own request.
     pub(super) fn may_hide_effect(&self) -> bool {
-        self.failure.is_some_and(|reason| matches!(reason.kind(), Kind::OrdinaryError | Kind::AmbiguousError))
+        self.failure
+            .is_some_and(|reason| matches!(reason.kind(), ResponseKind::OrdinaryError | ResponseKind::AmbiguousError))
     }
 
     /// Whether it asks the client to come back later. Status 423 is "Locked", and 425 is "Too Early".
@@ -207,7 +208,7 @@ impl Reply {
     }
 
     /// Whether this is the same kind of response, possibly about another object.
-    pub(super) fn resembles(&self, other: &Self) -> bool {
+    pub(super) fn is_same_kind_as(&self, other: &Self) -> bool {
         if self.status != other.status || self.failure != other.failure {
             return false;
         }
@@ -234,16 +235,16 @@ fn body_text(response: &Response<Bytes>, message: Option<&Message>) -> Option<St
         return Some(String::from_utf8_lossy(&bytes).into_owned());
     };
     match &message.json["error"] {
-        Value::Null => Some(unquoted_text(&message.output())),
+        Value::Null => Some(unquoted_text(&message.tool_return_value())),
         error => Some(error.to_string()),
     }
 }
 
 /// Classifies a response that is known not to be a success.
-fn failure_reason(input: Input<'_>, request: &Request) -> FailureReason {
-    let reading = reader::read(input, Call { tool: request.framing.tool(), ..Call::default() });
+fn failure_reason(input: RawResponse<'_>, request: &Request) -> FailureReason {
+    let reading = reader::classify(input, CallInfo { tool: request.framing.tool(), ..CallInfo::default() });
     // An MCP server may send a 200 without any JSON-RPC response. That call has failed, although it shows no error.
-    if reading.kind == Kind::Success { FailureReason::OtherError } else { reading.rule }
+    if reading.kind == ResponseKind::Success { FailureReason::OtherError } else { reading.reason }
 }
 
 fn location(headers: &HeaderMap) -> Option<&str> {

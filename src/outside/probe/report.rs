@@ -10,13 +10,13 @@ mod text;
 
 use std::collections::BTreeMap;
 
-pub(super) use plan::plan;
+pub(super) use plan::render_dry_run;
 use retryscope_core::model::SimDuration;
 use strum::VariantArray as _;
 
 use super::Check;
 use super::judge::{self, Cause, Finding, Status};
-use super::observations::{Counting, Observations};
+use super::observations::{CountReliability, Observations};
 use super::target::Target;
 use super::trial::Trial;
 
@@ -111,7 +111,7 @@ impl Report {
 
     /// The effects of all trials, if they were counted reliably.
     fn effects(&self) -> Option<u64> {
-        self.observations.all_trials().map(|trial| self.observations.effects(trial)).sum()
+        self.observations.all_trials().map(|trial| self.observations.counted_effects(trial)).sum()
     }
 
     /// For example, "1 fail, 8 pass, 6 skipped. Sent 150 of at most 480 write requests."
@@ -125,16 +125,16 @@ impl Report {
     /// States the evidence that the results rest on.
     fn evidence_note(&self) -> String {
         let total = self.effects().map(|effects| format!(": {effects} in total")).unwrap_or_default();
-        match self.observations.counting {
-            Counting::Off => {
+        match self.observations.count_reliability {
+            CountReliability::Off => {
                 "Only responses were compared. Pass --count, --count-command or --count-tool to count effects."
                     .to_owned()
             }
-            Counting::NeverRose | Counting::StoppedRising | Counting::Noisy => {
+            CountReliability::NeverRose | CountReliability::StoppedRising | CountReliability::Noisy => {
                 "The count was unusable, so only responses were compared.".to_owned()
             }
-            Counting::Reliable { increase_per_effect: 1 } => format!("Effects were counted{total}."),
-            Counting::Reliable { increase_per_effect } => {
+            CountReliability::Reliable { increase_per_effect: 1 } => format!("Effects were counted{total}."),
+            CountReliability::Reliable { increase_per_effect } => {
                 format!(
                     "Effects were counted{total}. One request raised the count by {increase_per_effect}, which is \
                      taken as one effect."

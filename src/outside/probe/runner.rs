@@ -26,8 +26,8 @@ use super::observations::Observations;
 use super::reply::Reply;
 use super::target::{Target, std_duration};
 use super::template::Request;
-use super::transport::{Delivery, Release, Transfer, Transport};
-use super::trial::{Ending, Exchange, Role, Trial};
+use super::transport::{RawExchange, SendMode, SyncPoint, Transport};
+use super::trial::{Exchange, ExchangeResult, Role, Trial};
 use super::{Check, Error};
 
 /// The pause between two looks at something that the probe waits for, such as the count of effects.
@@ -44,23 +44,23 @@ const LIMIT_REACHED: &str =
     "the announced number of requests was used up; lift the service's rate limit, or use --skip";
 
 /// A request of a batch, to be sent `delay` after the batch starts.
-pub(super) struct Scheduled {
+pub(super) struct ScheduledRequest {
     pub(super) role: Role,
     pub(super) request: Request,
-    pub(super) delivery: Delivery,
+    pub(super) send_mode: SendMode,
     pub(super) delay: Duration,
 }
 
 pub(super) struct Runner<'a> {
     pub(super) target: &'a Target,
     pub(super) transport: Transport,
-    /// The finished trials, and measurements such as the usual response time, `latency`.
+    /// The finished trials, and measurements such as the usual response time, `shortest_response_time`.
     pub(super) observations: Observations,
     /// The trial in progress. Finishing a trial leaves an empty one here, so the next request starts the next trial.
-    pub(super) trial: Trial,
+    pub(super) current_trial: Trial,
     /// How many responses had status 429.
     pub(super) rate_limited_responses: usize,
-    meter: counting::Meter,
+    meter: counting::EffectMeter,
     started: Instant,
     /// The end of the latest `Retry-After` of a 429.
     paused_until: Instant,
@@ -81,14 +81,17 @@ impl<'a> Runner<'a> {
             target,
             transport,
             observations,
-            trial: Trial::default(),
+            current_trial: Trial::default(),
             rate_limited_responses: 0,
-            meter: counting::Meter::default(),
+            meter: counting::EffectMeter::default(),
             started: Instant::now(),
             paused_until: Instant::now(),
             requests_left: RESERVE_REQUESTS,
         };
-        runner.read_count().await.map_err(|error| Error::Count(target.redactor.text(&error.to_string())))?;
+        runner
+            .refresh_last_count()
+            .await
+            .map_err(|error| Error::Count(target.redactor.redact_text(&error.to_string())))?;
         Ok(runner)
     }
 
@@ -99,7 +102,7 @@ impl<'a> Runner<'a> {
 
     /// Whether optional work of this many requests is possible. The probe must keep one request, with its resends, for
     /// its final test that effects are still counted.
-    pub(super) const fn can_afford(&self, requests: usize) -> bool {
+    pub(super) const fn has_request_budget_for(&self, requests: usize) -> bool {
         let kept_for_final_test = 1 + RATE_LIMIT_RESENDS;
         requests + kept_for_final_test <= self.requests_left
     }
@@ -109,65 +112,70 @@ impl<'a> Runner<'a> {
         // The lock wait also serves as the total time to wait for a rate limit that gives no `Retry-After`.
         let mut pause = first_doubling_pause(self.lock_wait(), RATE_LIMIT_RESENDS);
         for resends_left in (0..=RATE_LIMIT_RESENDS).rev() {
-            self.send_once(role, request, Delivery::Whole).await;
-            let last = self.trial.last();
+            self.send_once(role, request, SendMode::AwaitResponse).await;
+            let last = self.current_trial.last();
             let retry_after = last.retry_after().unwrap_or_default();
             if !last.is_rate_limited() || resends_left == 0 || retry_after > self.retry_after_max() {
                 return;
             }
 
             // The resend takes the place of the rate-limited request in the trial.
-            self.trial.exchanges.pop();
-            self.trial.resends_after_429 += 1;
+            self.current_trial.exchanges.pop();
+            self.current_trial.resends_after_429 += 1;
             sleep(if retry_after.is_zero() { pause } else { retry_after }).await;
             pause *= 2;
         }
     }
 
-    pub(super) async fn send_once(&mut self, role: Role, request: &Request, delivery: Delivery) {
-        self.send_batch(vec![Scheduled { role, request: request.clone(), delivery, delay: Duration::ZERO }]).await;
+    pub(super) async fn send_once(&mut self, role: Role, request: &Request, send_mode: SendMode) {
+        self.send_batch(vec![ScheduledRequest { role, request: request.clone(), send_mode, delay: Duration::ZERO }])
+            .await;
     }
 
     /// Sends copies of a request on separate connections, so that they arrive together. Each connection holds back its
     /// data until all are ready. `release` says whether it holds back the whole request or only the last byte.
-    pub(super) async fn send_copies(&mut self, copies: Vec<Request>, release: Release) {
+    pub(super) async fn send_copies(&mut self, copies: Vec<Request>, sync_point: SyncPoint) {
         let barrier = Arc::new(Barrier::new(copies.len()));
-        let delivery = Delivery::Together { release, barrier, patience: BARRIER_WAIT + self.observations.latency };
-        let batch = copies.into_iter().zip(0..).map(|(request, index)| Scheduled {
+        let delivery = SendMode::Simultaneous {
+            sync_point,
+            barrier,
+            barrier_timeout: BARRIER_WAIT + self.observations.shortest_response_time,
+        };
+        let batch = copies.into_iter().zip(0..).map(|(request, index)| ScheduledRequest {
             role: Role::Copy,
             request,
-            delivery: delivery.clone(),
+            send_mode: delivery.clone(),
             delay: Duration::from_millis(index * CONNECT_INTERVAL_MS),
         });
         self.send_batch(batch.collect()).await;
     }
 
     /// Sends requests concurrently, waits for all of them, and records them in the order in which they left.
-    pub(super) async fn send_batch(&mut self, batch: Vec<Scheduled>) {
+    pub(super) async fn send_batch(&mut self, batch: Vec<ScheduledRequest>) {
         sleep_until(self.paused_until.into()).await;
 
         // Preparing may open an MCP session, so it is done before the delays start to run.
         let mut prepared = Vec::new();
         for scheduled in &batch {
             if self.requests_left == 0 {
-                prepared.push(Err(Transfer::not_sent(&LIMIT_REACHED)));
+                prepared.push(Err(RawExchange::not_sent(&LIMIT_REACHED)));
                 continue;
             }
             self.requests_left -= 1;
             let outgoing = self.transport.prepare(&scheduled.request).await;
-            prepared.push(outgoing.map_err(|error| Transfer::not_sent(&error)));
+            prepared.push(outgoing.map_err(|error| RawExchange::not_sent(&error)));
         }
 
         let start = Instant::now();
         // A service may handle the requests one after another, so the last one needs a longer timeout.
         let requests_ahead = u32::try_from(batch.len().saturating_sub(1)).unwrap_or(u32::MAX);
-        let timeout = self.target.timeout() + self.observations.latency * requests_ahead;
+        let timeout = self.target.timeout() + self.observations.shortest_response_time * requests_ahead;
         let mut tasks = JoinSet::new();
-        for (Scheduled { role, request, delivery, delay }, outgoing) in batch.into_iter().zip(prepared) {
+        for (ScheduledRequest { role, request, send_mode, delay }, outgoing) in batch.into_iter().zip(prepared) {
             tasks.spawn(async move {
                 sleep_until((start + delay).into()).await;
                 let transfer = match outgoing {
-                    Ok(outgoing) => outgoing.send(delivery, timeout).await,
+                    Ok(outgoing) => outgoing.send(send_mode, timeout).await,
                     Err(not_sent) => not_sent,
                 };
                 (role, request, transfer)
@@ -175,7 +183,7 @@ impl<'a> Runner<'a> {
         }
 
         let mut results = tasks.join_all().await;
-        results.sort_by_key(|(_, _, transfer)| transfer.sent);
+        results.sort_by_key(|(_, _, transfer)| transfer.sent_at);
         for (role, request, transfer) in results {
             self.add_exchange(role, &request, transfer);
         }
@@ -190,11 +198,11 @@ impl<'a> Runner<'a> {
 
     /// Like [`Self::retry_until_final`], with one more reason to stop.
     pub(super) async fn retry_until_final_or(&mut self, request: &Request, also_stops_on: impl Fn(&Exchange) -> bool) {
-        self.retry_within(Role::Retry, request, self.lock_wait(), also_stops_on).await;
+        self.retry_until_final_within(Role::Retry, request, self.lock_wait(), also_stops_on).await;
     }
 
     /// Like [`Self::retry_until_final_or`], but records the requests under `role`, and retries for the time `budget`.
-    pub(super) async fn retry_within(
+    pub(super) async fn retry_until_final_within(
         &mut self,
         role: Role,
         request: &Request,
@@ -229,11 +237,11 @@ impl<'a> Runner<'a> {
             let is_last_attempt = attempt == LOCKED_RETRIES_MAX || is_out_of_time;
             self.send(role, request).await;
 
-            let last = self.trial.last();
+            let last = self.current_trial.last();
             let retry_after = last.retry_after().unwrap_or_default();
             // If the response is still 429, `send` has already given up on the rate limit.
             let is_hopeless = last.is_rate_limited()
-                || matches!(last.ending, Ending::TimedOut)
+                || matches!(last.result, ExchangeResult::TimedOut)
                 || retry_after > self.retry_after_max();
             if is_last_attempt || is_hopeless || should_stop(last, &self.observations) {
                 return;
@@ -247,7 +255,8 @@ impl<'a> Runner<'a> {
 
     /// Waits for the `Retry-After` of the latest response for this key, unless a request with the key has succeeded.
     async fn honour_retry_after(&self, request: &Request) {
-        let mut with_same_key = self.trial.exchanges.iter().filter(|exchange| exchange.key == request.operation.key);
+        let mut with_same_key =
+            self.current_trial.exchanges.iter().filter(|exchange| exchange.key == request.operation.key);
         if with_same_key.clone().any(|exchange| exchange.success().is_some()) {
             return;
         }
@@ -256,14 +265,15 @@ impl<'a> Runner<'a> {
             && retry_after <= self.retry_after_max()
         {
             // The times of an exchange are measured from the start of the probe.
-            let responded_at = self.started + latest.ended;
+            let responded_at = self.started + latest.ended_at;
             sleep_until((responded_at + retry_after).into()).await;
         }
     }
 
     /// How long a key may stay locked before it counts as stuck: `--lock-wait` plus three response times.
     pub(super) fn lock_wait(&self) -> Duration {
-        self.target.options.lock_wait.map_or(DEFAULT_LOCK_WAIT, std_duration) + 3 * self.observations.latency
+        self.target.options.lock_wait.map_or(DEFAULT_LOCK_WAIT, std_duration)
+            + 3 * self.observations.shortest_response_time
     }
 
     /// The longest `Retry-After` that the probe waits for.
@@ -272,17 +282,17 @@ impl<'a> Runner<'a> {
     }
 
     /// Adds a request and its result to the trial, without secrets. After a 429, later requests wait for `Retry-After`.
-    fn add_exchange(&mut self, role: Role, request: &Request, transfer: Transfer) {
+    fn add_exchange(&mut self, role: Role, request: &Request, transfer: RawExchange) {
         let redactor = &self.target.redactor;
         let exchange = Exchange {
             role,
-            route: redactor.text(&request.route()),
+            route: redactor.redact_text(&request.route()),
             key: request.operation.key.clone(),
-            body: redactor.body(request.http.body()),
-            sent: transfer.sent - self.started,
-            ended: transfer.ended - self.started,
-            ending: match transfer.result {
-                Ok(response) => Ending::Reply(Box::new(Reply::new(&response, request, redactor))),
+            body: redactor.redact_body(request.http.body()),
+            sent_at: transfer.sent_at - self.started,
+            ended_at: transfer.ended_at - self.started,
+            result: match transfer.result {
+                Ok(response) => ExchangeResult::Reply(Box::new(Reply::new(&response, request, redactor))),
                 Err(ending) => ending,
             },
             count_increase: None,
@@ -290,9 +300,9 @@ impl<'a> Runner<'a> {
         if exchange.is_rate_limited() {
             self.rate_limited_responses += 1;
             let retry_after = exchange.retry_after().filter(|retry_after| *retry_after <= self.retry_after_max());
-            self.paused_until = self.paused_until.max(transfer.ended + retry_after.unwrap_or_default());
+            self.paused_until = self.paused_until.max(transfer.ended_at + retry_after.unwrap_or_default());
         }
-        self.trial.exchanges.push(exchange);
+        self.current_trial.exchanges.push(exchange);
     }
 }
 

@@ -29,7 +29,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) enum CountSource {
     /// The request of `--count`, or the command of `--count-command`.
-    Counter(Counter),
+    HttpOrCommand(Counter),
     /// The MCP tool of `--count-tool`.
     Tool(CountTool),
 }
@@ -42,7 +42,7 @@ pub(super) struct Target {
     /// The changed request of each check that has one. For example, `changed-body` has the body of `--other-data`.
     pub(super) variants: BTreeMap<Check, Template>,
     /// The headers of `--other-user`.
-    pub(super) other_user: Vec<Header>,
+    pub(super) other_user_headers: Vec<Header>,
     pub(super) count_source: Option<CountSource>,
     pub(super) redactor: Redactor,
 }
@@ -59,7 +59,7 @@ impl Target {
         let other_user = parse_headers("--other-user", &options.other_user)?;
         Ok(Self {
             variants: variants(&template, &options)?,
-            other_user: other_user.iter().map(|(name, value)| (name.clone(), value.clone())).collect(),
+            other_user_headers: other_user.iter().map(|(name, value)| (name.clone(), value.clone())).collect(),
             count_source: count_source(&template, &options)?,
             redactor: Redactor::new(&options),
             template,
@@ -73,7 +73,7 @@ impl Target {
     }
 
     pub(super) fn describe(&self, template: &Template) -> String {
-        let url = template.endpoint.url().map(|url| origin(url) + &self.redactor.text(url.path()));
+        let url = template.endpoint.url().map(|url| origin(url) + &self.redactor.redact_text(url.path()));
         let mcp_tool = template.framing.tool();
         match (mcp_tool, url) {
             (Some(tool), Some(url)) => format!("tool {tool} at {url}"),
@@ -144,10 +144,10 @@ fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource
         let mut count = Count::new(request, pointer).map_err(|_| Error::invalid("--count", expected))?;
         count.headers = count_headers(base, options)?;
         let client = checked_client("URL", &origin(url), options)?;
-        return Ok(Some(CountSource::Counter(Counter::http(client, count))));
+        return Ok(Some(CountSource::HttpOrCommand(Counter::http(client, count))));
     }
     if let Some(command) = &options.count_command {
-        return Ok(Some(CountSource::Counter(Counter::command(command, pointer))));
+        return Ok(Some(CountSource::HttpOrCommand(Counter::command(command, pointer))));
     }
     Ok(None)
 }

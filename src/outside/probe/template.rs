@@ -1,4 +1,4 @@
-//! Makes the probe's requests: a [`Template`] filled with the values of an [`Operation`] gives a [`Request`].
+//! Makes the probe's requests: a [`Template`] filled with the values of an [`OperationValues`] gives a [`Request`].
 //!
 //! The user can write the placeholders `{{unique}}` and `{{uuid}}` in the URL, the headers and the body. For example,
 //! the body `{"order": {{unique}}}` becomes `{"order": 482913570}`. Each operation gets new values and a new
@@ -8,7 +8,7 @@ use hyper::header::{CONNECTION, HOST, HeaderMap, HeaderName, HeaderValue};
 use hyper::{Method, Uri};
 use serde_json::{Map, Value};
 
-use super::key::{KeyLocation, random, uuid};
+use super::key::{KeyLocation, random_u64, uuid};
 use crate::http::client::Client;
 
 const UNIQUE: &str = "{{unique}}";
@@ -16,7 +16,7 @@ const UUID: &str = "{{uuid}}";
 
 /// The generated values of one operation. Its retries reuse them.
 #[derive(Clone)]
-pub(super) struct Operation {
+pub(super) struct OperationValues {
     /// `None` sends the operation without an idempotency key.
     pub(super) key: Option<String>,
     /// Nine digits, so that it is valid as a string and as a 32-bit JSON number.
@@ -24,22 +24,22 @@ pub(super) struct Operation {
     uuid: String,
 }
 
-impl Operation {
+impl OperationValues {
     /// New values, and no key.
     pub(super) fn new() -> Self {
-        Self { key: None, unique: (100_000_000 + random() % 900_000_000).to_string(), uuid: uuid() }
+        Self { key: None, unique: (100_000_000 + random_u64() % 900_000_000).to_string(), uuid: uuid() }
     }
 
     pub(super) fn without_key(self) -> Self {
         Self { key: None, ..self }
     }
 
-    pub(super) fn fill(&self, text: &str) -> String {
+    pub(super) fn fill_placeholders(&self, text: &str) -> String {
         text.replace(UNIQUE, &self.unique).replace(UUID, &self.uuid)
     }
 
-    /// The inverse of [`fill`](Self::fill).
-    pub(super) fn unfill(&self, text: &str) -> String {
+    /// The inverse of [`fill_placeholders`](Self::fill).
+    pub(super) fn restore_placeholders(&self, text: &str) -> String {
         text.replace(&self.uuid, UUID).replace(&self.unique, UNIQUE)
     }
 
@@ -72,7 +72,7 @@ impl Endpoint {
 
 /// Selects the MCP session of a request. Each combination of user and URL needs a session of its own.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Peer {
+pub(super) enum SessionKind {
     Main,
     /// The main client after it has reconnected.
     Reconnected,
@@ -85,7 +85,7 @@ pub(super) enum Peer {
 
 /// Whether and how the body of a request is an MCP call.
 #[derive(Clone, PartialEq, Eq)]
-pub(super) enum Framing {
+pub(super) enum McpFraming {
     /// The body of an ordinary HTTP request, such as `POST /orders`.
     NotMcp,
     /// A whole `tools/call` message, written by the user.
@@ -94,7 +94,7 @@ pub(super) enum Framing {
     Tool(String),
 }
 
-impl Framing {
+impl McpFraming {
     pub(super) fn tool(&self) -> Option<&str> {
         if let Self::Tool(name) = self { Some(name) } else { None }
     }
@@ -104,8 +104,8 @@ impl Framing {
 #[derive(Clone)]
 pub(super) struct Template {
     pub(super) endpoint: Endpoint,
-    pub(super) peer: Peer,
-    pub(super) framing: Framing,
+    pub(super) session_kind: SessionKind,
+    pub(super) framing: McpFraming,
     pub(super) method: Method,
     pub(super) headers: HeaderMap,
     pub(super) body: String,
@@ -115,11 +115,11 @@ pub(super) struct Template {
 }
 
 impl Template {
-    pub(super) fn new_operation(&self) -> Operation {
+    pub(super) fn new_operation(&self) -> OperationValues {
         // The key's placeholders get other values than those in the rest of the request.
-        let values_for_key = Operation::new();
-        let key = values_for_key.fill(&self.key_pattern);
-        Operation { key: Some(key), ..Operation::new() }
+        let values_for_key = OperationValues::new();
+        let key = values_for_key.fill_placeholders(&self.key_pattern);
+        OperationValues { key: Some(key), ..OperationValues::new() }
     }
 
     pub(super) fn new_request(&self) -> Request {
@@ -128,7 +128,7 @@ impl Template {
 
     /// An operation with a new key and the placeholder values of `operation`. A placeholder in the path does get a new
     /// value, because in `PUT /orders/{{uuid}}` the path identifies the operation, just as the key does.
-    pub(super) fn new_operation_with_payload_of(&self, operation: &Operation) -> Operation {
+    pub(super) fn new_operation_with_payload_of(&self, operation: &OperationValues) -> OperationValues {
         let mut next = self.new_operation();
         if !self.path().contains(UNIQUE) {
             next.unique.clone_from(&operation.unique);
@@ -152,11 +152,11 @@ impl Template {
         self.endpoint.url().map_or("/", Uri::path)
     }
 
-    pub(super) fn request(&self, operation: &Operation) -> Request {
+    pub(super) fn request(&self, operation: &OperationValues) -> Request {
         let key = operation.key.as_deref();
         let path = self.endpoint.url().map_or_else(|| "/".to_owned(), path_and_query);
-        let path = self.key_location.apply_to_query(operation.fill(&path), key);
-        let body = self.key_location.apply_to_body(operation.fill(&self.body), key);
+        let path = self.key_location.apply_to_query(operation.fill_placeholders(&path), key);
+        let body = self.key_location.apply_to_body(operation.fill_placeholders(&self.body), key);
 
         let mut http = hyper::Request::new(body);
         *http.method_mut() = self.method.clone();
@@ -169,7 +169,7 @@ impl Template {
         }
         Request {
             endpoint: self.endpoint.clone(),
-            peer: self.peer,
+            session_kind: self.session_kind,
             framing: self.framing.clone(),
             operation: operation.clone(),
             key_header: self.key_location.header.clone(),
@@ -178,11 +178,11 @@ impl Template {
         }
     }
 
-    fn filled_headers(&self, operation: &Operation) -> HeaderMap {
+    fn filled_headers(&self, operation: &OperationValues) -> HeaderMap {
         let mut headers = self.headers.clone();
         for value in headers.values_mut() {
             if let Ok(text) = value.to_str() {
-                *value = header_value(&operation.fill(text));
+                *value = header_value(&operation.fill_placeholders(text));
             }
         }
 
@@ -203,10 +203,10 @@ impl Template {
     }
 
     /// The request with new values in the headers that clients and proxies change on every attempt.
-    pub(super) fn traced_request(&self, operation: &Operation) -> Request {
+    pub(super) fn request_with_new_trace_headers(&self, operation: &OperationValues) -> Request {
         let mut request = self.request(operation);
         // The W3C format: version, trace id, parent id and flags.
-        let traceparent = format!("00-{:016x}{:016x}-{:016x}-01", random(), random(), random());
+        let traceparent = format!("00-{:016x}{:016x}-{:016x}-01", random_u64(), random_u64(), random_u64());
         request.meta.insert("traceparent".to_owned(), traceparent.as_str().into());
         for (name, value) in [("traceparent", traceparent), ("x-request-id", uuid()), ("x-correlation-id", uuid())] {
             // With `--key X-Request-Id`, that header is the key and must stay the same.
@@ -222,9 +222,9 @@ impl Template {
 #[derive(Clone)]
 pub(super) struct Request {
     pub(super) endpoint: Endpoint,
-    pub(super) peer: Peer,
-    pub(super) framing: Framing,
-    pub(super) operation: Operation,
+    pub(super) session_kind: SessionKind,
+    pub(super) framing: McpFraming,
+    pub(super) operation: OperationValues,
     pub(super) key_header: Option<HeaderName>,
     /// The `_meta` of a tool call.
     pub(super) meta: Map<String, Value>,
@@ -245,13 +245,13 @@ impl Request {
 
     /// The same request from a client that has reconnected. A server on standard input has only one session.
     pub(super) fn in_new_session(self) -> Self {
-        if self.endpoint.is_stdio() { self } else { Self { peer: Peer::Reconnected, ..self } }
+        if self.endpoint.is_stdio() { self } else { Self { session_kind: SessionKind::Reconnected, ..self } }
     }
 }
 
 /// Fills each placeholder with a value of the same length. A JSON syntax error then has the same line and column as in
 /// the user's text.
-pub(super) fn fill_keeping_positions(text: &str) -> String {
+pub(super) fn fill_placeholders_keeping_length(text: &str) -> String {
     text.replace(UNIQUE, &"1".repeat(UNIQUE.len())).replace(UUID, &"a".repeat(UUID.len()))
 }
 

@@ -1,7 +1,7 @@
 //! Delivers requests: as plain HTTP, or as MCP tool calls over Streamable HTTP or standard input and output.
 //!
-//! [`Transport::prepare`] turns a request into an [`Outgoing`] message. Sending that gives a [`Transfer`], which has
-//! the response and its timing. A [`Delivery`] says how to send: normally, at the same instant as identical *copies* to
+//! [`Transport::prepare`] turns a request into an [`PreparedMessage`] message. Sending that gives a [`RawExchange`], which has
+//! the response and its timing. A [`SendMode`] says how to send: normally, at the same instant as identical *copies* to
 //! provoke a race, or with a hang-up.
 
 mod http;
@@ -20,8 +20,8 @@ use serde_json::Value;
 use tokio::sync::Barrier;
 use tokio::time::timeout;
 
-use super::template::{Endpoint, Framing, Peer, Request};
-use super::trial::Ending;
+use super::template::{Endpoint, McpFraming, Request, SessionKind};
+use super::trial::ExchangeResult;
 use crate::evidence::json_text;
 use crate::http::client::ClientError;
 use crate::mcp::client::Session;
@@ -31,64 +31,64 @@ use crate::process::StartError;
 /// The byte before which simultaneous copies wait for each other. The probe tries both, because a middleware may lock
 /// the key before or after it reads the body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Release {
+pub(super) enum SyncPoint {
     FirstByte,
     LastByte,
 }
 
 #[derive(Clone)]
-pub(super) enum Delivery {
+pub(super) enum SendMode {
     /// Sends the request, and reads its response.
-    Whole,
-    /// Waits at the release point until every copy is there, or for at most `patience`: a single-threaded server cannot
+    AwaitResponse,
+    /// Waits at the release point until every copy is there, or for at most `barrier_timeout`: a single-threaded server cannot
     /// accept every copy while the first is incomplete.
-    Together { release: Release, barrier: Arc<Barrier>, patience: Duration },
+    Simultaneous { sync_point: SyncPoint, barrier: Arc<Barrier>, barrier_timeout: Duration },
     /// Sends the request, waits this long, and hangs up without reading. An MCP call is also cancelled.
-    Abandon(Duration),
-    /// Like `Abandon`, but sends only half of the body.
-    Truncate(Duration),
+    HangUpAfterRequest(Duration),
+    /// Like `HangUpAfterRequest`, but sends only half of the body.
+    HangUpMidBody(Duration),
 }
 
 /// The raw result of sending a request. A message from standard output is presented as a response with status 200.
-pub(super) struct Transfer {
-    pub(super) sent: Instant,
-    pub(super) ended: Instant,
+pub(super) struct RawExchange {
+    pub(super) sent_at: Instant,
+    pub(super) ended_at: Instant,
     /// The response, or why there was none.
-    pub(super) result: Result<Response<Bytes>, Ending>,
+    pub(super) result: Result<Response<Bytes>, ExchangeResult>,
 }
 
-impl Transfer {
+impl RawExchange {
     pub(super) fn not_sent(problem: &impl fmt::Display) -> Self {
         let now = Instant::now();
-        Self { sent: now, ended: now, result: Err(Ending::NotSent(problem.to_string())) }
+        Self { sent_at: now, ended_at: now, result: Err(ExchangeResult::NotSent(problem.to_string())) }
     }
 }
 
 /// A message that is ready to send. It borrows nothing, so that several can be in flight.
-pub(super) enum Outgoing {
-    Http(Box<http::Outgoing>),
-    Stdio(stdio::Outgoing),
+pub(super) enum PreparedMessage {
+    Http(Box<http::PreparedRequest>),
+    Stdio(stdio::PreparedLine),
 }
 
-impl Outgoing {
-    pub(super) async fn send(self, delivery: Delivery, limit: Duration) -> Transfer {
+impl PreparedMessage {
+    pub(super) async fn send(self, delivery: SendMode, limit: Duration) -> RawExchange {
         // The inner `send` overwrites this with the time at which the request really leaves. A return value would be
         // lost in a timeout, which drops the future.
-        let mut sent = Instant::now();
+        let mut sent_at = Instant::now();
         let sending = async {
             match self {
-                Self::Http(request) => request.send(delivery, &mut sent).await,
-                Self::Stdio(message) => message.send(delivery, &mut sent).await,
+                Self::Http(request) => request.send(delivery, &mut sent_at).await,
+                Self::Stdio(message) => message.send(delivery, &mut sent_at).await,
             }
         };
         let result = match timeout(limit, sending).await {
             Ok(Ok(Completion::Response(response))) => Ok(response),
-            Ok(Ok(Completion::NotAwaited)) => Err(Ending::HungUp),
-            Ok(Err(error)) if error.may_have_arrived() => Err(Ending::Broken(error.to_string())),
-            Ok(Err(error)) => Err(Ending::NotSent(error.to_string())),
-            Err(_elapsed) => Err(Ending::TimedOut),
+            Ok(Ok(Completion::NotAwaited)) => Err(ExchangeResult::HungUp),
+            Ok(Err(error)) if error.may_have_arrived() => Err(ExchangeResult::Broken(error.to_string())),
+            Ok(Err(error)) => Err(ExchangeResult::NotSent(error.to_string())),
+            Err(_elapsed) => Err(ExchangeResult::TimedOut),
         };
-        Transfer { sent, ended: Instant::now(), result }
+        RawExchange { sent_at, ended_at: Instant::now(), result }
     }
 }
 
@@ -131,7 +131,7 @@ pub(super) struct Transport {
     command: Vec<OsString>,
     timeout: Duration,
     server: Option<stdio::Server>,
-    sessions: BTreeMap<Peer, Session>,
+    sessions: BTreeMap<SessionKind, Session>,
     /// The definitions of the server's tools, once they have been listed.
     tools: Vec<Value>,
 }
@@ -157,20 +157,25 @@ impl Transport {
     }
 
     /// Builds the message for a request, after opening an MCP session if it needs one.
-    pub(super) async fn prepare(&mut self, request: &Request) -> Result<Outgoing, TransportError> {
-        if let Framing::Tool(name) = &request.framing {
+    pub(super) async fn prepare(&mut self, request: &Request) -> Result<PreparedMessage, TransportError> {
+        if let McpFraming::Tool(name) = &request.framing {
             return self.prepare_tool_call(request, name).await;
         }
         let Endpoint::Http(client) = &request.endpoint else { unreachable!("a server command requires --tool") };
 
         let mut http = request.http.clone();
         // `JsonRpc` is a whole MCP call that the user wrote as the body. Give each attempt a fresh JSON-RPC id.
-        if matches!(request.framing, Framing::JsonRpc { new_id_per_attempt: true })
+        if matches!(request.framing, McpFraming::JsonRpc { new_id_per_attempt: true })
             && let Some(with_new_id) = json_text::set(http.body(), &["id".to_owned()], Some(&fresh_id().to_string()))
         {
             *http.body_mut() = with_new_id;
         }
-        let is_mcp = request.framing != Framing::NotMcp;
-        Ok(Outgoing::Http(Box::new(http::Outgoing { client: client.clone(), http, is_mcp, cancellation: None })))
+        let is_mcp = request.framing != McpFraming::NotMcp;
+        Ok(PreparedMessage::Http(Box::new(http::PreparedRequest {
+            client: client.clone(),
+            http,
+            is_mcp,
+            cancellation: None,
+        })))
     }
 }

@@ -11,7 +11,7 @@ use super::reply::Reply;
 
 /// How a request ended for the probe.
 #[derive(Clone, Debug)]
-pub(super) enum Ending {
+pub(super) enum ExchangeResult {
     Reply(Box<Reply>),
     /// The probe closed the connection or cancelled the call on purpose.
     HungUp,
@@ -22,7 +22,7 @@ pub(super) enum Ending {
     NotSent(String),
 }
 
-impl fmt::Display for Ending {
+impl fmt::Display for ExchangeResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Reply(reply) => {
@@ -80,16 +80,16 @@ pub(super) struct Exchange {
     pub(super) key: Option<String>,
     pub(super) body: String,
     /// Times since the probe started.
-    pub(super) sent: Duration,
-    pub(super) ended: Duration,
-    pub(super) ending: Ending,
+    pub(super) sent_at: Duration,
+    pub(super) ended_at: Duration,
+    pub(super) result: ExchangeResult,
     /// The increase since the previous count, if one was taken after this request.
     pub(super) count_increase: Option<u64>,
 }
 
 impl Exchange {
     pub(super) fn reply(&self) -> Option<&Reply> {
-        if let Ending::Reply(reply) = &self.ending { Some(reply) } else { None }
+        if let ExchangeResult::Reply(reply) = &self.result { Some(reply) } else { None }
     }
 
     pub(super) fn success(&self) -> Option<&Reply> {
@@ -105,7 +105,7 @@ impl Exchange {
     }
 
     pub(super) const fn duration(&self) -> Duration {
-        self.ended.saturating_sub(self.sent)
+        self.ended_at.saturating_sub(self.sent_at)
     }
 
     pub(super) fn is_marked_replay(&self) -> bool {
@@ -130,7 +130,7 @@ impl Exchange {
     ///
     /// A service *locks* a key while it handles a request, and tells repeats to come back later. A service that forgets
     /// to unlock after a failure might give `first` a 500, and its retry a 409 "in progress".
-    pub(super) fn is_locked_after(&self, first: &Self) -> bool {
+    pub(super) fn found_key_locked_after(&self, first: &Self) -> bool {
         let Some(reply) = self.reply() else { return false };
         if !reply.is_temporary_error() {
             return false;
@@ -142,7 +142,7 @@ impl Exchange {
 
         // Both were told to come back later, so the retry may only have got the same error again, such as a 503 with
         // `Retry-After`. A lock shows as a different response with words such as "in progress".
-        reply.says_in_progress && first.reply().is_some_and(|first_error| !reply.resembles(first_error))
+        reply.says_in_progress && first.reply().is_some_and(|first_error| !reply.is_same_kind_as(first_error))
     }
 
     pub(super) fn is_rate_limited(&self) -> bool {
@@ -203,7 +203,7 @@ impl Trial {
     }
 
     /// Splits the exchanges into one trial per key, in order of first use.
-    pub(super) fn by_key(&self) -> Vec<Self> {
+    pub(super) fn split_by_key(&self) -> Vec<Self> {
         let mut parts: Vec<Self> = Vec::new();
         for exchange in &self.exchanges {
             match parts.iter_mut().find(|part| part.first().key == exchange.key) {

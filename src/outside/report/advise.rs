@@ -7,7 +7,7 @@ pub(crate) mod spec;
 
 use retryscope_core::advise::Advice;
 
-use super::outline::Length;
+use super::outline::ReportLength;
 
 /// The CI commands that test the recommended policy, joined by `&&`. They leave out the faults against which only the
 /// service can protect.
@@ -17,7 +17,7 @@ pub fn ci_line(advice: &Advice, scenario_path: &str) -> String {
 
 /// The verdict, its example, the fix, the checklist, the recipe, the answers and the CI commands.
 pub fn text(advice: &Advice, scenario_path: &str) -> String {
-    spec::text(&advice.into(), scenario_path, Length::Full)
+    spec::text(&advice.into(), scenario_path, ReportLength::Full)
 }
 
 /// The same as Markdown, plus the counterexample and the recommended contents of the scenario file.

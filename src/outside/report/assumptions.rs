@@ -4,7 +4,9 @@
 //! kept". An assumption has *failed* if a run of the safety check has broken it. The others are only *relied on*, and
 //! are for the user to verify. A *witness* is a run in which an assumption does not hold.
 
-use retryscope_core::internal::assumption::{Assumption, Assumptions, FailedAssumption, harm_of, proviso};
+use retryscope_core::internal::assumption::{
+    Assumption, Assumptions, FailedAssumption, describe_harm, if_clause_suffix,
+};
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::SimDuration;
 use retryscope_core::search::safety::Failure;
@@ -15,23 +17,23 @@ use super::outline::{Cut, Outline};
 /// Adds a `claim` such as "Safe", with the assumptions on which it depends: "Safe, if A." Several assumptions become a
 /// list, unless the report is too long for that.
 pub(super) fn add_claim(report: &mut Outline, claim: &str, relied_on: &[Assumption]) {
-    let sentence = format!("{claim}{}.", proviso(relied_on));
+    let sentence = format!("{claim}{}.", if_clause_suffix(relied_on));
     if relied_on.len() < 2 {
-        report.line(sentence);
+        report.add_line(sentence);
         return;
     }
     let heading = format!("{claim}, if all of these hold:");
     let items = relied_on.iter().map(|assumption| format!("  {}", assumption.sentence()));
-    report.lines(std::iter::once(heading).chain(items)).when_shortened(Cut::Lists, [sentence]);
+    report.add_lines(std::iter::once(heading).chain(items)).when_shortened(Cut::Lists, [sentence]);
 }
 
 /// Adds the assumptions that have failed. The full report has the run that breaks each.
 pub(super) fn add_failed(report: &mut Outline, assumptions: &Assumptions) {
     let with_witnesses = assumptions.failed.iter().map(|FailedAssumption { assumption, failure }| {
-        let harm = failure.spec().settings().task.effect().substitute_nouns(harm_of(failure));
+        let harm = failure.spec().settings().task.effect().substitute_nouns(describe_harm(failure));
         format!("It wrongly assumes that {}.\n  If {}, it can {harm}.", assumption.clause, failure.describe())
     });
-    report.lines(with_witnesses).when_shortened(Cut::Details, assumptions.describe_failed());
+    report.add_lines(with_witnesses).when_shortened(Cut::Details, assumptions.describe_failed());
 }
 
 /// The field `assumptions`, which begins with the failed ones.
@@ -51,7 +53,7 @@ fn assumption_json(assumption: &Assumption, failure: Option<&Failure>) -> Value 
     json!({
         "name": assumption.kind.name(),
         "sentence": assumption.sentence(),
-        "limitMs": assumption.limit.map(SimDuration::as_ms),
+        "limitMs": assumption.time_limit.map(SimDuration::as_ms),
         "failed": failure.is_some(),
         "witness": witness,
     })

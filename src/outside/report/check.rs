@@ -19,7 +19,7 @@ pub use super::deprecated::Checked;
 use super::fix::ClientFix;
 use super::json::{self, RunJson};
 use super::junit::{Case, Found, suite};
-use super::outline::{Length, Outline};
+use super::outline::{Outline, ReportLength};
 use super::{excerpt, fix, truncated_name};
 use crate::internal::CheckOptions;
 
@@ -124,11 +124,12 @@ impl CheckResult {
         let facts = self.facts();
         let spec = self.run.spec();
         if self.passed() {
-            let setup = if spec.is_bare_scenario() { String::new() } else { format!(" ({})", spec.setup()) };
+            let setup = if spec.is_bare_scenario() { String::new() } else { format!(" ({})", spec.describe_setup()) };
             let expected = if self.run.scenario().expect.is_some() { ", as expected" } else { "" };
             format!("pass {file}: {facts}{setup}{expected}\n")
         } else {
-            let setup = if spec.is_bare_scenario() { String::new() } else { format!("  Setup: {}.\n", spec.setup()) };
+            let setup =
+                if spec.is_bare_scenario() { String::new() } else { format!("  Setup: {}.\n", spec.describe_setup()) };
             format!("FAIL {file}: {facts}. Why: {}\n{setup}", self.brief_reasons().join("; "))
         }
     }
@@ -178,7 +179,7 @@ impl CheckResult {
 
 /// Advice for the first file that fails with a wrong outcome: a duplicate or a false report. If there is none, it is
 /// for the first file whose task is left undone because the service replays an error that it stored under the key.
-pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> {
+pub(crate) fn advice(checked: &[CheckResult], length: ReportLength) -> Option<String> {
     let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
     if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {
         return Some(advice_for_wrong_outcome(&wrong.file, &wrong.run, length));
@@ -187,13 +188,13 @@ pub(crate) fn advice(checked: &[CheckResult], length: Length) -> Option<String> 
     Some(format!("{} leaves its task undone. {STORED_ERROR}", undone.file))
 }
 
-fn advice_for_wrong_outcome(file: &Text, run: &Trace, length: Length) -> String {
+fn advice_for_wrong_outcome(file: &Text, run: &Trace, length: ReportLength) -> String {
     let kind = run.worst();
     let mut report = Outline::default();
-    report.line(format!("{file} has a {kind}. {}", run.scenario().task.effect().substitute_nouns(kind.meaning())));
+    report.add_line(format!("{file} has a {kind}. {}", run.scenario().task.effect().substitute_nouns(kind.meaning())));
     let is_real_client = run.observed().is_some();
     if is_real_client {
-        report.line(fix::general_recipe());
+        report.add_line(fix::general_recipe());
     } else {
         add_run_and_fix(&mut report, run);
     }
@@ -218,15 +219,15 @@ fn may_need_fix(checked: &CheckResult) -> bool {
 /// ```
 fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     let spec = run.spec();
-    if let Some(culprit) = assumption::Culprit::of(run, run.worst()) {
-        report.line(format!("Cause: {}.", culprit.describe(spec)));
+    if let Some(culprit) = assumption::CulpritSetting::find(run, run.worst()) {
+        report.add_line(format!("Cause: {}.", culprit.describe(spec)));
     }
-    report.lines(assumption::wrongly_assumed(&assumption::contradicted_by(run)));
+    report.add_lines(assumption::describe_wrong_assumptions(&assumption::contradicted_by(run)));
     // With a pinned key, a hashed key or circumstances, `CheckResult::text` has already printed the setup.
     if spec.is_bare_scenario() {
-        report.line(format!("Setup: {}.", spec.setup()));
+        report.add_line(format!("Setup: {}.", spec.describe_setup()));
     }
-    report.blank();
+    report.add_blank_line();
     excerpt::add_run(report, run, run.worst());
 
     let changes = Changes::to_pass_safety_check(spec);
@@ -243,15 +244,16 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
 /// A sentence with the `expect` that the file needs, if the corrected run is honest but would still fail `check`.
 /// For example, a client that sends once has no effect if its request is lost, and rightly reports "unknown".
 fn needed_expectation(changes: &Changes, run: &Trace) -> Option<String> {
-    let fixed_spec =
-        changes.spec_with_client_changes().with(|parts| parts.base_scenario.expect.clone_from(&run.scenario().expect));
+    let fixed_spec = changes
+        .spec_with_client_changes()
+        .edited(|parts| parts.base_scenario.expect.clone_from(&run.scenario().expect));
     let fixed = fixed_spec.simulate().ok()?;
     let outcome = fixed.worst();
     if !outcome.is_honest() || fixed.unmet_expectations().is_empty() {
         return None;
     }
 
-    let result = outcome::of_outcome(outcome).noun_phrase;
+    let result = outcome::outcome_words(outcome).noun_phrase;
     Some(format!(
         r#"It then ends in {result}, so the file also needs "expect": {{ "outcome": "{}" }}."#,
         outcome.name()

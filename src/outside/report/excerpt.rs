@@ -50,8 +50,8 @@ enum Importance {
 
 /// Adds what goes wrong, followed by the run's main moments.
 pub(super) fn add_example(report: &mut Outline, failure: &Failure) {
-    report.blank();
-    report.line(format!("Example: {}.", failure.describe()));
+    report.add_blank_line();
+    report.add_line(format!("Example: {}.", failure.describe()));
     if let Ok(run) = failure.spec().simulate() {
         add_run(report, &run, failure.counterexample.kind);
     }
@@ -63,7 +63,7 @@ pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
     let proof = proof(run, harm);
     let harm_alone = proof.last().map(|event| format!("  {}  {}", event.at, screen_sentence(run, event)));
     report
-        .lines(timeline(run, &proof, MOMENTS_MAX))
+        .add_lines(timeline(run, &proof, MOMENTS_MAX))
         .when_shortened(Cut::MinorTimelineLines, timeline(run, &proof, MOMENTS_MIN))
         .when_shortened(Cut::Timeline, harm_alone);
 }
@@ -158,12 +158,12 @@ const fn importance(event: &Event) -> Option<Importance> {
 }
 
 fn human_decisions(run: &Trace) -> impl Iterator<Item = &steps::HarnessStep> {
-    steps::all(run).iter().filter(|step| matches!(step.what, StepKind::PersonDecides { .. }))
+    steps::all(run).iter().filter(|step| matches!(step.kind, StepKind::PersonDecides { .. }))
 }
 
 /// The text of the line for the moment `at`.
 fn narration(run: &Trace, proof: &[&Event], at: Time) -> String {
-    let decision = human_decisions(run).find(|step| step.at == at).and_then(|step| step.clause(run));
+    let decision = human_decisions(run).find(|step| step.at == at).and_then(|step| step.present_tense_clause(run));
 
     let mut narrated = Vec::new();
     for event in run.events_at(at) {

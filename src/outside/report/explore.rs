@@ -13,9 +13,9 @@
 //! | `UNKNOWN` | No run has failed, but the search is incomplete. | The counts so far |
 //! | `pass` | Otherwise | The counts, which are labelled as a *certificate* |
 
-use retryscope_core::internal::assumption::{Assumptions, PERSON_WAITS, harm_of};
+use retryscope_core::internal::assumption::{Assumptions, PERSON_MUST_WAIT_SENTENCE, describe_harm};
 use retryscope_core::internal::coverage::{
-    ExtraOutcome, describe_bounds, describe_ordinary_events, event_of, extra_outcomes, untested,
+    ExtraRunOutcome, describe_bounds, describe_ordinary_events, describe_trigger, describe_untested, extra_run_outcomes,
 };
 use retryscope_core::internal::outcome;
 use retryscope_core::internal::recipe::fix::Changes;
@@ -31,7 +31,7 @@ use serde_json::{Value, json};
 use super::fix::ClientFix;
 use super::json::{line, object_by_outcome, pretty};
 use super::junit::{Case, Found};
-use super::outline::{Length, Outline};
+use super::outline::{Outline, ReportLength};
 use super::{assumptions, excerpt, fix, thousands, truncated_name};
 
 const NEVER_WORKS: &str = "it never takes effect, even without a fault";
@@ -43,33 +43,33 @@ const NO_COPIES_HINT: &str = "Without keys, no client survives a request that th
 
 /// The verdict with its assumptions, the run that proves it and the fix, followed by the bounds and the counts.
 pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
-    text_of_length(file, search, Length::Full)
+    text_of_length(file, search, ReportLength::Full)
 }
 
-pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, length: Length) -> String {
+pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, length: ReportLength) -> String {
     let failure = search.failure();
     let mut report = Outline::default();
     add_verdict(&mut report, &subject(file, search), search, failure.as_ref());
-    report.line(format!("Setup: {}.", search.spec().setup()));
+    report.add_line(format!("Setup: {}.", search.spec().describe_setup()));
     let client_fix = match &failure {
         Some(failure) => add_example_and_fix(&mut report, search, failure),
         None => ClientFix::NotNeeded,
     };
 
-    report.blank();
+    report.add_blank_line();
     add_bounds(&mut report, search);
-    // `details` adds lines that are printed only with `--details`.
-    report.details(plans_per_outcome(search));
+    // `add_to_full_report_only` adds lines that are printed only with `--details`.
+    report.add_to_full_report_only(plans_per_outcome(search));
     add_extra_runs(&mut report, search, failure.is_some());
-    report.details([String::new()]);
+    report.add_to_full_report_only([String::new()]);
 
     let summary = summary_line(search);
     if let Some(failure) = &failure {
-        report.details([summary, format!("Forbidden: {}.", describe_forbidden_runs(search, failure))]);
+        report.add_to_full_report_only([summary, format!("Forbidden: {}.", describe_forbidden_runs(search, failure))]);
     } else if first_gap(search).is_none() {
-        report.line(format!("Certificate: {summary}"));
+        report.add_line(format!("Certificate: {summary}"));
     } else {
-        report.line(summary);
+        report.add_line(summary);
     }
     let shown_only_with_details = "the ordinary events, and the number of plans per outcome";
     fix::add_footer(&mut report, client_fix, shown_only_with_details);
@@ -88,7 +88,7 @@ fn subject(file: Option<&str>, search: &Exploration<'_>) -> String {
 }
 
 /// Why a search that has found no failure still proves nothing.
-enum Gap {
+enum CoverageGap {
     Interrupted,
     /// Some plans were skipped, because their runs have too many events.
     RunsTooLong {
@@ -102,56 +102,57 @@ enum Gap {
 
 const SHORTER_RUNS_HINT: &str = "For a verdict, lower maxAttempts or list fewer agents in others.";
 
-fn first_gap(search: &Exploration<'_>) -> Option<Gap> {
+fn first_gap(search: &Exploration<'_>) -> Option<CoverageGap> {
     if !search.is_done() {
-        return Some(Gap::Interrupted);
+        return Some(CoverageGap::Interrupted);
     }
     let too_long = search.findings().too_long;
     if too_long > 0 {
-        return Some(Gap::RunsTooLong { plans: too_long });
+        return Some(CoverageGap::RunsTooLong { plans: too_long });
     }
     if !search.spec().unsimulated_circumstances().is_empty() {
-        return Some(Gap::UnsimulatedCircumstance);
+        return Some(CoverageGap::UnsimulatedCircumstance);
     }
     if search.extra_runs().is_partial() {
-        return Some(Gap::ExtraRunsTooLong);
+        return Some(CoverageGap::ExtraRunsTooLong);
     }
     None
 }
 
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
-    let assumed = Assumptions::of(search);
+    let assumed = Assumptions::of_exploration(search);
     if let Some(failure) = failure {
         let problem = if fails_because_client_never_works(failure) {
             NEVER_WORKS.to_owned()
         } else {
-            format!("it can {}", harm_of(failure))
+            format!("it can {}", describe_harm(failure))
         };
-        report.line(format!("FAIL {subject}: {problem}."));
+        report.add_line(format!("FAIL {subject}: {problem}."));
         assumptions::add_failed(report, &assumed);
         if search.bounds().faults == 0 {
-            report.line(FAILS_WITHOUT_FAULT);
+            report.add_line(FAILS_WITHOUT_FAULT);
         }
         return;
     }
 
     let forbidden = forbidden_outcomes(search).join(" or ");
     if first_gap(search).is_some() {
-        report.line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
+        report
+            .add_line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
         if search.extra_runs().is_partial() {
-            report.line(SHORTER_RUNS_HINT);
+            report.add_line(SHORTER_RUNS_HINT);
         }
-    } else if assumed.never_works() {
+    } else if assumed.is_always_rejected() {
         // A client that never works normally fails above. But the search applies that rule only if `--forbid` has both
         // `duplicate` and `false-success`. Here the user has forbidden less, so the client passes with a warning.
-        report.line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_WORKS}."));
+        report.add_line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_WORKS}."));
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
         assumptions::add_claim(report, &claim, &assumed.relied_on);
-        let pinned_key_recommendation = assumed.alternative();
-        report.lines(pinned_key_recommendation);
+        let pinned_key_recommendation = assumed.pinned_key_recommendation();
+        report.add_lines(pinned_key_recommendation);
         if search.findings().counts.of(OutcomeKind::HonestUnknown) > 0 {
-            report.line(PERSON_WAITS);
+            report.add_line(PERSON_MUST_WAIT_SENTENCE);
         }
     }
 }
@@ -175,26 +176,26 @@ fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: 
     let changes = Changes::to_pass_safety_check(search.spec());
     let client_fix = fix::add_changes(report, &changes, vec![fix::sufficiency_remark(&changes, failure.spec())]);
     if !search.scenario().contract.stores_keys() && search.bounds().kinds.contains(&FaultKind::Copied) {
-        report.line(NO_COPIES_HINT);
+        report.add_line(NO_COPIES_HINT);
     }
-    report.lines(failure.hint());
+    report.add_lines(failure.hint());
     client_fix
 }
 
 fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
     let findings = search.findings();
     let extra = search.extra_runs();
-    report.line(format!("Bounds: {}.", describe_bounds(search.spec(), search.bounds(), extra)));
-    report.line(format!("Not tested: {}.", untested(search.spec(), search.bounds(), extra)));
-    report.details(describe_ordinary_events(search.spec(), extra));
-    report.details([
+    report.add_line(format!("Bounds: {}.", describe_bounds(search.spec(), search.bounds(), extra)));
+    report.add_line(format!("Not tested: {}.", describe_untested(search.spec(), search.bounds(), extra)));
+    report.add_to_full_report_only(describe_ordinary_events(search.spec(), extra));
+    report.add_to_full_report_only([
         "Each plan is one combination of faults, such as a lost response and then a late request.".to_owned(),
         format!("Skipped: {} redundant plans, in which a fault has no effect.", thousands(findings.idle)),
     ]);
 
     if !search.is_done() {
         let (done, chunks) = search.progress();
-        report.line(format!("PARTIAL: interrupted after {done} of {chunks} chunks of work."));
+        report.add_line(format!("PARTIAL: interrupted after {done} of {chunks} chunks of work."));
     }
     let mut not_searched = describe_unsimulated_circumstances(search);
     if findings.too_long > 0 {
@@ -204,19 +205,19 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
         not_searched.push("extra runs that have too many events".to_owned());
     }
     if !not_searched.is_empty() {
-        report.line(format!("NOT SEARCHED: {}.", not_searched.join("; ")));
+        report.add_line(format!("NOT SEARCHED: {}.", not_searched.join("; ")));
     }
 }
 
 fn describe_unsimulated_circumstances(search: &Exploration<'_>) -> Vec<String> {
-    search.spec().setup().left_out
+    search.spec().describe_setup().left_out
 }
 
 fn plans_per_outcome(search: &Exploration<'_>) -> Vec<String> {
     let mut lines = vec![String::new(), "Plans per outcome (for probabilities, use retryscope odds):".to_owned()];
     for kind in OutcomeKind::ALL {
         let count = thousands(search.findings().counts.of(kind));
-        lines.push(format!("  {:<16}{count:>12}  {}", kind.words(), outcome::of_outcome(kind).short_meaning));
+        lines.push(format!("  {:<16}{count:>12}  {}", kind.words(), outcome::outcome_words(kind).short_meaning));
     }
     let has_several_agents = !search.scenario().others.is_empty();
     if has_several_agents {
@@ -230,12 +231,12 @@ fn plans_per_outcome(search: &Exploration<'_>) -> Vec<String> {
 /// Adds the worst outcome of each kind of extra run. These lines are normally printed only with `--details`. But if
 /// `--forbid` has let a wrong outcome pass, its line is always printed, so that the user does not miss it.
 fn add_extra_runs(report: &mut Outline, search: &Exploration<'_>, has_failed: bool) {
-    for ExtraOutcome { event, worst, .. } in extra_outcomes(search.extra_runs()) {
-        let line = format!("Worst outcome of {event}: {worst}.");
-        if is_wrong(worst) && !has_failed {
-            report.line(format!("{line} To fail on it, add {} to --forbid.", worst.name()));
+    for ExtraRunOutcome { trigger_text, worst_outcome, .. } in extra_run_outcomes(search.extra_runs()) {
+        let line = format!("Worst outcome of {trigger_text}: {worst_outcome}.");
+        if is_wrong(worst_outcome) && !has_failed {
+            report.add_line(format!("{line} To fail on it, add {} to --forbid.", worst_outcome.name()));
         } else {
-            report.details([line]);
+            report.add_to_full_report_only([line]);
         }
     }
 }
@@ -264,7 +265,7 @@ fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> Strin
     let example = &failure.counterexample;
     let is_extra_run = failure.trigger != Trigger::Faults;
     if is_extra_run {
-        return format!("a run with {}, which ends at {}", event_of(failure.trigger), example.at);
+        return format!("a run with {}, which ends at {}", describe_trigger(failure.trigger), example.at);
     }
     let faults = if example.plan.is_empty() { "no fault".to_owned() } else { counted(example.plan.len(), "fault") };
     let [forbidden, plans] = [findings.forbidden, findings.plans()].map(thousands);
@@ -277,12 +278,14 @@ pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
         Some(failure) if fails_because_client_never_works(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
         None => match first_gap(search) {
-            Some(Gap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),
-            Some(Gap::RunsTooLong { plans }) => {
+            Some(CoverageGap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),
+            Some(CoverageGap::RunsTooLong { plans }) => {
                 Found::Error(format!("{} plans have runs with too many events", thousands(plans)))
             }
-            Some(Gap::UnsimulatedCircumstance) => Found::Error(describe_unsimulated_circumstances(search).join("; ")),
-            Some(Gap::ExtraRunsTooLong) => {
+            Some(CoverageGap::UnsimulatedCircumstance) => {
+                Found::Error(describe_unsimulated_circumstances(search).join("; "))
+            }
+            Some(CoverageGap::ExtraRunsTooLong) => {
                 Found::Error(format!("extra runs have too many events. {SHORTER_RUNS_HINT}"))
             }
             None => Found::Passed,
@@ -310,7 +313,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
     let mut document = json!({
         "strategy": scenario.strategy.name,
         "contract": scenario.contract.name,
-        "setup": search.spec().setup(),
+        "setup": search.spec().describe_setup(),
         "bounds": {
             "calls": bounds.calls, "faults": bounds.faults, "outcomes": bounds.names(), "delays": delays,
         },
@@ -328,7 +331,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         "forbidden": forbidden_count,
         "extraRuns": extra_runs_json(search),
         "certificate": first_gap(search).is_none() && failure.is_none(),
-        "assumptions": assumptions::json(&Assumptions::of(search)),
+        "assumptions": assumptions::json(&Assumptions::of_exploration(search)),
         "counterexample": failure.as_ref().map(counterexample_json),
     });
     if scenario.has_jitter() {
@@ -368,9 +371,10 @@ fn counterexample_json(failure: &Failure) -> Value {
 /// The worst outcome of each kind of extra run.
 fn extra_runs_json(search: &Exploration<'_>) -> Value {
     let extra = search.extra_runs();
-    let outcomes = extra_outcomes(extra);
-    let worst_after =
-        |trigger| outcomes.iter().find(|outcome| outcome.trigger == trigger).map(|outcome| outcome.worst.name());
+    let outcomes = extra_run_outcomes(extra);
+    let worst_after = |trigger| {
+        outcomes.iter().find(|outcome| outcome.trigger == trigger).map(|outcome| outcome.worst_outcome.name())
+    };
     let late_restart = outcomes.iter().find(|outcome| matches!(outcome.trigger, Trigger::LateRestart(_)));
 
     json!({
@@ -379,7 +383,7 @@ fn extra_runs_json(search: &Exploration<'_>) -> Value {
         "rewordedRetry": worst_after(Trigger::Rewording),
         "secondOperation": worst_after(Trigger::SecondOperation),
         "serviceCrash": worst_after(Trigger::ServiceCrash),
-        "lateRestart": late_restart.map(|outcome| outcome.worst.name()),
+        "lateRestart": late_restart.map(|outcome| outcome.worst_outcome.name()),
         "everyRequestLate": worst_after(Trigger::LateRequests),
         "ordinaryEvents": worst_after(Trigger::OrdinaryEvent),
         "witnesses": worst_after(Trigger::Witness),

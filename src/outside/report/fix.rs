@@ -57,13 +57,13 @@ pub(super) fn sufficiency_remark(changes: &Changes, failing: &RunSpec) -> String
 
 /// Adds a blank line, and the snippet if the client has anything to change.
 pub(super) fn add_snippet(report: &mut Outline, changes: &Changes) {
-    report.blank();
+    report.add_blank_line();
     let Some(snippet) = snippet(changes) else { return };
-    report.line("Fix: paste this into the scenario file, in place of the old value.");
+    report.add_line("Fix: paste this into the scenario file, in place of the old value.");
     let one_line = format!("  {}", snippet.lines().map(str::trim).collect::<Vec<_>>().join(" "));
-    report.line(snippet).when_shortened(Cut::Lists, [one_line]);
-    // Unlike `blank()`, this line is never cut, because it marks the end of the text to paste.
-    report.line("");
+    report.add_line(snippet).when_shortened(Cut::Lists, [one_line]);
+    // Unlike `add_blank_line()`, this line is never cut, because it marks the end of the text to paste.
+    report.add_line("");
 }
 
 /// Adds headings, steps and remarks as a list, or as paragraphs if the report is too long.
@@ -73,7 +73,7 @@ pub(super) fn add_instructions(
     mut lines: Vec<FixLine>,
     material_arguments_line: Option<&FixLine>,
 ) {
-    let part = report.lines(with_bullet(&lines, "- "));
+    let part = report.add_lines(with_bullet(&lines, "- "));
 
     // A short report does not list the material arguments, because the snippet shows them too.
     lines.retain(|line| Some(line) != material_arguments_line);
@@ -96,11 +96,11 @@ pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, omitted: &
     match client_fix {
         ClientFix::Needed => {
             // With `--details`:
-            report.details([recipe::STARTER_HINT, recipe::GUARD_HINT].map(str::to_owned));
+            report.add_to_full_report_only([recipe::STARTER_HINT, recipe::GUARD_HINT].map(str::to_owned));
             // Without `--details`:
-            report.instead_of_details(format!("{} {details_hint}", recipe::STARTER_HINT));
+            report.add_to_short_report_only(format!("{} {details_hint}", recipe::STARTER_HINT));
         }
-        ClientFix::NotNeeded => report.instead_of_details(details_hint),
+        ClientFix::NotNeeded => report.add_to_short_report_only(details_hint),
     }
 }
 
@@ -140,6 +140,6 @@ fn member(name: &str, value: &Value) -> String {
 
 /// The recipe for a recorded run, which cannot be simulated again.
 pub(super) fn general_recipe() -> String {
-    let [summary, report_unknown_step] = [recipe::SUMMARY, recipe::REPORT_UNKNOWN];
+    let [summary, report_unknown_step] = [recipe::PINNING_SUMMARY, recipe::REPORT_UNKNOWN];
     format!("The usual fix:\n- {summary}\n- {report_unknown_step}\n{}\n{}", recipe::STARTER_HINT, recipe::GUARD_HINT)
 }

@@ -207,7 +207,7 @@ fn write_legend(out: &mut String, rows: &[Row]) -> std::fmt::Result {
     }
     for (index, kind) in OutcomeKind::ALL.into_iter().enumerate() {
         if rows.iter().any(|row| row.is_sampled() || row.kinds[index].share > 0.0) {
-            writeln!(out, "  {:<17}{}", kind.words(), outcome::of_outcome(kind).short_meaning)?;
+            writeln!(out, "  {:<17}{}", kind.words(), outcome::outcome_words(kind).short_meaning)?;
         }
     }
     Ok(())

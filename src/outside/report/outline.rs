@@ -15,7 +15,7 @@ const LINES_MAX: usize = 30;
 
 /// How much of a report to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Length {
+pub enum ReportLength {
     /// At most 30 lines.
     Short {
         /// Lines that the command prints outside the report, such as warnings. They count towards the 30.
@@ -25,9 +25,9 @@ pub enum Length {
     Full,
 }
 
-impl Length {
+impl ReportLength {
     /// The length that a command's `--details` selects.
-    pub const fn reserving(details: bool, other_lines: usize) -> Self {
+    pub const fn from_details_flag(details: bool, other_lines: usize) -> Self {
         if details { Self::Full } else { Self::Short { other_lines } }
     }
 }
@@ -74,33 +74,33 @@ impl Part {
 }
 
 impl Outline {
-    pub(super) fn lines(&mut self, lines: impl IntoIterator<Item = String>) -> &mut Part {
+    pub(super) fn add_lines(&mut self, lines: impl IntoIterator<Item = String>) -> &mut Part {
         let index = self.0.len();
         self.0.push(Part { full: lines.into_iter().collect(), shorter: Vec::new() });
         &mut self.0[index]
     }
 
-    pub(super) fn line(&mut self, line: impl Into<String>) -> &mut Part {
-        self.lines([line.into()])
+    pub(super) fn add_line(&mut self, line: impl Into<String>) -> &mut Part {
+        self.add_lines([line.into()])
     }
 
-    pub(super) fn blank(&mut self) {
-        self.line("").when_shortened(Cut::Spacing, []);
+    pub(super) fn add_blank_line(&mut self) {
+        self.add_line("").when_shortened(Cut::Spacing, []);
     }
 
     /// Adds lines that only the full report has.
-    pub(super) fn details(&mut self, lines: impl IntoIterator<Item = String>) {
-        self.lines(lines).when_shortened(Cut::Details, []);
+    pub(super) fn add_to_full_report_only(&mut self, lines: impl IntoIterator<Item = String>) {
+        self.add_lines(lines).when_shortened(Cut::Details, []);
     }
 
     /// Adds a line that only the short report has.
-    pub(super) fn instead_of_details(&mut self, line: impl Into<String>) {
-        self.lines([]).when_shortened(Cut::Details, [line.into()]);
+    pub(super) fn add_to_short_report_only(&mut self, line: impl Into<String>) {
+        self.add_lines([]).when_shortened(Cut::Details, [line.into()]);
     }
 
     /// The report as text. If a short report is too long even after every cut, it is returned in that shortest form.
-    pub(super) fn text(&self, length: Length) -> String {
-        let Length::Short { other_lines } = length else {
+    pub(super) fn text(&self, length: ReportLength) -> String {
+        let ReportLength::Short { other_lines } = length else {
             return join_lines(self.0.iter().flat_map(|part| &part.full));
         };
 

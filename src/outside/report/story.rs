@@ -100,14 +100,14 @@ fn write_events(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result 
 
 /// The actor and the sentence of a step. `None` if an event narrates it.
 fn step_narration(run: &Trace, step: &HarnessStep) -> Option<String> {
-    let returns_stored_result = matches!(step.what, StepKind::ReturnsStoredResult(_));
+    let returns_stored_result = matches!(step.kind, StepKind::ReturnsStoredResult(_));
     if returns_stored_result {
         return None;
     }
 
-    let clause = step.clause(run)?;
+    let clause = step.present_tense_clause(run)?;
     let sentence = if run.agents().len() > 1 { format!("For {}, {clause}", step.agent) } else { capital(&clause) };
-    let is_person = matches!(step.what, StepKind::WaitsForPerson(_) | StepKind::PersonDecides { .. });
+    let is_person = matches!(step.kind, StepKind::WaitsForPerson(_) | StepKind::PersonDecides { .. });
     Some(format!("{}: {sentence}.", if is_person { "person" } else { "agent" }))
 }
 

@@ -100,7 +100,7 @@ pub(super) fn setup_lines(runs: &[Trace]) -> Vec<String> {
         // The contract's assumptions about behaviour that the vendor's documentation leaves open.
         lines.extend(source.unsaid.iter().map(|assumption| format!("Not said there: {assumption}.")));
     }
-    let circumstances = run.spec().setup().circumstances;
+    let circumstances = run.spec().describe_setup().circumstances;
     if !circumstances.is_empty() {
         lines.push(format!("In every run: {}.", circumstances.join("; ")));
     }
@@ -148,7 +148,7 @@ fn strategy_line(run: &Trace) -> String {
     let strategy = &run.scenario().strategy;
     // Both branches describe the key. `words()` is the released wording, which scripts compare. `phrase()` is the
     // current wording, for a run that has a circumstance, or a `pinned` or `hashed` key.
-    let key = if run.spec().is_bare_scenario() { strategy.key.words() } else { run.spec().key().phrase() };
+    let key = if run.spec().is_bare_scenario() { strategy.key.words() } else { run.spec().key_source().phrase() };
     format!("{}: {key}, {}", truncated_name(&strategy.title()), strategy.verify.words())
 }
 

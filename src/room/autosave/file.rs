@@ -16,7 +16,7 @@ use super::Snapshot;
 use super::lesson::{LessonOutline, SavedLesson};
 
 const FORMAT_VERSION: u32 = 2;
-const RESUMES_WITHIN: Duration = Duration::from_secs(12 * 3_600);
+const RESUME_AGE_MAX: Duration = Duration::from_secs(12 * 3_600);
 const DELETED_AFTER: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// A vote takes about 45 bytes, so this is enough for 2,000 devices in 350 rounds.
 const BYTES_MAX: u64 = 32 << 20;
@@ -44,13 +44,13 @@ impl SavedWorkshop {
 
 /// Why a saved workshop cannot be resumed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Unusable {
+pub(super) enum ResumeError {
     Damaged,
     OtherVersion,
     TooOld,
 }
 
-impl fmt::Display for Unusable {
+impl fmt::Display for ResumeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Damaged => "its file is damaged",
@@ -108,7 +108,7 @@ pub(super) struct StateFile {
 }
 
 impl StateFile {
-    pub(super) fn read(&self) -> Result<SavedWorkshop, Unusable> {
+    pub(super) fn read(&self) -> Result<SavedWorkshop, ResumeError> {
         #[derive(Deserialize)]
         struct Versioned {
             version: u32,
@@ -116,20 +116,20 @@ impl StateFile {
 
         // The path might be a named pipe, and opening one blocks until it has a writer.
         if !self.path.is_file() {
-            return Err(Unusable::Damaged);
+            return Err(ResumeError::Damaged);
         }
         let mut text = String::new();
-        let file = File::open(&self.path).map_err(|_| Unusable::Damaged)?;
-        file.take(BYTES_MAX).read_to_string(&mut text).map_err(|_| Unusable::Damaged)?;
+        let file = File::open(&self.path).map_err(|_| ResumeError::Damaged)?;
+        file.take(BYTES_MAX).read_to_string(&mut text).map_err(|_| ResumeError::Damaged)?;
 
         // Read the version alone first, so that a newer format is not reported as damaged.
-        let Versioned { version } = serde_json::from_str(&text).map_err(|_| Unusable::Damaged)?;
+        let Versioned { version } = serde_json::from_str(&text).map_err(|_| ResumeError::Damaged)?;
         if !(1..=FORMAT_VERSION).contains(&version) {
-            return Err(Unusable::OtherVersion);
+            return Err(ResumeError::OtherVersion);
         }
-        let saved: SavedWorkshop = serde_json::from_str(&text).map_err(|_| Unusable::Damaged)?;
-        if saved.age() > RESUMES_WITHIN {
-            return Err(Unusable::TooOld);
+        let saved: SavedWorkshop = serde_json::from_str(&text).map_err(|_| ResumeError::Damaged)?;
+        if saved.age() > RESUME_AGE_MAX {
+            return Err(ResumeError::TooOld);
         }
         Ok(saved)
     }

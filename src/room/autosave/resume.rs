@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use retryscope_core::model::number::counted;
 use retryscope_screen::internal::{JoinNotice, QuestionBeats, resume_workshop, set_join_notice, workshop_position};
 
-use super::file::{Folder, SavedWorkshop, StateFile, Unusable};
+use super::file::{Folder, ResumeError, SavedWorkshop, StateFile};
 use super::first_format;
 use super::lesson::{LessonOutline, SavedLesson};
 use crate::room::Room;
@@ -41,7 +41,7 @@ struct FolderContents {
 }
 
 /// A saved workshop's votes or position do not fit its lesson.
-struct Inconsistent;
+struct LessonMismatch;
 
 /// Resumes the newest workshop of this lesson, if any. Returns all state files of this lesson, which the caller removes
 /// when the workshop ends.
@@ -74,7 +74,7 @@ pub(super) fn resume_newest(
             resumed_notice(&newest.saved, app, bind)
         } else {
             newest.file.set_aside();
-            set_aside_notice(Unusable::Damaged)
+            set_aside_notice(ResumeError::Damaged)
         };
         notice.sentences.insert(0, sentence);
     }
@@ -121,7 +121,7 @@ fn old_question_beats(saved: &SavedWorkshop, app: &App, lesson: &LessonOutline) 
 }
 
 /// Restores the votes, the host's position and the players. After an error, the room is as at a fresh start.
-fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut App) -> Result<(), Inconsistent> {
+fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut App) -> Result<(), LessonMismatch> {
     let Candidate { saved, old_beats, .. } = candidate;
     let snapshot = &saved.state;
 
@@ -133,7 +133,7 @@ fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut
     }
     let mut votes = Votes::new();
     for (old_round, choices) in &snapshot.votes {
-        let round = old_beats.moved_round(*old_round, &lesson.question_beats).ok_or(Inconsistent)?;
+        let round = old_beats.moved_round(*old_round, &lesson.question_beats).ok_or(LessonMismatch)?;
         votes.insert(round, choices.clone());
     }
 
@@ -141,7 +141,7 @@ fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut
     room.state.lock().ballot.restore_votes(&votes, Instant::now());
     if !resume_workshop(app, &host_position) {
         room.state.lock().restart_talk_and_forget_devices();
-        return Err(Inconsistent);
+        return Err(LessonMismatch);
     }
 
     room.state.lock().signer = snapshot.cookie_key;
@@ -155,7 +155,7 @@ fn restore(candidate: &Candidate, lesson: &LessonOutline, room: &Room, app: &mut
     Ok(())
 }
 
-fn set_aside_notice(reason: Unusable) -> String {
+fn set_aside_notice(reason: ResumeError) -> String {
     format!("A saved workshop was set aside, because {reason}.")
 }
 

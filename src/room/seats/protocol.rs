@@ -12,7 +12,7 @@ use ratatui::layout::Rect;
 use retryscope_screen::internal::{Announcement, Seat, SeatButton, SeatFrame, SeatInput};
 use serde::{Deserialize, Serialize};
 
-use crate::export::live::{Drawing, Stream};
+use crate::export::live::{Drawing, PictureEncoder};
 use crate::room::server::Rejection;
 use crate::tui::picture::Picture;
 use crate::tui::view::SIZE_MIN;
@@ -123,10 +123,10 @@ impl Target {
 
 impl Screen {
     /// Draws the seat. `stream` remembers the previous frame, so that unchanged shapes are not sent again.
-    pub(super) fn new(seat: &mut Seat, stream: &mut Stream, (columns, rows): (u16, u16)) -> Self {
-        let SeatFrame { picture, targets, buttons, announcement } = seat.frame(columns, rows);
+    pub(super) fn new(seat: &mut Seat, stream: &mut PictureEncoder, (columns, rows): (u16, u16)) -> Self {
+        let SeatFrame { picture, click_targets, buttons, announcement } = seat.frame(columns, rows);
         Self {
-            targets: targets.iter().map(|area| Target::new(*area, &picture)).collect(),
+            targets: click_targets.iter().map(|area| Target::new(*area, &picture)).collect(),
             picture: stream.encode(&picture, rows),
             buttons,
             announcement,

@@ -3,7 +3,7 @@
 //! A *seat* is one browser's own instance of the program, and a *turn* is one request from its page. A player's
 //! *standing* is their open challenge and their *marks*: which challenges they solved, and whether at par.
 //!
-//! For each turn, the server calls [`Registry::admit`] and gets a [`Ticket`]. A worker thread, which owns the seat's
+//! For each turn, the server calls [`Registry::admit`] and gets a [`TurnTicket`]. A worker thread, which owns the seat's
 //! instance, plays the turn, and then calls [`Registry::finish_turn`]. A seat has only one turn at a time.
 
 use std::collections::{BTreeMap, HashMap};
@@ -73,14 +73,14 @@ struct SeatEntry {
 
 /// The permission for one turn, which ends with [`Registry::finish_turn`] or [`Registry::close_after_panic`].
 #[derive(Clone, Debug)]
-pub(super) struct Ticket {
+pub(super) struct TurnTicket {
     device: DeviceId,
     /// A device that loses its seat and takes another gets a new seat ID.
     pub(super) seat_id: usize,
     liveness: Weak<()>,
 }
 
-impl Ticket {
+impl TurnTicket {
     pub(super) fn is_seat_open(&self) -> bool {
         self.liveness.strong_count() > 0
     }
@@ -94,7 +94,7 @@ impl Registry {
         ip: IpAddr,
         purpose: Purpose,
         now: Instant,
-    ) -> Result<Ticket, Rejection> {
+    ) -> Result<TurnTicket, Rejection> {
         // Normally, only a page that has just been loaded may open a seat. But pages do not reload when the host
         // restarts the program, so any turn of an expected player opens one too.
         let may_open = purpose == Purpose::Open || self.expected_players.contains_key(&device);
@@ -120,7 +120,7 @@ impl Registry {
         if purpose != Purpose::Watch {
             seat.last_input = now;
         }
-        Ok(Ticket { device, seat_id: seat.id, liveness: Arc::downgrade(&seat.liveness) })
+        Ok(TurnTicket { device, seat_id: seat.id, liveness: Arc::downgrade(&seat.liveness) })
     }
 
     fn open_seat(&mut self, device: DeviceId, ip: IpAddr, now: Instant) -> Result<(), Rejection> {
@@ -158,7 +158,7 @@ impl Registry {
     }
 
     /// Ends a turn, on which a worker has spent `work_time`.
-    pub(super) fn finish_turn(&mut self, ticket: &Ticket, work_time: Duration, standing: Standing) {
+    pub(super) fn finish_turn(&mut self, ticket: &TurnTicket, work_time: Duration, standing: Standing) {
         // During the turn, the device may have lost this seat and taken a new one.
         if let Some(seat) = self.seats.get_mut(&ticket.device).filter(|seat| seat.id == ticket.seat_id) {
             seat.is_busy = false;
@@ -167,7 +167,7 @@ impl Registry {
         }
     }
 
-    pub(super) fn close_after_panic(&mut self, ticket: &Ticket, panic_message: String) {
+    pub(super) fn close_after_panic(&mut self, ticket: &TurnTicket, panic_message: String) {
         self.seats.retain(|_, seat| seat.id != ticket.seat_id);
         self.panic_message = Some(panic_message);
     }
@@ -193,7 +193,7 @@ impl Registry {
     }
 
     /// The seat's current standing. An expected player's new seat already has the saved one.
-    pub(super) fn standing_of(&self, ticket: &Ticket) -> Standing {
+    pub(super) fn standing_of(&self, ticket: &TurnTicket) -> Standing {
         self.seats.get(&ticket.device).map(|seat| seat.standing.clone()).unwrap_or_default()
     }
 
@@ -245,7 +245,7 @@ mod tests {
             ip: IpAddr,
             purpose: Purpose,
             work_time: Duration,
-        ) -> Result<Ticket, Rejection> {
+        ) -> Result<TurnTicket, Rejection> {
             let ticket = self.registry.admit(device, ip, purpose, self.now)?;
             let solved_at_par = Some(true);
             self.registry.finish_turn(&ticket, work_time, Standing { open: Some(0), marks: vec![solved_at_par] });

@@ -38,7 +38,7 @@ struct RunningSearch {
     started_at: Instant,
     /// Identifies the result that the search computes. If two players submit the same fix, their jobs have the same
     /// subject, and share one result. A job with `None` shares with no other.
-    subject: Option<usize>,
+    shared_result_id: Option<usize>,
 }
 
 struct QueuedJob {
@@ -109,7 +109,8 @@ impl Searches {
         let is_contested = self.queue.lock().iter().any(|queued| {
             let is_other_seat = !Arc::ptr_eq(&queued.account, account);
             // A seat that needs the same result gains nothing if this search stops, because it would start it again.
-            let needs_same_result = running.subject.is_some() && queued.job.subject == running.subject;
+            let needs_same_result =
+                running.shared_result_id.is_some() && queued.job.result_id == running.shared_result_id;
             is_other_seat && !needs_same_result && !queued.job.is_cancelled()
         });
         let limit = if is_contested { CONTESTED_SEARCH_MAX } else { SEARCH_MAX };
@@ -141,7 +142,7 @@ impl Searches {
             if let Some((index, _)) = ready.min_by_key(|(_, time_used)| *time_used) {
                 let next = queue.remove(index);
                 next.account.lock().running =
-                    Some(RunningSearch { started_at: Instant::now(), subject: next.job.subject });
+                    Some(RunningSearch { started_at: Instant::now(), shared_result_id: next.job.result_id });
                 return Some(next);
             }
             self.job_added.wait(&mut queue);
@@ -172,7 +173,7 @@ mod tests {
         let mut seat = Seat::new(template, Theme::Dark, searches.spawner(&account));
         // The first Enter opens the level, and each further one submits it.
         for key in ["Esc", level, "Enter", "Enter", "Enter", "Enter"] {
-            seat.input(&SeatInput::Key(key.to_owned()));
+            seat.handle_input(&SeatInput::Key(key.to_owned()));
         }
         (seat, account)
     }

@@ -24,10 +24,10 @@ use retryscope_screen::internal::{Seat, SeatTemplate, Standing, contain_panic};
 use tokio::sync::oneshot;
 
 use super::protocol::{Reply, Screen, Turn};
-use super::registry::{Registry, Ticket};
+use super::registry::{Registry, TurnTicket};
 use super::searches::{SearchAccount, Searches};
 use super::spawn_isolated;
-use crate::export::live::Stream;
+use crate::export::live::PictureEncoder;
 use crate::room::server::Rejection;
 use crate::tui::theme::Theme;
 
@@ -43,7 +43,7 @@ const SEAT_FAILED: Rejection = (StatusCode::GONE, "This seat has ended because o
 
 struct Request {
     /// Identifies the seat, and shows that the turn has passed the rate limits.
-    ticket: Ticket,
+    ticket: TurnTicket,
     turn: Turn,
     reply_to: oneshot::Sender<String>,
 }
@@ -66,7 +66,7 @@ impl Worker {
     }
 
     /// Returns the reply as JSON.
-    pub(super) async fn play(&self, ticket: Ticket, turn: Turn) -> Result<String, Rejection> {
+    pub(super) async fn play(&self, ticket: TurnTicket, turn: Turn) -> Result<String, Rejection> {
         let (reply_to, replied) = oneshot::channel();
         self.0.send(Request { ticket, turn, reply_to }).map_err(|_| SEAT_FAILED)?;
         replied.await.map_err(|_| SEAT_FAILED)
@@ -95,7 +95,7 @@ impl WorkerState {
             }
             if last_sweep.elapsed() >= SWEEP_INTERVAL {
                 last_sweep = Instant::now();
-                self.sweep(last_sweep);
+                self.drop_closed_and_stop_overdue(last_sweep);
             }
         }
     }
@@ -125,7 +125,7 @@ impl WorkerState {
     }
 
     /// Plays a turn, and returns the reply with the player's progress. A seat's first turn creates the seat.
-    fn play(&mut self, ticket: &Ticket, turn: &Turn) -> Result<(Reply, Standing), SearchPanic> {
+    fn play(&mut self, ticket: &TurnTicket, turn: &Turn) -> Result<(Reply, Standing), SearchPanic> {
         // The seat leaves the map during the turn, so that a panic or an error drops it.
         let mut session = self.sessions.remove(&ticket.seat_id).unwrap_or_else(|| self.new_session(ticket, turn));
         if let Some(message) = session.search_account.lock().panic_message.take() {
@@ -138,7 +138,7 @@ impl WorkerState {
         Ok((reply, standing))
     }
 
-    fn new_session(&self, ticket: &Ticket, turn: &Turn) -> SeatSession {
+    fn new_session(&self, ticket: &TurnTicket, turn: &Turn) -> SeatSession {
         let search_account = Arc::default();
         let theme = if turn.is_light { Theme::Light } else { Theme::Dark };
         let standing = self.registry.lock().standing_of(ticket);
@@ -149,13 +149,13 @@ impl WorkerState {
             applied_turns: 0,
             frame_number: 0,
             size: turn.size,
-            sent_shapes: Stream::default(),
+            sent_shapes: PictureEncoder::default(),
             clock_advanced_at: Instant::now(),
         }
     }
 
     /// Drops the seats that the registry has closed, and stops the searches that have exceeded their time limit.
-    fn sweep(&mut self, now: Instant) {
+    fn drop_closed_and_stop_overdue(&mut self, now: Instant) {
         // Dropping a seat cancels its searches.
         self.sessions.retain(|_, session| session.ticket.is_seat_open());
         for session in
@@ -171,7 +171,7 @@ impl WorkerState {
 /// A seat, with the state of its exchange with the player's browser.
 struct SeatSession {
     seat: Seat,
-    ticket: Ticket,
+    ticket: TurnTicket,
     /// The time that the seat's searches have used, and whether one has panicked.
     search_account: Arc<Mutex<SearchAccount>>,
     /// The number of turns whose inputs were applied.
@@ -181,7 +181,7 @@ struct SeatSession {
     /// The columns and rows of the latest frame.
     size: (u16, u16),
     /// The shapes of the previous frame, which the next one need not send again.
-    sent_shapes: Stream,
+    sent_shapes: PictureEncoder,
     /// When the seat's clock was last moved forward.
     clock_advanced_at: Instant,
 }
@@ -206,7 +206,7 @@ impl SeatSession {
         let elapsed = std::mem::replace(&mut self.clock_advanced_at, Instant::now()).elapsed();
         self.seat.advance(elapsed.min(CLOCK_STEP_MAX));
         for input in inputs {
-            self.seat.input(input);
+            self.seat.handle_input(input);
         }
         if !inputs.is_empty() {
             self.applied_turns += 1;
@@ -214,7 +214,7 @@ impl SeatSession {
 
         // The browser lacks the previous frame, so it needs every shape again.
         if !browser_has_latest_frame {
-            self.sent_shapes = Stream::default();
+            self.sent_shapes = PictureEncoder::default();
         }
         self.frame_number += 1;
         self.size = turn.size;

@@ -20,7 +20,7 @@ impl App {
             return;
         }
         if action == Action::Close {
-            return self.escape();
+            return self.handle_escape();
         }
 
         // The summary shows its cursor only once its runs have finished playing.
@@ -30,7 +30,7 @@ impl App {
         }
 
         let game_time_before = self.current_game().map(Game::now);
-        let is_handled = self.offer_to_layer(Layer::Screen(self.view()), action);
+        let is_handled = self.offer_to_layer(Layer::Screen(self.active_view()), action);
         if !is_handled {
             return self.apply_shared_action(action);
         }

@@ -10,7 +10,7 @@ use crossterm::event::KeyCode;
 use retryscope_core::model::Time;
 
 use super::command::Command;
-use super::{App, Layer, Modal, Origin, Place, View};
+use super::{App, Layer, Modal, Place, PlaceOrigin, PlaceView};
 use crate::keys::Action;
 use crate::keys::step::StepDirection;
 use crate::screens::why::state::Why;
@@ -39,7 +39,7 @@ impl App {
     }
 
     fn is_popup_on_first_page(&self) -> bool {
-        match self.layer() {
+        match self.top_layer() {
             Layer::Help { page: 0 } | Layer::Details { first_paragraph: 0 } => true,
             // The menu lists the screens first, and then the chapters.
             Layer::Modal(Modal::Menu { .. }) => !self.is_menu_on_chapters(),
@@ -53,31 +53,31 @@ impl App {
         // An arrow steps the run's clock, but in the middle of a talk the speaker probably meant to turn the page.
         let may_mean_page_turn = matches!(action, Action::StepClock(_)) && self.is_mid_talk();
         if self.place.origin.is_escape_from_page() && action.explores_run() && !may_mean_page_turn {
-            self.place.origin = Origin::Ordinary;
+            self.place.origin = PlaceOrigin::Ordinary;
         }
     }
 
     /// Whether only side screens are open over a lesson page. That holds for the stack `Page, Why`. It does not hold
     /// for `Page, Run, Why`, because a run uses `PgDn` and `PgUp` itself.
     pub(super) fn is_side_screen_of_page(&self) -> bool {
-        use View::{Advice, Incidents, Levels, Page, Search, WhatIf, Why};
+        use PlaceView::{Advice, Incidents, LessonPage, Levels, Search, WhatIf, Why};
 
-        let is_side_screen = |view: &View| matches!(view, WhatIf | Why | Search | Advice | Incidents | Levels);
+        let is_side_screen = |view: &PlaceView| matches!(view, WhatIf | Why | Search | Advice | Incidents | Levels);
         let below_side_screens = self.places().map(Place::view).rfind(|view| !is_side_screen(view));
-        self.modal.is_none() && self.view() != Page && below_side_screens == Some(Page)
+        self.modal.is_none() && self.active_view() != LessonPage && below_side_screens == Some(LessonPage)
     }
 
     /// Whether the key is `←` or `→`, and the side screen can spare it now.
     fn is_arrow_unused(&self, key: KeyCode) -> bool {
         let why = self.analysis.why.as_ref();
-        match (self.view(), key) {
-            (View::WhatIf, KeyCode::Left) => self.clock_time() == Time::ZERO,
-            (View::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_of_visible_runs(),
+        match (self.active_view(), key) {
+            (PlaceView::WhatIf, KeyCode::Left) => self.clock_time() == Time::ZERO,
+            (PlaceView::WhatIf, KeyCode::Right) => self.clock_time() >= self.end_of_visible_runs(),
             // The "Why" screen explains one duplicate at a time, and the arrows choose which. `←` stops at the first.
-            (View::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
+            (PlaceView::Why, KeyCode::Left) => why.is_none_or(Why::is_on_first_duplicate),
             // `→` wraps around, so it has a use whenever there is a second duplicate.
-            (View::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),
-            (View::Incidents | View::Levels, KeyCode::Left | KeyCode::Right) => true,
+            (PlaceView::Why, KeyCode::Right) => why.is_none_or(|why| why.duplicates().nth(1).is_none()),
+            (PlaceView::Incidents | PlaceView::Levels, KeyCode::Left | KeyCode::Right) => true,
             _ => false,
         }
     }

@@ -5,8 +5,8 @@
 use ratatui::layout::Position;
 
 use super::command::Command;
-use super::gate::Source;
-use super::{App, Layer, Modal, Origin, View, draw};
+use super::gate::CommandSource;
+use super::{App, Layer, Modal, PlaceOrigin, PlaceView, draw};
 use crate::frame::input::Click;
 use crate::keys::Action;
 use crate::runs::grid::Cell;
@@ -15,12 +15,12 @@ impl App {
     /// Whether the app captures the mouse. Capturing it stops the terminal from selecting text, so screens that are
     /// mainly text to read or copy, such as a slide or the result of Advice, are not clickable.
     pub(crate) fn is_clickable(&self) -> bool {
-        match self.layer() {
-            Layer::Screen(View::Page) => self.slide().is_none(),
-            Layer::Screen(View::Advice) => !self.shows_advice_result(),
+        match self.top_layer() {
+            Layer::Screen(PlaceView::LessonPage) => self.slide().is_none(),
+            Layer::Screen(PlaceView::Advice) => !self.shows_advice_result(),
             // A host may want to copy the room's address.
-            Layer::Screen(View::Levels) => !self.is_hosting_seats(),
-            Layer::Screen(View::Incidents | View::Why | View::Search | View::Editor) => false,
+            Layer::Screen(PlaceView::Levels) => !self.is_hosting_seats(),
+            Layer::Screen(PlaceView::Incidents | PlaceView::Why | PlaceView::Search | PlaceView::Editor) => false,
             Layer::Screen(_) => true,
             // Of the layers that cover a screen, only the menu takes clicks.
             layer => matches!(layer, Layer::Modal(Modal::Menu { .. })),
@@ -31,7 +31,7 @@ impl App {
     pub(crate) fn click_at(&mut self, position: Position) {
         // Click targets are not kept between frames, so draw the screen again to find them.
         let size = self.terminal_size();
-        let (_, annotations) = draw::annotated(self, (size.width, size.height));
+        let (_, annotations) = draw::draw_with_annotations(self, (size.width, size.height));
         if let Some(click) = annotations.target_at(position) {
             self.click(click);
         }
@@ -40,13 +40,13 @@ impl App {
     pub(super) fn click(&mut self, click: Click) {
         // `App::screen` is public, so a program that embeds the app can assign to it without updating the stack of
         // open screens. Update the stack first, so that the click acts on the screen that the user sees.
-        self.follow_public_screen_field();
+        self.sync_stack_with_screen_field();
         let command = match click {
-            Click::Action(action) => self.resolve(Some(action)),
+            Click::Action(action) => self.resolve_command(Some(action)),
             Click::Seek(at) => Command::Seek(at),
             Click::Run(cell) => Command::OpenRun(cell),
         };
-        self.submit(command, Source::Click);
+        self.submit_command(command, CommandSource::Click);
     }
 
     /// Handles a click that names a run: on a cell of the summary, or on a strategy or a fault of the run screen.
@@ -55,7 +55,7 @@ impl App {
             // A speaker who left a lesson page with Esc can return with PgDn, in case Esc was an accident. Picking a
             // run shows that it was not, so PgDn no longer returns.
             if self.place.origin.is_escape_from_page() {
-                self.place.origin = Origin::Ordinary;
+                self.place.origin = PlaceOrigin::Ordinary;
             }
             return self.switch_run_and_rewind(cell);
         }

@@ -1,7 +1,7 @@
 //! Predicts which screens a command would close, so that the app can ask before it discards edits or votes.
 //!
-//! The open screens, or *places*, form a stack whose bottom has depth 0. A place has a `View`, which names the screen,
-//! and an `Origin`, which says how it was opened. Suppose that the stack is:
+//! The open screens, or *places*, form a stack whose bottom has depth 0. A place has a `PlaceView`, which names the screen,
+//! and an `PlaceOrigin`, which says how it was opened. Suppose that the stack is:
 //!
 //! ```text
 //! 2  a quiz's page (on screen)
@@ -16,52 +16,54 @@
 //! as a place of its own.
 
 use super::command::Command;
-use super::{App, Escape, Origin, View};
+use super::{App, EscapeEffect, PlaceOrigin, PlaceView};
 use crate::keys::Action;
 use crate::keys::step::StepDirection;
-use crate::screens::reply::Target;
+use crate::screens::reply::NavigationTarget;
 
 impl App {
     /// The depth of the highest place that stays open after the command. This closes nothing itself.
     pub(super) fn stack_depth_after(&self, command: Command) -> usize {
         match command {
-            // `Act` comes from a key, and `Choose` from a list such as the menu.
-            Command::Act(action) | Command::Choose(Target::Screen(action)) => self.stack_depth_after_action(action),
-            Command::Choose(Target::Chapter(chapter) | Target::PreparedAnswer(chapter)) => {
+            // `Perform` comes from a key, and `OpenTarget` from a list such as the menu.
+            Command::Perform(action) | Command::OpenTarget(NavigationTarget::Screen(action)) => {
+                self.stack_depth_after_action(action)
+            }
+            Command::OpenTarget(NavigationTarget::Chapter(chapter) | NavigationTarget::PreparedAnswer(chapter)) => {
                 self.stack_depth_after_opening_chapter(chapter)
             }
-            Command::Choose(Target::AllPreparedAnswers) => {
-                self.stack_depth_after_opening_chapter(self.lesson_ignoring_quiz().advanced_chapters().start)
+            Command::OpenTarget(NavigationTarget::AllPreparedAnswers) => {
+                self.stack_depth_after_opening_chapter(self.main_lesson().advanced_chapters().start)
             }
-            Command::ReturnToLesson => self.depth_of_nearest(View::Page, self.depth()),
-            _ => self.depth(),
+            Command::ReturnToLesson => self.depth_of_nearest(PlaceView::LessonPage, self.stack_depth()),
+            _ => self.stack_depth(),
         }
     }
 
     fn stack_depth_after_action(&self, action: Action) -> usize {
-        let top = self.depth();
-        let top_without_quiz = self.depth_below(Origin::is_quiz);
+        let top = self.stack_depth();
+        let top_without_quiz = self.depth_below(PlaceOrigin::is_quiz);
         match action {
             // Esc closes the top place, unless it has another job, such as stopping a search.
-            Action::Close if matches!(self.next_escape(), Some(Escape::Back(_))) => top.saturating_sub(1),
+            Action::Close if matches!(self.escape_effect(), Some(EscapeEffect::Back(_))) => top.saturating_sub(1),
 
             // These return to the lesson.
-            Action::Lesson => self.depth_of_nearest(View::Page, top_without_quiz),
-            Action::PageBack | Action::PageForward if self.view() == View::Summary => {
-                self.depth_of_nearest(View::Page, top_without_quiz)
+            Action::Lesson => self.depth_of_nearest(PlaceView::LessonPage, top_without_quiz),
+            Action::PageBack | Action::PageForward if self.active_view() == PlaceView::Summary => {
+                self.depth_of_nearest(PlaceView::LessonPage, top_without_quiz)
             }
             Action::FirstPage | Action::Chapter(StepDirection::Back) if self.place.origin.is_prepared_answer() => {
-                let top_without_answer = self.depth_below(Origin::is_prepared_answer);
-                self.depth_of_nearest(View::Page, top_without_answer)
+                let top_without_answer = self.depth_below(PlaceOrigin::is_prepared_answer);
+                self.depth_of_nearest(PlaceView::LessonPage, top_without_answer)
             }
 
             // Only one quiz can be open at a time: the menu's, or a workshop's quiz before or after the talk.
             Action::Quiz | Action::QuizBefore | Action::QuizAfter => top_without_quiz,
             // Going to the levels closes a workshop's quiz.
             Action::Challenges if self.lesson_or_quiz.workshop_quiz.is_some() => {
-                self.depth_of_nearest(View::Levels, top_without_quiz)
+                self.depth_of_nearest(PlaceView::Levels, top_without_quiz)
             }
-            Action::Challenges => self.depth_of_nearest(View::Levels, top),
+            Action::Challenges => self.depth_of_nearest(PlaceView::Levels, top),
             _ => top,
         }
     }
@@ -70,8 +72,8 @@ impl App {
     /// answer, it opens over the remaining places. For any other chapter, the app returns to the lesson's page.
     fn stack_depth_after_opening_chapter(&self, chapter: usize) -> usize {
         let depth = self.depth_without_quiz_or_prepared_answer();
-        let is_prepared_answer = self.lesson_ignoring_quiz().advanced_chapters().contains(&chapter);
-        if is_prepared_answer { depth } else { self.depth_of_nearest(View::Page, depth) }
+        let is_prepared_answer = self.main_lesson().advanced_chapters().contains(&chapter);
+        if is_prepared_answer { depth } else { self.depth_of_nearest(PlaceView::LessonPage, depth) }
     }
 
     pub(super) fn depth_without_quiz_or_prepared_answer(&self) -> usize {
@@ -79,18 +81,18 @@ impl App {
     }
 
     /// The depth just below the lowest place that must close, or the top depth if no place must. With a quiz opened
-    /// over the lesson's page, `depth_below(Origin::is_quiz)` is 0.
-    pub(super) fn depth_below(&self, must_close: fn(&Origin) -> bool) -> usize {
+    /// over the lesson's page, `depth_below(PlaceOrigin::is_quiz)` is 0.
+    pub(super) fn depth_below(&self, must_close: fn(&PlaceOrigin) -> bool) -> usize {
         // `places()` starts at the bottom, so a position is a depth.
         match self.places().position(|place| must_close(&place.origin)) {
             // A quiz or a prepared answer is opened over another place, so its depth is at least 1.
             Some(depth) => depth - 1,
-            None => self.depth(),
+            None => self.stack_depth(),
         }
     }
 
     /// The depth of the nearest place with this view, searching down from `start`. If there is none, it is `start`.
-    fn depth_of_nearest(&self, view: View, start: usize) -> usize {
+    fn depth_of_nearest(&self, view: PlaceView, start: usize) -> usize {
         self.places().take(start + 1).rposition(|place| place.view() == view).unwrap_or(start)
     }
 }

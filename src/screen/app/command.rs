@@ -8,11 +8,11 @@
 
 use retryscope_core::model::Time;
 
-use super::{App, Layer, Modal, View};
+use super::{App, Layer, Modal, PlaceView};
 use crate::keys::{Action, ControlFlow};
 use crate::lesson::state::PageKind;
 use crate::runs::grid::Cell;
-use crate::screens::reply::{Reply, Target};
+use crate::screens::reply::{NavigationTarget, ScreenReply};
 use crate::screens::{audience_questions, details, menu};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,9 +25,9 @@ pub(super) enum Command {
     /// An action that stays within a popup, such as moving down the menu.
     InPopup(Action),
     /// An action for the screen, or for the app as a whole.
-    Act(Action),
+    Perform(Action),
     /// An entry of the menu or of the list of *prepared answers*: advanced chapters, for the audience's questions.
-    Choose(Target),
+    OpenTarget(NavigationTarget),
     /// Closes the screens that were opened over a lesson page.
     ReturnToLesson,
     /// Clears the answers of the open lesson or quiz. The first such command only asks, and the second confirms.
@@ -44,8 +44,8 @@ impl Command {
     /// The action that decides whether the command is available.
     pub(super) const fn action(self) -> Option<Action> {
         match self {
-            Self::Act(action) | Self::Choose(Target::Screen(action)) => Some(action),
-            Self::Choose(Target::Chapter(_)) => Some(Action::Lesson),
+            Self::Perform(action) | Self::OpenTarget(NavigationTarget::Screen(action)) => Some(action),
+            Self::OpenTarget(NavigationTarget::Chapter(_)) => Some(Action::Lesson),
             _ => None,
         }
     }
@@ -53,11 +53,11 @@ impl Command {
 
 impl App {
     /// `action` is `None` for an unbound key. A popup that passes the action on is closed here.
-    pub(super) fn resolve(&mut self, action: Option<Action>) -> Command {
+    pub(super) fn resolve_command(&mut self, action: Option<Action>) -> Command {
         let Some(action) = action else { return Command::UnboundKey };
         // Quitting, interrupting and suspending work under any popup, and during autoplay.
         if action.control_flow() != ControlFlow::Continue {
-            return Command::Act(action);
+            return Command::Perform(action);
         }
         if action == Action::Close && self.escape_only_dismisses_notice() {
             return Command::DismissNotice;
@@ -66,14 +66,14 @@ impl App {
             return Command::UnboundKey;
         }
 
-        match self.layer() {
+        match self.top_layer() {
             Layer::Blank => Command::UnboundKey,
             Layer::Join => self.resolve_on_join_screen(action),
-            Layer::Screen(View::Page) => match self.meaning_on_lesson_page(action) {
+            Layer::Screen(PlaceView::LessonPage) => match self.meaning_on_lesson_page(action) {
                 Action::FirstPage => self.resolve_home_key(),
-                action => Command::Act(action),
+                action => Command::Perform(action),
             },
-            Layer::Screen(_) => Command::Act(action),
+            Layer::Screen(_) => Command::Perform(action),
             popup => self.resolve_in_popup(popup, action),
         }
     }
@@ -82,10 +82,10 @@ impl App {
         match action {
             Action::Menu if self.workshop.is_some() => {
                 self.overlay = None;
-                Command::Act(action)
+                Command::Perform(action)
             }
             // The key that opened this screen now switches to another address.
-            Action::ShowJoinAddress if self.has_address_choice() => Command::Act(action),
+            Action::ShowJoinAddress if self.has_address_choice() => Command::Perform(action),
             // `r` usually replays a run. On the join screen of a resumed workshop, it means "start afresh".
             Action::Replay if self.has_workshop_just_resumed() => Command::DiscardWorkshop,
             _ => Command::UnboundKey,
@@ -104,11 +104,11 @@ impl App {
         if self.has_voting_audience() && self.jump_to_first_page_disturbs_vote() {
             return Command::RestartLesson;
         }
-        Command::Act(Action::FirstPage)
+        Command::Perform(Action::FirstPage)
     }
 
     fn jump_to_first_page_disturbs_vote(&self) -> bool {
-        let is_quiz = self.lesson_or_quiz.is_taking_quiz();
+        let is_quiz = self.lesson_or_quiz.is_quiz_hiding_answers();
         match self.lesson_or_quiz.page().kind {
             // Leaving a lesson's question closes its vote. In a quiz, the host may move freely among the questions.
             PageKind::Question => !is_quiz,
@@ -134,15 +134,15 @@ impl App {
                 audience_questions::actions::act(&mut selected, action, &self.lesson_or_quiz)
             }
             // The only other popup that gets here is the help, which passes no action on.
-            _ => Reply::Handled,
+            _ => ScreenReply::Handled,
         };
 
         match reply {
-            Reply::Go(target) => Command::Choose(target),
-            Reply::Ignored => Command::Act(action),
-            Reply::CloseAndPassOn => {
+            ScreenReply::Go(target) => Command::OpenTarget(target),
+            ScreenReply::Ignored => Command::Perform(action),
+            ScreenReply::CloseAndPassOn => {
                 self.close_popup();
-                Command::Act(action)
+                Command::Perform(action)
             }
             _ => Command::InPopup(action),
         }

@@ -23,7 +23,7 @@ pub fn draw(frame: &mut Frame<'_>, app: &App) {
 }
 
 /// Draws into a buffer, and also returns the frame's clickable areas and its text for a screen reader.
-pub(super) fn annotated(app: &App, (width, height): (u16, u16)) -> (Picture, Annotations) {
+pub(super) fn draw_with_annotations(app: &App, (width, height): (u16, u16)) -> (Picture, Annotations) {
     let area = Rect::new(0, 0, width, height);
     let view = ViewInput { annotations: Some(RefCell::default()), ..app.view_input(area) };
     let picture = Picture::painted((width, height), |frame| {
@@ -54,15 +54,15 @@ fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App, view: &ViewInput<'_>) -
     let (min_width, min_height) = SIZE_MIN;
     let is_too_small = area.width < min_width || area.height < min_height;
     // A speaker can blank the screen for a pause. A blank screen fits any size.
-    if is_too_small && app.layer() != Layer::Blank {
+    if is_too_small && app.top_layer() != Layer::Blank {
         draw_too_small_notice(frame, area, appearance);
     } else {
-        app.draw_layer(frame, area, app.layer(), view);
+        app.draw_layer(frame, area, app.top_layer(), view);
     }
     replace_non_ascii_if_needed(frame, appearance);
 
     // The view has marked the cells of its headline. This removes the marks, and returns their area.
-    double::take_marked(frame.buffer_mut())
+    double::take_headline_area(frame.buffer_mut())
 }
 
 impl Picture {
@@ -76,6 +76,7 @@ impl Picture {
 pub fn caption_text(app: &App) -> (StyleRole, String) {
     let unlimited_columns = usize::MAX;
     let rows = 1;
-    let (role, lines) = caption::lines(&Scene::of(&app.view_input(Rect::ZERO), app.trace()), unlimited_columns, rows);
+    let (role, lines) =
+        caption::lines(&Scene::at_clock_time(&app.view_input(Rect::ZERO), app.trace()), unlimited_columns, rows);
     (role, lines.join(" "))
 }

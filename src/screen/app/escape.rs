@@ -15,18 +15,18 @@
 //! notice instead of following these rules. [`App::escape_only_dismisses_notice`] decides that.
 
 use super::command::Command;
-use super::{App, Modal, Opener, Origin, Place, View};
+use super::{App, Modal, Opener, Place, PlaceOrigin, PlaceView};
 use crate::keys::Action;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Escape {
+pub(super) enum EscapeEffect {
     CloseList(Modal),
     UndoJump,
     StopSearch,
     StopGrading,
     PreviousAdvicePage,
     /// Returns to the place below, which has this view.
-    Back(View),
+    Back(PlaceView),
     ExplorePage,
     /// The list of findings owns this app, and closes it.
     BackToFindings,
@@ -39,7 +39,7 @@ impl App {
             return false;
         }
         // After "Press Esc again", Esc confirms the prompt.
-        if self.is_awaiting_confirmation_of(Command::Act(Action::Close)) {
+        if self.is_awaiting_confirmation_of(Command::Perform(Action::Close)) {
             return false;
         }
         // Esc declines the prompts to quit and to discard a resumed workshop, even over the menu.
@@ -47,18 +47,19 @@ impl App {
             return true;
         }
         // If there is a list to close or a jump to undo, Esc does so at once. Any message disappears at the same time.
-        if self.has_popup() || self.talk.before_jump.is_some() {
+        if self.has_popup() || self.talk.lesson_before_jump.is_some() {
             return false;
         }
 
-        let shows_notes = self.notes && matches!(self.view(), View::Page | View::Run | View::Summary);
-        self.message().is_some() || shows_notes
+        let shows_notes =
+            self.notes && matches!(self.active_view(), PlaceView::LessonPage | PlaceView::Run | PlaceView::Summary);
+        self.status_message().is_some() || shows_notes
     }
 
     /// Removes the prompt or the message or, if there is none, the notes.
     pub(super) fn dismiss_notice(&mut self) {
         self.prompt = None;
-        if self.message().is_some() {
+        if self.status_message().is_some() {
             self.clear_message();
         } else {
             self.notes = false;
@@ -66,87 +67,89 @@ impl App {
     }
 
     /// Applies the numbered rules above. Returns `None` if Esc does nothing.
-    pub(super) fn next_escape(&self) -> Option<Escape> {
+    pub(super) fn escape_effect(&self) -> Option<EscapeEffect> {
         if let Some(modal) = self.modal {
-            return Some(Escape::CloseList(modal));
+            return Some(EscapeEffect::CloseList(modal));
         }
-        let was_screen_set_by_library_caller = self.view() != self.place.view();
-        match (self.view(), self.place_below()) {
-            (View::Page, _) if self.talk.before_jump.is_some() => Some(Escape::UndoJump),
-            (View::Search, _) if self.search_screen().task().is_running() => Some(Escape::StopSearch),
-            (View::Game | View::Fix, _) if self.is_grading_submission() => Some(Escape::StopGrading),
-            (View::Advice, _) if self.shows_advice_result() => Some(Escape::PreviousAdvicePage),
+        let was_screen_set_by_library_caller = self.active_view() != self.place.view();
+        match (self.active_view(), self.place_below()) {
+            (PlaceView::LessonPage, _) if self.talk.lesson_before_jump.is_some() => Some(EscapeEffect::UndoJump),
+            (PlaceView::Search, _) if self.search_screen().task().is_running() => Some(EscapeEffect::StopSearch),
+            (PlaceView::Game | PlaceView::Fix, _) if self.is_grading_submission() => Some(EscapeEffect::StopGrading),
+            (PlaceView::Advice, _) if self.shows_advice_result() => Some(EscapeEffect::PreviousAdvicePage),
 
-            (_, Some(below)) => Some(Escape::Back(below.view())),
+            (_, Some(below)) => Some(EscapeEffect::Back(below.view())),
 
             // In the remaining arms, no screen is below this one.
-            (View::Page, None) => Some(Escape::ExplorePage),
+            (PlaceView::LessonPage, None) => Some(EscapeEffect::ExplorePage),
             // Rule 4 again. A caller of the library can open a screen by assigning to `App::screen`. The new screen is
             // not on the stack yet, so Esc returns to the top of the stack.
-            (_, None) if was_screen_set_by_library_caller => Some(Escape::Back(self.place.view())),
-            (_, None) => (self.opener == Opener::Findings).then_some(Escape::BackToFindings),
+            (_, None) if was_screen_set_by_library_caller => Some(EscapeEffect::Back(self.place.view())),
+            (_, None) => (self.opener == Opener::Findings).then_some(EscapeEffect::BackToFindings),
         }
     }
 
-    pub(super) fn escape(&mut self) {
-        match self.next_escape() {
-            Some(Escape::CloseList(_)) => self.modal = None,
-            Some(Escape::UndoJump) => self.undo_jump(),
-            Some(Escape::StopSearch) => {
+    pub(super) fn handle_escape(&mut self) {
+        match self.escape_effect() {
+            Some(EscapeEffect::CloseList(_)) => self.modal = None,
+            Some(EscapeEffect::UndoJump) => self.undo_jump(),
+            Some(EscapeEffect::StopSearch) => {
                 _ = self.search_screen_mut().stop();
             }
-            Some(Escape::StopGrading) => self.analysis.challenges.grading.cancel_submission(),
-            Some(Escape::PreviousAdvicePage) => {
+            Some(EscapeEffect::StopGrading) => self.analysis.challenges.grading.cancel_submission(),
+            Some(EscapeEffect::PreviousAdvicePage) => {
                 if let Some(advice) = &mut self.analysis.advising {
                     advice.go_back();
                 }
             }
-            Some(Escape::Back(_)) if self.is_on_workshop_quiz() => {
+            Some(EscapeEffect::Back(_)) if self.is_on_workshop_quiz() => {
                 self.close_screen();
                 self.show_hint("The quiz keeps its votes. The menu (m) leads back to it.");
             }
-            Some(Escape::Back(_)) => self.close_screen(),
-            Some(Escape::ExplorePage) => self.explore_page(),
+            Some(EscapeEffect::Back(_)) => self.close_screen(),
+            Some(EscapeEffect::ExplorePage) => self.open_page_as_screen(),
             // The list of findings handles that Esc itself, by closing this app.
-            Some(Escape::BackToFindings) | None => {}
+            Some(EscapeEffect::BackToFindings) | None => {}
         }
     }
 
     /// The help's text for Esc.
     pub(super) fn escape_help(&self) -> Option<&'static str> {
-        Some(match self.next_escape()? {
-            Escape::CloseList(Modal::Menu { .. }) => "close the menu",
-            Escape::CloseList(Modal::PreparedAnswers { .. }) => "close the list",
-            Escape::UndoJump => "undo the jump",
-            Escape::StopSearch | Escape::StopGrading => "stop the search",
-            Escape::PreviousAdvicePage => "go back one page",
-            Escape::ExplorePage if self.is_on_selectable_summary() => "explore the selected run",
-            Escape::ExplorePage if self.shows_summary() => "explore: open any run",
-            Escape::ExplorePage => "explore this run yourself",
-            Escape::BackToFindings => "go back to the findings",
+        Some(match self.escape_effect()? {
+            EscapeEffect::CloseList(Modal::Menu { .. }) => "close the menu",
+            EscapeEffect::CloseList(Modal::PreparedAnswers { .. }) => "close the list",
+            EscapeEffect::UndoJump => "undo the jump",
+            EscapeEffect::StopSearch | EscapeEffect::StopGrading => "stop the search",
+            EscapeEffect::PreviousAdvicePage => "go back one page",
+            EscapeEffect::ExplorePage if self.is_on_selectable_summary() => "explore the selected run",
+            EscapeEffect::ExplorePage if self.shows_summary() => "explore: open any run",
+            EscapeEffect::ExplorePage => "explore this run yourself",
+            EscapeEffect::BackToFindings => "go back to the findings",
             // A question on the "What if" screen has changed the run. Going back undoes the change.
-            Escape::Back(_) if matches!(self.place.origin, Origin::WhatIfQuestion) => "take the question back",
-            Escape::Back(_) if self.place.origin.is_quiz() => "leave the quiz",
-            Escape::Back(View::Page) if !self.was_opened_from_summary() => "go back to the lesson",
-            Escape::Back(View::Page | View::Summary) => "go back to the summary",
-            Escape::Back(View::Run) => "go back to the run",
-            Escape::Back(View::Incidents) => "go back to the incidents",
-            Escape::Back(View::Why) => "go back to Why",
-            Escape::Back(View::WhatIf) => "go back to What if",
-            Escape::Back(View::Compare) => "go back to Compare",
-            Escape::Back(View::Search) => "go back to Search or Map",
-            Escape::Back(View::Editor) => "go back to the editor",
-            Escape::Back(View::Levels) => "go back to the challenges",
-            Escape::Back(View::Game | View::Fix) => "go back to the challenge",
-            Escape::Back(View::Advice) => "go back to Advice",
+            EscapeEffect::Back(_) if matches!(self.place.origin, PlaceOrigin::WhatIfQuestion) => {
+                "take the question back"
+            }
+            EscapeEffect::Back(_) if self.place.origin.is_quiz() => "leave the quiz",
+            EscapeEffect::Back(PlaceView::LessonPage) if !self.was_opened_from_summary() => "go back to the lesson",
+            EscapeEffect::Back(PlaceView::LessonPage | PlaceView::Summary) => "go back to the summary",
+            EscapeEffect::Back(PlaceView::Run) => "go back to the run",
+            EscapeEffect::Back(PlaceView::Incidents) => "go back to the incidents",
+            EscapeEffect::Back(PlaceView::Why) => "go back to Why",
+            EscapeEffect::Back(PlaceView::WhatIf) => "go back to What if",
+            EscapeEffect::Back(PlaceView::Compare) => "go back to Compare",
+            EscapeEffect::Back(PlaceView::Search) => "go back to Search or Map",
+            EscapeEffect::Back(PlaceView::Editor) => "go back to the editor",
+            EscapeEffect::Back(PlaceView::Levels) => "go back to the challenges",
+            EscapeEffect::Back(PlaceView::Game | PlaceView::Fix) => "go back to the challenge",
+            EscapeEffect::Back(PlaceView::Advice) => "go back to Advice",
         })
     }
 
     /// Whether the place below is the summary screen, or the lesson's last page with a summary.
     pub(super) fn was_opened_from_summary(&self) -> bool {
         match self.place_below().map(Place::view) {
-            Some(View::Summary) => true,
-            Some(View::Page) => self.lesson_or_quiz.is_on_last_summary(),
+            Some(PlaceView::Summary) => true,
+            Some(PlaceView::LessonPage) => self.lesson_or_quiz.is_on_last_summary(),
             _ => false,
         }
     }

@@ -1,6 +1,6 @@
 //! Runs a command, which is the meaning of a key press or a click, after any check or confirmation has passed.
 //!
-//! For example, the second `q` after "Press q again" arrives as `Command::Act(Action::Quit)`, and sets `exit`.
+//! For example, the second `q` after "Press q again" arrives as `Command::Perform(Action::Quit)`, and sets `exit`.
 
 use super::command::Command;
 use super::exit::Exit;
@@ -12,7 +12,7 @@ impl App {
     pub(super) fn execute(&mut self, command: Command) -> ControlFlow {
         // A second forward press soon after a page turn *skims*: it skips the new page's animation. Any other command
         // ends that chance.
-        if command != Command::Act(Action::PageForward) {
+        if command != Command::Perform(Action::PageForward) {
             self.talk.skim_time_left = None;
         }
         self.clear_transient_state_except_skimming();
@@ -25,19 +25,19 @@ impl App {
                 self.overlay.take_if(|overlay| matches!(overlay, Overlay::Blank | Overlay::Join));
             }
             // A popup, such as the help or the menu, is the top layer of the screen.
-            Command::InPopup(action) => _ = self.offer_to_layer(self.layer(), action),
-            Command::Act(Action::Quit) => {
+            Command::InPopup(action) => _ = self.offer_to_layer(self.top_layer(), action),
+            Command::Perform(Action::Quit) => {
                 self.save_abandoned_quiz();
                 self.exit = Some(Exit::Quit);
             }
-            Command::Act(Action::Interrupt) => {
+            Command::Perform(Action::Interrupt) => {
                 self.save_before_interrupt();
                 self.exit = Some(Exit::Interrupt { saves_quiz: self.save_request == Some(SaveRequest::Quiz) });
             }
             // Callers do these: the event loop suspends the program, and `submit` dismisses a notice.
-            Command::Act(Action::Suspend) | Command::DismissNotice => {}
-            Command::Act(action) => self.act(action),
-            Command::Choose(target) => self.go_to(target),
+            Command::Perform(Action::Suspend) | Command::DismissNotice => {}
+            Command::Perform(action) => self.act(action),
+            Command::OpenTarget(target) => self.go_to(target),
             // Close every screen that is open over the lesson's page.
             Command::ReturnToLesson => self.close_screens_above(self.stack_depth_after(command)),
             Command::RestartLesson => self.restart_lesson(),
@@ -46,8 +46,8 @@ impl App {
             Command::Seek(at) => self.seek(at),
             Command::OpenRun(cell) => self.open_clicked_run(cell),
         }
-        // Keep the earlier page for Esc. `lesson_to_restore` returns `None` if the page has not changed.
-        self.talk.before_jump = earlier_position.and_then(|position| self.lesson_to_restore(position));
+        // Keep the earlier page for Esc. `lesson_for_jump_undo` returns `None` if the page has not changed.
+        self.talk.lesson_before_jump = earlier_position.and_then(|position| self.lesson_for_jump_undo(position));
 
         command.action().map_or(ControlFlow::Continue, Action::control_flow)
     }

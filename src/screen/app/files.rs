@@ -6,7 +6,7 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 
 use super::switching::run_not_shown_message;
-use super::{App, View};
+use super::{App, PlaceView};
 use crate::runs::grid::Grid;
 use crate::screens::reply::SaveRequest;
 
@@ -33,7 +33,7 @@ impl App {
         };
 
         // A user of the library may have switched screens by setting `App::screen`.
-        self.follow_public_screen_field();
+        self.sync_stack_with_screen_field();
 
         // The steps below rebuild the screen. Remember its clock, and whether it compares strategies or faults.
         let clock_time = self.clock_time();
@@ -53,11 +53,11 @@ impl App {
             self.make_escape_lead_to_reloaded_run();
         }
 
-        match (self.view(), comparison_axis) {
+        match (self.active_view(), comparison_axis) {
             // Leave the error message on screen.
-            (View::Editor, _) if self.file_is_wrong => {}
-            (View::Editor, _) => self.show_news("Reloaded the saved file. Press u to undo."),
-            (View::Compare, Some(axis)) => self.prepare_comparison(axis),
+            (PlaceView::Editor, _) if self.file_is_wrong => {}
+            (PlaceView::Editor, _) => self.show_in_caption("Reloaded the saved file. Press u to undo."),
+            (PlaceView::Compare, Some(axis)) => self.prepare_comparison(axis),
             _ => self.prepare_screen_state(),
         }
         self.update_background_tasks();
@@ -92,7 +92,7 @@ impl App {
     pub fn show_save_result(&mut self, result: Result<String, String>) {
         match result {
             Ok(message) if message.is_empty() => {}
-            Ok(message) => self.show_news(message),
+            Ok(message) => self.show_in_caption(message),
             Err(problem) => self.show_problem(problem),
         }
     }

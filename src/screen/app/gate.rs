@@ -7,7 +7,7 @@
 //!
 //! The first row that applies decides:
 //!
-//! | The command | [`Decision`] |
+//! | The command | [`GateDecision`] |
 //! |---|---|
 //! | would confirm a prompt, but may come from a held key | `SayTooSoon` |
 //! | comes from a held key or quick presses, and would rush past a question or the end of a run | `Ignore` |
@@ -26,7 +26,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use super::App;
 use super::command::Command;
-use super::message::hint;
+use super::message::key_bar_message;
 use super::risk::Risk;
 use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection::{Back, Forward};
@@ -38,7 +38,7 @@ use crate::keys::{self, Action, Context};
 /// The fast repeats of a held key arrive within this time.
 const HELD_WITHIN: Duration = Duration::from_millis(140);
 /// A deliberate double press arrives within this time, which is too soon for the first repeat of a held key.
-/// [`Confirmation`] explains how the later, fast repeats are told from a double press.
+/// [`ConfirmationTiming`] explains how the later, fast repeats are told from a double press.
 const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
 /// The first repeat comes after 500 ms on macOS and GNOME, and after 660 ms on X11. A later key is a new press.
 const RELEASED_AFTER: Duration = Duration::from_millis(700);
@@ -47,7 +47,7 @@ const TOO_SOON: &str = "That press came too soon, so wait a second.";
 
 /// How a command was given.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Source {
+pub(super) enum CommandSource {
     Key {
         key: KeyEvent,
         /// The time since the previous key, if that was the same one.
@@ -58,7 +58,7 @@ pub(super) enum Source {
     Program,
 }
 
-impl Source {
+impl CommandSource {
     fn repeats_within(self, limit: Duration) -> bool {
         matches!(self, Self::Key { repeated_after: Some(interval), .. } if interval < limit)
     }
@@ -72,7 +72,7 @@ impl Source {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Prompt {
     pub(super) command: Command,
-    pub(super) confirmation: Confirmation,
+    pub(super) confirmation: ConfirmationTiming,
 }
 
 /// Which second press of a key confirms a prompt, by the time since the first:
@@ -87,7 +87,7 @@ pub(super) struct Prompt {
 /// comes 500 ms later, which is too soon. The prompt then switches to `AfterReminder`, and so rejects the fast repeats
 /// that follow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Confirmation {
+pub(super) enum ConfirmationTiming {
     AnyPress,
     /// A double press confirms, but the repeat of a held key does not.
     SeparatePress,
@@ -98,7 +98,7 @@ pub(super) enum Confirmation {
 }
 
 #[derive(Debug)]
-pub(super) enum Decision {
+pub(super) enum GateDecision {
     Run,
     /// Nothing changes, not even the message on screen.
     Ignore,
@@ -110,27 +110,31 @@ pub(super) enum Decision {
 }
 
 impl App {
-    pub(super) fn decide(&self, command: Command, source: Source) -> Decision {
+    pub(super) fn gate_decision(&self, command: Command, source: CommandSource) -> GateDecision {
         if self.is_repeated_too_soon(command, source) {
-            return if self.is_awaiting_confirmation_of(command) { Decision::SayTooSoon } else { Decision::Ignore };
+            return if self.is_awaiting_confirmation_of(command) {
+                GateDecision::SayTooSoon
+            } else {
+                GateDecision::Ignore
+            };
         }
         if self.is_locked() && !self.works_while_locked(command) {
-            return Decision::TreatAsUnboundKey;
+            return GateDecision::TreatAsUnboundKey;
         }
         if let Some(reason) = self.refusal_of_command(command) {
-            return Decision::Refuse(reason);
+            return GateDecision::Refuse(reason);
         }
 
-        let risk = self.risk(command);
+        let risk = self.risk_to_confirm(command);
         let leaves_workshop_quiz = self.is_on_workshop_quiz() && command.action() == Some(Action::Lesson);
         // F5 and `l` both mean "back to the lesson", but F5 may be a stray press of a clicker's start button.
         // So if there is something to lose, only `l` works.
         if source.is_f5() && (risk.is_some() || leaves_workshop_quiz) {
-            return Decision::Refuse(hint("Press l to go back to the lesson."));
+            return GateDecision::Refuse(key_bar_message("Press l to go back to the lesson."));
         }
         match risk {
             Some(risk) if !self.is_awaiting_confirmation_of(command) => self.prompt_for(command, risk, source),
-            _ => Decision::Run,
+            _ => GateDecision::Run,
         }
     }
 
@@ -139,19 +143,19 @@ impl App {
     }
 
     pub(super) fn is_asking_to_quit(&self) -> bool {
-        self.is_awaiting_confirmation_of(Command::Act(Action::Quit))
+        self.is_awaiting_confirmation_of(Command::Perform(Action::Quit))
     }
 
     /// Adds the reason for an ignored press to the prompt, once.
     pub(super) fn say_press_came_too_soon(&mut self) {
         let Some(prompt) = &mut self.prompt else { return };
-        if prompt.confirmation == Confirmation::AfterReminder {
+        if prompt.confirmation == ConfirmationTiming::AfterReminder {
             return;
         }
         // From now on, only a pause confirms. Otherwise the fast repeats of a held key would pass for a double press.
-        prompt.confirmation = Confirmation::AfterReminder;
+        prompt.confirmation = ConfirmationTiming::AfterReminder;
 
-        let reminder = match self.message() {
+        let reminder = match self.status_message() {
             Some(question) => format!("{TOO_SOON} {}", question.text()),
             None => TOO_SOON.to_owned(),
         };
@@ -160,29 +164,29 @@ impl App {
 
     /// Whether the input repeats a key so soon that the user cannot have read the prompt or the page that it would
     /// skip.
-    fn is_repeated_too_soon(&self, command: Command, source: Source) -> bool {
+    fn is_repeated_too_soon(&self, command: Command, source: CommandSource) -> bool {
         if !source.repeats_within(RELEASED_AFTER) {
             return false;
         }
         if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
             let confirms = match prompt.confirmation {
-                Confirmation::AnyPress => true,
-                Confirmation::SeparatePress => source.repeats_within(DOUBLE_PRESS_WITHIN),
-                Confirmation::AfterPause | Confirmation::AfterReminder => false,
+                ConfirmationTiming::AnyPress => true,
+                ConfirmationTiming::SeparatePress => source.repeats_within(DOUBLE_PRESS_WITHIN),
+                ConfirmationTiming::AfterPause | ConfirmationTiming::AfterReminder => false,
             };
             return !confirms;
         }
 
         let is_held = source.repeats_within(HELD_WITHIN);
         match command {
-            Command::Act(Action::PageForward | Action::Chapter(Forward)) => self.must_not_rush_past_page(),
+            Command::Perform(Action::PageForward | Action::Chapter(Forward)) => self.must_not_rush_past_page(),
             // Going back reveals no answer, but it would disturb an audience's vote.
-            Command::Act(Action::PageBack | Action::Chapter(Back)) => {
+            Command::Perform(Action::PageBack | Action::Chapter(Back)) => {
                 self.must_not_rush_past_page() && self.has_voting_audience()
             }
             // A step past the end of a run opens another screen, so a held key has to stop at that end.
-            Command::Act(Action::StepClock(Forward) | Action::JumpToEvent(Forward)) => {
-                is_held && self.context() == Context::Run && self.clock_time() >= self.end_of_run()
+            Command::Perform(Action::StepClock(Forward) | Action::JumpToEvent(Forward)) => {
+                is_held && self.layer_key_context() == Context::Run && self.clock_time() >= self.end_of_run()
             }
             // Likewise, a held key stops before it closes the screen and returns to the lesson.
             Command::ReturnToLesson => is_held,
@@ -195,7 +199,7 @@ impl App {
     ///
     /// A page whose run is still playing is not protected, so quick presses can skip to the end of that run.
     fn must_not_rush_past_page(&self) -> bool {
-        let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.is_taking_quiz();
+        let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.is_quiz_hiding_answers();
         (self.awaits_answers() || is_taking_workshop_quiz) && !self.is_page_unfinished()
     }
 
@@ -203,16 +207,16 @@ impl App {
         match command {
             // Esc can still undo a jump to another page, such as a stray `End`. It can also close a *prepared answer*,
             // which is an advanced chapter that the speaker opened for a question from the audience.
-            Command::Act(Action::Close) => {
-                let has_just_jumped = self.talk.before_jump.is_some();
+            Command::Perform(Action::Close) => {
+                let has_just_jumped = self.talk.lesson_before_jump.is_some();
                 has_just_jumped || self.place.origin.is_prepared_answer()
             }
             // `InPopup` is an action within the help, the details or a list.
-            Command::Act(action) | Command::InPopup(action) => action.works_while_locked(),
+            Command::Perform(action) | Command::InPopup(action) => action.works_while_locked(),
             Command::RestartLesson | Command::OpenRun(_) => false,
             Command::UnboundKey
             | Command::DismissNotice
-            | Command::Choose(_)
+            | Command::OpenTarget(_)
             | Command::ReturnToLesson
             | Command::DiscardWorkshop
             | Command::SaveResults
@@ -220,14 +224,14 @@ impl App {
         }
     }
 
-    fn prompt_for(&self, command: Command, risk: Risk, source: Source) -> Decision {
+    fn prompt_for(&self, command: Command, risk: Risk, source: CommandSource) -> GateDecision {
         let key = match source {
             // A seat's buttons send keys, whose names a phone does not show.
-            Source::Key { key, .. } if !self.is_seat() => keys::display_name(&key, self.appearance().ascii),
-            Source::Key { .. } | Source::Click | Source::Program => None,
+            CommandSource::Key { key, .. } if !self.is_seat() => keys::display_name(&key, self.appearance().ascii),
+            CommandSource::Key { .. } | CommandSource::Click | CommandSource::Program => None,
         };
         let again = key.map_or_else(|| "Do it again".to_owned(), |key| format!("Press {key} again"));
         let prompt = Prompt { command, confirmation: self.confirmation_for(risk) };
-        Decision::Ask(prompt, hint(risk.question(&again)))
+        GateDecision::Ask(prompt, key_bar_message(risk.confirmation_prompt(&again)))
     }
 }

@@ -1,10 +1,10 @@
 //! Lets Esc undo a jump between the pages of a lesson.
 //!
 //! A speaker who presses `End` by accident on page 5 lands on the summary. So the app keeps a copy of the lesson on
-//! page 5 in `talk.before_jump`, until the next command.
+//! page 5 in `talk.lesson_before_jump`, until the next command.
 
 use super::command::Command;
-use super::{App, Origin};
+use super::{App, PlaceOrigin};
 use crate::keys::Action;
 use crate::lesson::state::LessonState;
 
@@ -18,17 +18,17 @@ pub(super) struct PositionBeforeJump {
 impl App {
     /// Called before a command runs. Returns `None` if the command cannot jump.
     pub(super) fn position_before_jump(&self, command: Command) -> Option<PositionBeforeJump> {
-        if !matches!(command, Command::Act(Action::End | Action::FirstPage | Action::Chapter(_))) {
+        if !matches!(command, Command::Perform(Action::End | Action::FirstPage | Action::Chapter(_))) {
             return None;
         }
         let return_page =
-            if let Origin::PreparedAnswer { return_page } = self.place.origin { Some(return_page) } else { None };
-        Some(PositionBeforeJump { lesson: self.lesson_if_on_page()?.clone(), return_page })
+            if let PlaceOrigin::PreparedAnswer { return_page } = self.place.origin { Some(return_page) } else { None };
+        Some(PositionBeforeJump { lesson: self.lesson_on_screen()?.clone(), return_page })
     }
 
-    /// Called after the command. Returns the new value of `talk.before_jump`: `None` if there is nothing to undo.
-    pub(super) fn lesson_to_restore(&self, start: PositionBeforeJump) -> Option<Box<LessonState>> {
-        let now = self.lesson_if_on_page()?;
+    /// Called after the command. Returns the new value of `talk.lesson_before_jump`: `None` if there is nothing to undo.
+    pub(super) fn lesson_for_jump_undo(&self, start: PositionBeforeJump) -> Option<Box<LessonState>> {
+        let now = self.lesson_on_screen()?;
         let mut before = start.lesson;
 
         // Suppose that the speaker opens a prepared answer from page 5, and then jumps to page 1. That jump has closed
@@ -41,9 +41,9 @@ impl App {
     }
 
     pub(super) fn undo_jump(&mut self) {
-        if let Some(lesson) = self.talk.before_jump.take() {
+        if let Some(lesson) = self.talk.lesson_before_jump.take() {
             self.lesson_or_quiz = *lesson;
-            self.show_page_fully_played();
+            self.load_page_at_end();
         }
     }
 }

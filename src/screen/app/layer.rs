@@ -12,7 +12,7 @@
 
 mod routes;
 
-use super::{App, Overlay, View};
+use super::{App, Overlay, PlaceView};
 use crate::keys::Context;
 
 /// A copy of one layer, so that a single `match` can cover overlays, modals and screens.
@@ -30,7 +30,7 @@ pub(super) enum Layer {
         first_paragraph: usize,
     },
     Modal(Modal),
-    Screen(View),
+    Screen(PlaceView),
 }
 
 /// A list that opens over the current screen and takes its keys. An [`Overlay`] can cover it in turn.
@@ -47,7 +47,7 @@ pub(super) enum Modal {
 
 impl App {
     /// The top layer, which is drawn and gets the keys.
-    pub(super) fn layer(&self) -> Layer {
+    pub(super) fn top_layer(&self) -> Layer {
         match self.overlay {
             Some(Overlay::Blank) => Layer::Blank,
             Some(Overlay::Join) => Layer::Join,
@@ -58,7 +58,7 @@ impl App {
     }
 
     pub(super) fn layer_below_overlay(&self) -> Layer {
-        self.modal.map_or_else(|| Layer::Screen(self.view()), Layer::Modal)
+        self.modal.map_or_else(|| Layer::Screen(self.active_view()), Layer::Modal)
     }
 
     pub(crate) const fn has_popup(&self) -> bool {
@@ -66,8 +66,8 @@ impl App {
     }
 
     /// The context of the highest layer, not counting the help, the blank screen and the join screen.
-    pub(crate) fn context(&self) -> Context {
-        self.context_of(self.layer())
+    pub(crate) fn layer_key_context(&self) -> Context {
+        self.context_of(self.top_layer())
     }
 
     /// The context in which the key table looks up a layer's keys.
@@ -84,7 +84,7 @@ impl App {
 
     /// The context in which the next key is looked up.
     pub(super) fn context_for_input(&self) -> Context {
-        match self.layer() {
+        match self.top_layer() {
             Layer::Help { .. } => Context::Help,
             // The join screen's keys, such as `k` for another address, are among the lesson's bindings.
             Layer::Join => Context::Lesson,
@@ -94,7 +94,7 @@ impl App {
 
     /// The context whose keys appear in the key bar and the help.
     pub(super) fn context_of_listed_keys(&self) -> Context {
-        match self.context() {
+        match self.layer_key_context() {
             // `FirstPage` adds the digits, which pick a strategy, to the lesson's keys. A *locked* lesson (Ctrl-L)
             // accepts only the presenter's keys, so it does not offer the digits.
             Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,

@@ -1,7 +1,7 @@
 //! The actions on a page of the lesson or of a quiz, such as turning it, answering its question, and restarting.
 //!
 //! A quiz has the same type as the lesson, and can open over the lesson. The field `lesson_or_quiz` then holds the
-//! quiz. `lesson_ignoring_quiz()` always returns the lesson.
+//! quiz. `main_lesson()` always returns the lesson.
 //!
 //! The talk goes through the lesson's main chapters. After those come the *advanced* chapters, which open only on
 //! request. Each advanced chapter is a *prepared answer* to a likely question from the audience.
@@ -39,7 +39,7 @@ use retryscope_core::lesson::Slide;
 use super::command::Command;
 use super::gate::Prompt;
 use super::risk::Risk;
-use super::{App, Modal, View};
+use super::{App, Modal, PlaceView};
 use crate::frame::input::Medium;
 use crate::keys::step::StepDirection;
 use crate::keys::{Action, Direction};
@@ -49,17 +49,17 @@ use crate::runs::grid::Cell;
 impl App {
     /// Whether the screen that was opened last is a page of the lesson or of a quiz. The help or the menu may cover it.
     pub(super) fn is_on_lesson_page(&self) -> bool {
-        self.place.view() == View::Page
+        self.place.view() == PlaceView::LessonPage
     }
 
     /// The lesson or the quiz whose page is the open screen.
-    pub(super) fn lesson_if_on_page(&self) -> Option<&LessonState> {
+    pub(super) fn lesson_on_screen(&self) -> Option<&LessonState> {
         self.is_on_lesson_page().then_some(&self.lesson_or_quiz)
     }
 
-    /// The released name of `lesson_if_on_page`.
+    /// The released name of `lesson_on_screen`.
     pub fn lesson(&self) -> Option<&LessonState> {
-        self.lesson_if_on_page()
+        self.lesson_on_screen()
     }
 
     /// The released getter of `lesson_or_quiz`.
@@ -74,16 +74,16 @@ impl App {
 
     /// The slide that covers the run screen, if the lesson is on one.
     pub fn slide(&self) -> Option<&Slide> {
-        self.lesson_if_on_page()?.staging().slide.as_ref()
+        self.lesson_on_screen()?.staging().slide.as_ref()
     }
 
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
     pub(super) fn is_on_text_only_page(&self) -> bool {
-        self.lesson_if_on_page().is_some_and(|lesson| lesson.is_on_text_only_page(self.medium))
+        self.lesson_on_screen().is_some_and(|lesson| lesson.is_on_text_only_page(self.medium))
     }
 
     pub(super) fn is_on_recipe(&self) -> bool {
-        self.lesson_if_on_page().is_some_and(LessonState::is_on_recipe)
+        self.lesson_on_screen().is_some_and(LessonState::is_on_recipe)
     }
 
     /// Whether `PgDn` and `PgUp` return to the lesson. This lets a speaker undo an accidental Esc with a *clicker*, a
@@ -94,7 +94,7 @@ impl App {
 
     /// Whether the talk timer runs. It starts when the first page is left.
     pub fn is_talk_timer_running(&self) -> bool {
-        !self.lesson_ignoring_quiz().is_first_page() || !self.talk.elapsed.is_zero()
+        !self.main_lesson().is_first_page() || !self.talk.elapsed.is_zero()
     }
 
     /// Returns whether the page had a use for the action.
@@ -104,7 +104,7 @@ impl App {
         match action {
             // The title page has no options, so a digit plays its run with that strategy, outside the lesson.
             Action::Nth(strategy) if lesson.is_title_page() => {
-                self.explore_page();
+                self.open_page_as_screen();
                 self.switch_run_and_rewind(Cell { strategy, ..self.grid().chosen });
                 self.start_or_resume_playback();
             }
@@ -140,7 +140,7 @@ impl App {
 
         let is_jump = matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary);
         if is_jump || action == Action::Autoplay {
-            self.show_page_fully_played();
+            self.load_page_at_end();
         }
         self.close_prepared_answer_if_exited(action);
         true
@@ -173,7 +173,7 @@ impl App {
         let risk = Risk::ClearsVotes;
         self.prompt = Some(Prompt { command: Command::RestartLesson, confirmation: self.confirmation_for(risk) });
         if self.lesson_or_quiz.has_any_vote() {
-            self.show_hint(risk.question("Press Home again"));
+            self.show_hint(risk.confirmation_prompt("Press Home again"));
         }
     }
 
@@ -187,18 +187,18 @@ impl App {
         if !self.quiz_covers_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
-        self.show_page_fully_played();
+        self.load_page_at_end();
         self.close_prepared_answer_if_exited(Action::FirstPage);
     }
 
     /// Whether all keys except the presentation keys are silently ignored.
     pub fn is_locked(&self) -> bool {
-        self.lesson_if_on_page().is_some_and(|lesson| lesson.locked) && self.modal.is_none()
+        self.lesson_on_screen().is_some_and(|lesson| lesson.locked) && self.modal.is_none()
     }
 
     /// Whether quitting would lose the speaker's place: the talk has left its first page, and is not over yet.
     pub(super) fn is_mid_talk(&self) -> bool {
-        let lesson = self.lesson_ignoring_quiz();
+        let lesson = self.main_lesson();
         // A speaker in an advanced chapter is still answering a question, even on that chapter's last page.
         let is_talk_over = lesson.is_at_end() && !lesson.is_advanced();
         self.was_lesson_ever_shown() && !lesson.is_first_page() && !is_talk_over
@@ -206,7 +206,7 @@ impl App {
 
     /// Whether an audience may be watching. This includes the talk's last page, which stays up for questions.
     pub(super) fn is_presenting(&self) -> bool {
-        let has_left_first_page = !self.lesson_ignoring_quiz().is_first_page();
+        let has_left_first_page = !self.main_lesson().is_first_page();
         // A speaker can also open the talk's summary straight from the first page, with `s`.
         let shows_summary_of_talk = self.started_with_lesson() && self.shows_summary();
         self.was_lesson_ever_shown() && (has_left_first_page || shows_summary_of_talk)
@@ -215,7 +215,7 @@ impl App {
     /// Whether the user has opened the lesson, at startup or later. A program that was started with a quiz has that
     /// quiz in place of a lesson, which does not count.
     fn was_lesson_ever_shown(&self) -> bool {
-        let lesson = self.lesson_ignoring_quiz();
+        let lesson = self.main_lesson();
         lesson.begun && !lesson.is_quiz_in_any_phase()
     }
 }

@@ -6,12 +6,12 @@ use super::App;
 use crate::frame::input::StatusMessage;
 
 /// A message that replaces the key bar, such as "This is the last page."
-pub(super) fn hint(text: impl Into<String>) -> StatusMessage {
+pub(super) fn key_bar_message(text: impl Into<String>) -> StatusMessage {
     StatusMessage::Elsewhere(text.into())
 }
 
 impl App {
-    pub(super) const fn message(&self) -> Option<&StatusMessage> {
+    pub(super) const fn status_message(&self) -> Option<&StatusMessage> {
         self.told.as_ref()
     }
 
@@ -24,11 +24,11 @@ impl App {
     }
 
     pub(super) fn show_hint(&mut self, text: impl Into<String>) {
-        self.show_message(hint(text));
+        self.show_message(key_bar_message(text));
     }
 
     /// Shows a confirmation in place of the run's caption. Without a caption, it replaces the key bar.
-    pub(crate) fn show_news(&mut self, text: impl Into<String>) {
+    pub(crate) fn show_in_caption(&mut self, text: impl Into<String>) {
         self.show_message(StatusMessage::News(text.into()));
     }
 

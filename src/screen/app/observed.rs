@@ -3,10 +3,10 @@
 //! An *observed* run was recorded from a real client, and not simulated. It is *live* while the lab still adds events.
 //! The grid of runs keeps it in `seen`. To *arm* a fault is to have the lab inject it into the next call.
 //!
-//! A live run has two times: the lab's present, `live.now`, and the time on the screen's clock. `live.follows` decides
+//! A live run has two times: the lab's present, `live.now`, and the time on the screen's clock. `live.follows_traffic` decides
 //! whether the clock keeps up with the present:
 //!
-//! | What happens                   | `live.follows` | `live.now` | The clock |
+//! | What happens                   | `live.follows_traffic` | `live.now` | The clock |
 //! |--------------------------------|----------------|------------|-----------|
 //! | the user watches for 5 s       | true           | 00:05      | 00:05     |
 //! | the user pauses, and 3 s pass  | false          | 00:08      | 00:05     |
@@ -17,7 +17,7 @@ use std::sync::Arc;
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Fault, FaultPlan, SimDuration, Time};
 
-use super::{App, Escape, View};
+use super::{App, EscapeEffect, PlaceView};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
@@ -35,7 +35,8 @@ const FAULT_MESSAGE_DURATION: SimDuration = SimDuration::secs(2);
 impl App {
     /// Starts adding the lab's events to the open run.
     pub fn go_live(&mut self, feed: Box<dyn Feed>) {
-        self.live = Some(Live { feed, run_number: NO_RUN_YET, now: Time::ZERO, follows: true, armed: None });
+        self.live =
+            Some(Live { feed, run_number: NO_RUN_YET, now: Time::ZERO, follows_traffic: true, armed_fault: None });
         self.catch_up_with_lab();
     }
 
@@ -43,7 +44,7 @@ impl App {
     pub(crate) fn returns_to_findings(&self) -> bool {
         self.overlay.is_none()
             && !self.escape_only_dismisses_notice()
-            && self.next_escape() == Some(Escape::BackToFindings)
+            && self.escape_effect() == Some(EscapeEffect::BackToFindings)
     }
 
     /// Whether the open run was observed rather than simulated.
@@ -81,17 +82,17 @@ impl App {
         // Round down, but not to before the latest event, which the clock would then hide.
         let present = Time::from_ms(lab_time.as_ms() / CLOCK_RESOLUTION_MS * CLOCK_RESOLUTION_MS).max(trace.end());
         live.now = present;
-        let moves_clock = is_new_run || live.follows;
+        let moves_clock = is_new_run || live.follows_traffic;
 
         // A new run's clock starts at zero, so the time at which the fault was armed would now lie in the future.
-        if is_new_run && let Some(fault) = &mut live.armed {
+        if is_new_run && let Some(fault) = &mut live.armed_fault {
             fault.armed_at = Time::ZERO;
         }
 
         // A message such as "The next call gets the fault…" would hide the caption of the new events. So it is
         // cleared, unless the user has had no time to read it.
-        let is_just_armed = live.armed.is_some_and(|fault| lab_time < fault.armed_at + FAULT_MESSAGE_DURATION);
-        if has_new_events && !is_just_armed && matches!(self.message(), Some(StatusMessage::News(_))) {
+        let is_just_armed = live.armed_fault.is_some_and(|fault| lab_time < fault.armed_at + FAULT_MESSAGE_DURATION);
+        if has_new_events && !is_just_armed && matches!(self.status_message(), Some(StatusMessage::News(_))) {
             self.clear_message();
         }
 
@@ -113,7 +114,7 @@ impl App {
     /// Applies an action to an observed run. Returns whether it was handled.
     pub(super) fn act_on_observed(&mut self, action: Action) -> bool {
         // The shortcut that resets the contract also leads from a simulated run back to the observed one.
-        if self.drawn_view() == View::Run && action == Action::ResetContract && self.has_observed_run() {
+        if self.drawn_view() == PlaceView::Run && action == Action::ResetContract && self.has_observed_run() {
             self.back_to_observed();
             return true;
         }
@@ -125,21 +126,21 @@ impl App {
         let Some(live) = &mut self.live else { return false };
         match action {
             Action::Play => {
-                live.follows = !live.follows;
-                if live.follows {
+                live.follows_traffic = !live.follows_traffic;
+                if live.follows_traffic {
                     self.catch_up_with_lab();
                 }
             }
-            Action::End => live.follows = true,
+            Action::End => live.follows_traffic = true,
             Action::Fault(direction) => self.arm_next_fault(direction),
             Action::ResetLedger => {
                 live.feed.begin_anew();
-                live.follows = true;
+                live.follows_traffic = true;
                 self.catch_up_with_lab();
             }
             // Moving the clock stops following the run. The usual handler then moves it.
             Action::StepClock(_) | Action::JumpToEvent(_) | Action::Start | Action::Open => {
-                live.follows = false;
+                live.follows_traffic = false;
                 return false;
             }
             _ => return false,
@@ -153,13 +154,13 @@ impl App {
         let is_injectable = |fault: &Fault| !fault.plan.calls.is_empty() || fault.plan == FaultPlan::default();
         let faults: Vec<Fault> = Fault::all().into_iter().filter(is_injectable).collect();
 
-        let current = live.armed.map_or(0, |fault| fault.preset_index);
+        let current = live.armed_fault.map_or(0, |fault| fault.preset_index);
         let next = wrapping_step(current, faults.len(), direction);
-        live.armed = Some(ArmedFault { preset_index: next, armed_at: live.now });
+        live.armed_fault = Some(ArmedFault { preset_index: next, armed_at: live.now });
         let fault = &faults[next];
         live.feed.arm(fault);
 
         let hint = if live.feed.runs_client() { " r runs the client again." } else { "" };
-        self.show_news(format!("The next call gets the fault {}: {}.{hint}", fault.name, fault.plan.describe()));
+        self.show_in_caption(format!("The next call gets the fault {}: {}.{hint}", fault.name, fault.plan.describe()));
     }
 }

@@ -1,6 +1,6 @@
 //! Opens screens.
 //!
-//! The open screens, or *places*, form a stack. A place has a `View`, which names the screen, a clock, and a *grid* of
+//! The open screens, or *places*, form a stack. A place has a `PlaceView`, which names the screen, a clock, and a *grid* of
 //! runs: every strategy under every fault. One cell of the grid holds the *current* run.
 //!
 //! A new place usually starts on the run that the user is looking at, the *focused* run. On most screens, that is the
@@ -15,22 +15,22 @@ mod summary;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Time;
 
-use super::{App, Origin, Place, View};
+use super::{App, Place, PlaceOrigin, PlaceView};
 use crate::runs::grid::Grid;
 
 impl App {
     /// Opens a view of the focused run, or returns to that view if it is open already.
-    pub(super) fn open_view(&mut self, view: View) {
+    pub(super) fn open_view(&mut self, view: PlaceView) {
         let place = match view {
             // Every place needs a grid. These two lists are not about the focused run, so any grid will do.
-            View::Incidents | View::Levels => Place::new(view, self.grid().clone(), self.clock_time()),
-            _ => self.place_for_focused_run(view),
+            PlaceView::Incidents | PlaceView::Levels => Place::new(view, self.grid().clone(), self.clock_time()),
+            _ => self.new_place_for_focused_run(view),
         };
 
         if let Some(depth) = self.depth_of_reusable_place(view, &place.grid) {
             return self.close_screens_above(depth);
         }
-        self.push(place);
+        self.push_place(place);
         self.prepare_screen_state();
     }
 
@@ -39,27 +39,28 @@ impl App {
     ///
     /// Returning to a place closes every place above it. If the user has edited the scenario in one of those places,
     /// the edits would be lost, so the place is usually not reused.
-    fn depth_of_reusable_place(&self, view: View, grid: &Grid) -> Option<usize> {
+    fn depth_of_reusable_place(&self, view: PlaceView, grid: &Grid) -> Option<usize> {
         // These screens have one state for the whole app. Others, such as "Why", can be open twice, about two runs.
-        let is_same_for_any_run = matches!(view, View::Incidents | View::Levels | View::Search | View::Advice);
+        let is_same_for_any_run =
+            matches!(view, PlaceView::Incidents | PlaceView::Levels | PlaceView::Search | PlaceView::Advice);
         let depth = self.places().rposition(|open| {
             open.view() == view && (is_same_for_any_run || open.grid.current_spec() == grid.current_spec())
         })?;
         // The list of levels must never be open twice, so it is reused even if edits are lost. The user has already
         // confirmed that loss.
-        let may_discard_edits = view == View::Levels;
+        let may_discard_edits = view == PlaceView::Levels;
         (may_discard_edits || !self.has_edits_above(depth)).then_some(depth)
     }
 
     /// Opens a view, or closes it if it is on top.
-    pub(super) fn toggle_view(&mut self, view: View) {
-        if self.view() == view { self.close_screen() } else { self.open_view(view) }
+    pub(super) fn toggle_view(&mut self, view: PlaceView) {
+        if self.active_view() == view { self.close_screen() } else { self.open_view(view) }
     }
 
     /// Opens a run from a list, paused at its start.
-    pub(super) fn open_run(&mut self, view: View, run: &RunSpec) {
+    pub(super) fn open_run(&mut self, view: PlaceView, run: &RunSpec) {
         // The new place starts with a copy of the current grid.
-        self.push(Place::new(view, self.grid().clone(), Time::ZERO));
+        self.push_place(Place::new(view, self.grid().clone(), Time::ZERO));
         match self.grid().cell_of(run) {
             Some(cell) if !self.grid().is_contract_switched() => self.switch_run_keeping_clock(cell),
             // The copy lacks the run, or the user has switched it to another contract. Build a new grid, in which
@@ -82,7 +83,7 @@ impl App {
         if self.cell_under_cursor().is_some_and(|cell| self.grid().run(cell).is_none()) {
             return self.report_too_many_events();
         }
-        self.push(self.place_for_focused_run(View::Run));
+        self.push_place(self.new_place_for_focused_run(PlaceView::Run));
         if restarts {
             self.pause_at(Time::ZERO);
         }
@@ -95,21 +96,21 @@ impl App {
     /// | A run | The same run |
     /// | A summary without a cursor | The summary |
     /// | A summary with a cursor | The run under the cursor |
-    pub(super) fn explore_page(&mut self) {
+    pub(super) fn open_page_as_screen(&mut self) {
         let summary_has_cursor = self.is_on_selectable_summary();
         let opens_summary = self.shows_summary() && !summary_has_cursor;
         // The title page and a summary show runs at their end, where the user would have nothing left to step through.
         let restarts = self.lesson_or_quiz.is_title_page() || summary_has_cursor;
 
-        let place = self.place_for_focused_run(if opens_summary { View::Summary } else { View::Run });
-        self.push(place.opened_by(Origin::EscapeFromPage));
+        let place = self.new_place_for_focused_run(if opens_summary { PlaceView::Summary } else { PlaceView::Run });
+        self.push_place(place.opened_by(PlaceOrigin::EscapeFromPage));
         if restarts {
             self.pause_at(Time::ZERO);
         }
     }
 
     /// Makes a view the only open screen, with the current runs.
-    pub(super) fn start_at(&mut self, view: View) {
+    pub(super) fn reset_stack_to(&mut self, view: PlaceView) {
         let root = Place::new(view, self.grid().clone(), self.clock_time());
         self.close_screens_above(0);
         self.replace_top(root);

@@ -5,12 +5,12 @@
 //!
 //! | The speaker | Call | `self.stack` | `self.place` |
 //! |---|---|---|---|
-//! | starts the lesson | | empty | `Page` |
-//! | explores the page's run | `push` | `Page` | `Run` |
+//! | starts the lesson | | empty | `LessonPage` |
+//! | explores the page's run | `push` | `LessonPage` | `Run` |
 //! | opens the "Why" screen | `push` | `Page, Run` | `Why` |
-//! | presses Esc | `close_screen` | `Page` | `Run` |
+//! | presses Esc | `close_screen` | `LessonPage` | `Run` |
 //!
-//! A covered [`Place`] keeps its fields. Some state of a screen is outside its place: see [`PublicState`].
+//! A covered [`Place`] keeps its fields. Some state of a screen is outside its place: see [`SavedPublicFields`].
 
 mod released;
 
@@ -35,9 +35,9 @@ const DEPTH_MAX: usize = 30;
 
 /// The kind of screen that a place shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum View {
+pub(super) enum PlaceView {
     /// A page of the lesson or of a quiz.
-    Page,
+    LessonPage,
     Run,
     Summary,
     Incidents,
@@ -58,7 +58,7 @@ pub(super) enum View {
 
 /// How a place was opened, which can change what the keys do there, and what happens when it closes.
 #[derive(Debug)]
-pub(super) enum Origin {
+pub(super) enum PlaceOrigin {
     Ordinary,
     /// Opened by Esc on a page. That may be an accident, so `PgDn` and `PgUp` lead back until the user explores.
     EscapeFromPage,
@@ -80,7 +80,7 @@ pub(super) enum Origin {
     },
 }
 
-impl Origin {
+impl PlaceOrigin {
     pub(super) const fn is_escape_from_page(&self) -> bool {
         matches!(self, Self::EscapeFromPage)
     }
@@ -96,8 +96,8 @@ impl Origin {
 
 #[derive(Debug)]
 pub(super) struct Place {
-    view: View,
-    pub(super) origin: Origin,
+    view: PlaceView,
+    pub(super) origin: PlaceOrigin,
     /// A run for each strategy and fault, one of which is the current run.
     pub(super) grid: Grid,
     /// The time on the clock. Keys set it, and a playback moves it.
@@ -105,56 +105,56 @@ pub(super) struct Place {
     /// The playback in progress, if any.
     pub(super) playback: Option<OngoingPlayback>,
     /// How far a page has played.
-    pub(super) progress: Progress,
+    pub(super) page_progress: Progress,
     pub(super) run: RunState,
     pub(super) what_if_questions: Option<QuestionList>,
     pub(super) has_moved_summary_cursor: bool,
 }
 
 impl Place {
-    pub(super) fn new(view: View, grid: Grid, clock_time: Time) -> Self {
+    pub(super) fn new(view: PlaceView, grid: Grid, clock_time: Time) -> Self {
         Self {
             view,
-            origin: Origin::Ordinary,
+            origin: PlaceOrigin::Ordinary,
             grid,
             clock_time,
             playback: None,
             // A page opens at its end, until it is told to play.
-            progress: Progress::OpenedAtEnd,
+            page_progress: Progress::OpenedAtEnd,
             run: RunState::default(),
             what_if_questions: None,
             has_moved_summary_cursor: false,
         }
     }
 
-    pub(super) fn opened_by(self, origin: Origin) -> Self {
+    pub(super) fn opened_by(self, origin: PlaceOrigin) -> Self {
         Self { origin, ..self }
     }
 
-    pub(super) const fn view(&self) -> View {
+    pub(super) const fn view(&self) -> PlaceView {
         self.view
     }
 }
 
 /// The places below the top one, root first.
 #[derive(Debug, Default)]
-pub(super) struct Stack(Vec<CoveredPlace>);
+pub(super) struct PlaceStack(Vec<CoveredPlace>);
 
 #[derive(Debug)]
 struct CoveredPlace {
     place: Place,
-    public_state: PublicState,
+    public_state: SavedPublicFields,
 }
 
 impl App {
     /// Every place, from the root to the top.
     pub(super) fn places(&self) -> impl DoubleEndedIterator<Item = &Place> + ExactSizeIterator {
-        let count = self.depth() + 1;
+        let count = self.stack_depth() + 1;
         (0..count).map(|depth| self.place_at(depth))
     }
 
     /// The number of places below the top one.
-    pub(super) const fn depth(&self) -> usize {
+    pub(super) const fn stack_depth(&self) -> usize {
         self.stack.0.len()
     }
 
@@ -168,12 +168,12 @@ impl App {
     }
 
     /// The depth of the highest place with this view.
-    pub(super) fn depth_of(&self, view: View) -> Option<usize> {
+    pub(super) fn depth_of(&self, view: PlaceView) -> Option<usize> {
         self.places().rposition(|place| place.view == view)
     }
 
     /// Opens a place over the top one.
-    pub(super) fn push(&mut self, mut place: Place) {
+    pub(super) fn push_place(&mut self, mut place: Place) {
         let public_state = self.save_public_state();
         // The app may be showing a run that `retryscope lab` is still recording. Only the top place receives the new
         // events, so every new top place takes over the recorded run.
@@ -181,7 +181,7 @@ impl App {
         let covered = mem::replace(&mut self.place, place);
         self.stack.0.push(CoveredPlace { place: covered, public_state });
 
-        if self.depth() > DEPTH_MAX {
+        if self.stack_depth() > DEPTH_MAX {
             self.drop_oldest_expendable_place();
         }
         self.on_top_place_changed();
@@ -189,8 +189,13 @@ impl App {
 
     /// Drops the oldest place that is not the root, a page, the list of challenges or a challenge.
     fn drop_oldest_expendable_place(&mut self) {
-        let is_kept = |depth| matches!(self.place_at(depth).view, View::Page | View::Levels | View::Game | View::Fix);
-        if let Some(depth) = (1..=self.depth()).find(|depth| !is_kept(*depth)) {
+        let is_kept = |depth| {
+            matches!(
+                self.place_at(depth).view,
+                PlaceView::LessonPage | PlaceView::Levels | PlaceView::Game | PlaceView::Fix
+            )
+        };
+        if let Some(depth) = (1..=self.stack_depth()).find(|depth| !is_kept(*depth)) {
             self.stack.0.remove(depth);
         }
     }
@@ -207,19 +212,19 @@ impl App {
         let closed = mem::replace(&mut self.place, place);
         self.place.grid.inherit_recorded_run(&closed.grid);
         match closed.origin {
-            Origin::PreparedAnswer { return_page } => self.lesson_or_quiz.open_page(return_page),
-            Origin::Quiz { suspended_lesson } => {
+            PlaceOrigin::PreparedAnswer { return_page } => self.lesson_or_quiz.open_page(return_page),
+            PlaceOrigin::Quiz { suspended_lesson } => {
                 let quiz = mem::replace(&mut self.lesson_or_quiz, *suspended_lesson);
                 self.keep_closed_quiz(quiz);
             }
-            Origin::Ordinary
-            | Origin::EscapeFromPage
-            | Origin::WhatIfQuestion
-            | Origin::Edit
-            | Origin::Replay
-            | Origin::EndOfRun => {}
+            PlaceOrigin::Ordinary
+            | PlaceOrigin::EscapeFromPage
+            | PlaceOrigin::WhatIfQuestion
+            | PlaceOrigin::Edit
+            | PlaceOrigin::Replay
+            | PlaceOrigin::EndOfRun => {}
         }
-        if matches!(closed.view, View::Game | View::Fix) {
+        if matches!(closed.view, PlaceView::Game | PlaceView::Fix) {
             self.close_challenge();
         }
         self.on_top_place_changed();
@@ -227,7 +232,7 @@ impl App {
 
     /// Closes every place above this depth.
     pub(super) fn close_screens_above(&mut self, depth: usize) {
-        while self.depth() > depth {
+        while self.stack_depth() > depth {
             self.close_screen();
         }
     }
@@ -246,7 +251,7 @@ impl App {
 /// All places share those fields. In the stack `Compare, Run, Compare`, the second comparison overwrites the first.
 /// So `push` saves the fields, and `close_screen` restores them.
 #[derive(Debug)]
-struct PublicState {
+struct SavedPublicFields {
     /// The user's setting for drawing the *future*: the events that the clock has not reached yet.
     future_setting: bool,
     why: Option<Why>,
@@ -260,9 +265,9 @@ struct PublicState {
 impl App {
     /// Called before the top place is covered. The next place starts without the state of the "Why" screen, and
     /// without a challenge's edit. It inherits the other fields.
-    fn save_public_state(&mut self) -> PublicState {
+    fn save_public_state(&mut self) -> SavedPublicFields {
         let future_setting = self.future;
-        if self.place.view == View::Page {
+        if self.place.view == PlaceView::LessonPage {
             // A lesson page ignores the user's setting. For example, a question hides the future, which would give the
             // answer away. A screen that opens over the page must do the same, so override the setting while
             // that screen is open.
@@ -270,8 +275,8 @@ impl App {
             self.future = page_shows_future;
         }
 
-        let is_challenge = matches!(self.place.view, View::Game | View::Fix);
-        PublicState {
+        let is_challenge = matches!(self.place.view, PlaceView::Game | PlaceView::Fix);
+        SavedPublicFields {
             future_setting,
             why: self.analysis.why.take(),
             message_faults: self.analysis.what_if.clone(),
@@ -281,7 +286,7 @@ impl App {
     }
 
     /// Called once the covered place is on top again.
-    fn restore_public_state(&mut self, saved: PublicState) {
+    fn restore_public_state(&mut self, saved: SavedPublicFields) {
         self.future = saved.future_setting;
         self.analysis.why = saved.why;
         self.analysis.what_if = saved.message_faults;
@@ -289,7 +294,7 @@ impl App {
 
         if saved.challenge_edit.is_some() {
             self.analysis.edit = saved.challenge_edit;
-        } else if self.place.view == View::Editor {
+        } else if self.place.view == PlaceView::Editor {
             // The editor's state was not saved, and a challenge above it, as in `Editor, Levels, Fix`, overwrites
             // that state. This call rebuilds it if it is missing or about another run.
             self.prepare_editor();

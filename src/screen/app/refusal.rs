@@ -7,15 +7,15 @@
 //!
 //! | Method | Says | On a question page that shows a run |
 //! |---|---|---|
-//! | `view()` | Which screen is open | `View::Page` |
-//! | `drawn_view()` | What the screen looks like | `View::Run` |
-//! | `context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
+//! | `view()` | Which screen is open | `PlaceView::Page` |
+//! | `drawn_view()` | What the screen looks like | `PlaceView::Run` |
+//! | `layer_key_context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
 
 mod spoilers;
 
 use super::command::Command;
-use super::message::hint;
-use super::{Analysis, App, View};
+use super::message::key_bar_message;
+use super::{Analysis, App, PlaceView};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action::{
     self, Advise, Autoplay, Challenges, Chapter, Check, Code, Compare, CountHand, Details, Edit, FirstPage, Hint,
@@ -32,45 +32,47 @@ use crate::screens::why::actions as why;
 const NOTHING_TO_SELECT: &str = "There is nothing to select here.";
 
 impl App {
-    /// The message to show instead of running a command. Most reasons come from [`Self::refusal`] of its action.
+    /// The message to show instead of running a command. Most reasons come from [`Self::refusal_reason`] of its action.
     pub(super) fn refusal_of_command(&self, command: Command) -> Option<StatusMessage> {
         let action = match command {
             // The action stays inside a popup, such as the help, so the rules of the covered screen do not apply.
             // A seat's limits still do. For example, a player in a seat may not save a file.
-            Command::InPopup(action) => return self.refusal_of_seat(action).map(hint),
-            Command::RestartLesson | Command::Act(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
+            Command::InPopup(action) => return self.refusal_of_seat(action).map(key_bar_message),
+            Command::RestartLesson | Command::Perform(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
                 // Pressing Home twice restarts a quiz, which erases its answers. They must be saved first, because the
                 // audience cannot retake the first quiz once it has seen the lesson.
-                return Some(hint("To start this quiz again, first save it with Ctrl-S."));
+                return Some(key_bar_message("To start this quiz again, first save it with Ctrl-S."));
             }
-            Command::OpenRun(_) if self.is_watching_replay() => return Some(hint("This run can only be played.")),
+            Command::OpenRun(_) if self.is_watching_replay() => {
+                return Some(key_bar_message("This run can only be played."));
+            }
             _ => command.action()?,
         };
 
-        if let Some(reason) = self.refusal(action) {
+        if let Some(reason) = self.refusal_reason(action) {
             // A message can appear in two places: `News` replaces the caption of a run, and a hint replaces the key
             // bar. A page or a popup must keep its text, so it gets a hint. An action that is forbidden in a seat
             // always gets a hint.
             let is_hint = self.is_on_lesson_page() || self.has_popup() || self.refusal_of_seat(action).is_some();
-            return Some(if is_hint { hint(reason) } else { StatusMessage::News(reason.to_owned()) });
+            return Some(if is_hint { key_bar_message(reason) } else { StatusMessage::News(reason.to_owned()) });
         }
 
         // A digit must name an item: `5` is refused if there are four strategies.
         let Nth(index) = action else { return None };
         let count = self.selectable_count();
         if count == 0 {
-            return Some(hint(NOTHING_TO_SELECT));
+            return Some(key_bar_message(NOTHING_TO_SELECT));
         }
         (index >= count).then(|| StatusMessage::no_such_entry(index, count))
     }
 
     /// Why an action is unavailable, or `None` if it may run. The first rule that applies decides.
-    pub(crate) fn refusal(&self, action: Action) -> Option<&'static str> {
+    pub(crate) fn refusal_reason(&self, action: Action) -> Option<&'static str> {
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(reason);
         }
-        if matches!(self.context(), Context::Game | Context::GameOver)
-            && let Some(reason) = challenges::refusal(self.challenges(), action)
+        if matches!(self.layer_key_context(), Context::Game | Context::GameOver)
+            && let Some(reason) = challenges::refusal_reason(self.challenges(), action)
         {
             return Some(reason);
         }
@@ -87,17 +89,17 @@ impl App {
                 Some("This lesson has no prepared questions.")
             }
             // The keys act on the list of prepared answers, so the rules for the covered page do not apply.
-            PageBack | PageForward if self.context() == Context::PreparedAnswers => None,
+            PageBack | PageForward if self.layer_key_context() == Context::PreparedAnswers => None,
             // The arrows scroll the details.
-            Move(_) if self.context() == Context::Details => None,
+            Move(_) if self.layer_key_context() == Context::Details => None,
             Code if !self.has_code() => Some("This screen has no code to show."),
             // Phones can vote only on the lesson or the quizzes that the room started with. The menu cannot add a
             // quiz.
             Quiz if self.has_phone_voting() => Some("This room has no other quiz. retryscope --room has both quizzes."),
             // In the menu, this key saves the results of a workshop's quizzes.
-            Save if self.context() == Context::Menu => self.reason_not_to_save(),
+            Save if self.layer_key_context() == Context::Menu => self.reason_not_to_save(),
             Save if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
-            _ => match self.lesson_if_on_page() {
+            _ => match self.lesson_on_screen() {
                 Some(lesson) => self.refusal_on_page(lesson, action),
                 None => self.refusal_outside_lesson(action),
             },
@@ -114,7 +116,9 @@ impl App {
             Replay if !self.can_page_play() => Some("This page has no run to play."),
             StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
             // A quiz is exempt, because from its results this key goes on to the answers, or to the lesson.
-            PageForward if lesson.next_index().is_none() && !lesson.is_taking_quiz() => Some("This is the last page."),
+            PageForward if lesson.next_index().is_none() && !lesson.is_quiz_hiding_answers() => {
+                Some("This is the last page.")
+            }
             Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
                 Some("This is the last chapter.")
             }
@@ -129,7 +133,7 @@ impl App {
         let drawn_view = self.drawn_view();
         match action {
             // On the summary, the page keys return to the lesson.
-            PageBack | PageForward if drawn_view == View::Summary => {
+            PageBack | PageForward if drawn_view == PlaceView::Summary => {
                 if self.lesson_or_quiz.begun {
                     None
                 } else {
@@ -137,12 +141,14 @@ impl App {
                 }
             }
             // On the summary, this key lists the prepared answers.
-            Chapter(StepDirection::Forward) if drawn_view == View::Summary => self.refusal(PreparedAnswers),
+            Chapter(StepDirection::Forward) if drawn_view == PlaceView::Summary => self.refusal_reason(PreparedAnswers),
             Chapter(_) | FirstPage | Autoplay | LockKeyboard => {
                 Some("That key works in the lesson. Press l to open it.")
             }
             // The plain editor shares its key bindings with the challenges, but has no hints and no solution to check.
-            Hint | Check if self.view() == View::Editor => Some("No challenge is open. Press j to pick one."),
+            Hint | Check if self.active_view() == PlaceView::Editor => {
+                Some("No challenge is open. Press j to pick one.")
+            }
             // The map plots the outcome against two settings. If all its cells are alike, a sentence replaces it.
             Move(_) | MapResolution(_) if self.is_on_uniform_map() => {
                 Some("This map has only one outcome. X and Y vary other settings.")
@@ -150,10 +156,10 @@ impl App {
             MapResolution(_) if self.appearance().lacks_colours_or_unicode() => {
                 Some("The finer map needs colours and Unicode.")
             }
-            Notes | LargeType if !matches!(drawn_view, View::Run | View::Summary) => {
+            Notes | LargeType if !matches!(drawn_view, PlaceView::Run | PlaceView::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary.")
             }
-            Open if self.context() == Context::Why => self.reason_not_to_play_fix(),
+            Open if self.layer_key_context() == Context::Why => self.reason_not_to_play_fix(),
             Move(_) | Open => self.empty_list_reason(action),
             _ if self.is_observed() => self.refusal_on_observed_run(action),
             _ => None,
@@ -162,7 +168,7 @@ impl App {
 
     /// `retryscope challenge` starts on the list of levels, without a previous screen that could supply a run.
     fn has_no_run(&self) -> bool {
-        self.view() == View::Levels && self.place_below().is_none()
+        self.active_view() == PlaceView::Levels && self.place_below().is_none()
     }
 
     /// The reason if the Why screen cannot play the run with its fix.
@@ -176,7 +182,7 @@ impl App {
     /// The reason if a list is empty, or has no other item to move to.
     fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
-        let item_count = match self.context() {
+        let item_count = match self.layer_key_context() {
             Context::Why => why::selectable_count(why.as_ref()?, action),
             Context::WhatIf => what_if.as_ref()?.alternative_count(),
             Context::Search | Context::Map if action == Open => {
@@ -194,7 +200,7 @@ impl App {
 
     /// The rules for the run of a real client, which was recorded earlier or is `live` in the lab.
     fn refusal_on_observed_run(&self, action: Action) -> Option<&'static str> {
-        let changes_run = action.reruns() && self.context() == Context::Recorded;
+        let changes_run = action.resimulates_run() && self.layer_key_context() == Context::Recorded;
         let needs_simulation =
             changes_run || matches!(action, PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_));
         let opens_other_run =
@@ -213,6 +219,6 @@ impl App {
     }
 
     fn is_on_uniform_map(&self) -> bool {
-        self.context() == Context::Map && self.search_screen().heat.uniform_outcomes().is_some()
+        self.layer_key_context() == Context::Map && self.search_screen().heat.uniform_outcomes().is_some()
     }
 }

@@ -6,12 +6,12 @@
 //! every question, a results page shows the score, and only then are the right answers shown.
 
 use super::command::Command;
-use super::gate::Confirmation;
-use super::{App, Origin};
+use super::gate::ConfirmationTiming;
+use super::{App, PlaceOrigin};
 use crate::keys::Action;
 use crate::keys::step::StepDirection::{Back, Forward};
 use crate::lesson::state::{LessonState, PageKind};
-use crate::screens::reply::Target;
+use crate::screens::reply::NavigationTarget;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Risk {
@@ -34,7 +34,7 @@ pub(super) enum Risk {
 
 impl Risk {
     /// `again` tells the user how to confirm, such as `Press Esc again`.
-    pub(super) fn question(self, again: &str) -> String {
+    pub(super) fn confirmation_prompt(self, again: &str) -> String {
         match self {
             Self::RevealsRightAnswer => format!("That may show the answer. {again} to go on."),
             Self::LeavesQuiz => format!("{again} to leave the quiz."),
@@ -50,9 +50,9 @@ impl Risk {
 }
 
 impl App {
-    pub(super) fn risk(&self, command: Command) -> Option<Risk> {
+    pub(super) fn risk_to_confirm(&self, command: Command) -> Option<Risk> {
         match command {
-            Command::Act(Action::Quit) => return self.quit_warning().map(Risk::Quits),
+            Command::Perform(Action::Quit) => return self.quit_warning().map(Risk::Quits),
             Command::RestartLesson => return Some(Risk::ClearsVotes),
             Command::DiscardWorkshop => return Some(Risk::DiscardsWorkshop),
             _ => {}
@@ -67,28 +67,29 @@ impl App {
             return self.risk_of_closing_quiz(command);
         }
 
-        let lesson = self.lesson_if_on_page()?;
+        let lesson = self.lesson_on_screen()?;
         if command.action() == Some(Action::Autoplay) && self.has_voting_audience() && lesson.has_any_vote() {
             return Some(Risk::AutoplayClearsVotes);
         }
-        // `is_taking_quiz` is true in the first two phases of a quiz: on the questions and on the results page.
-        let hides_right_answer = lesson.is_taking_quiz() || (self.has_voting_audience() && lesson.has_open_question());
+        // `is_quiz_hiding_answers` is true in the first two phases of a quiz: on the questions and on the results page.
+        let hides_right_answer =
+            lesson.is_quiz_hiding_answers() || (self.has_voting_audience() && lesson.has_open_question());
         if hides_right_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
     }
 
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
         let quiz = &self.lesson_or_quiz;
         if quiz.workshop_quiz.is_none() {
-            let has_shown_every_right_answer = !quiz.is_taking_quiz() && quiz.is_at_end();
+            let has_shown_every_right_answer = !quiz.is_quiz_hiding_answers() && quiz.is_at_end();
             return (quiz.has_any_vote() && !has_shown_every_right_answer).then_some(Risk::DiscardsQuiz);
         }
 
         // A workshop's quiz keeps its votes, so ask only if leaving may be an accident.
         let may_be_accident = match command {
             // A choice from the menu is deliberate.
-            Command::Choose(_) => false,
+            Command::OpenTarget(_) => false,
             // Esc may come from a presenter's remote control, which has no key that reopens the quiz.
-            Command::Act(Action::Close) => true,
+            Command::Perform(Action::Close) => true,
             _ => quiz.has_open_question(),
         };
         may_be_accident.then_some(Risk::LeavesQuiz)
@@ -98,8 +99,8 @@ impl App {
     /// safe, so a newly added action cannot reveal the answer by oversight.
     fn risk_to_hidden_answer(&self, lesson: &LessonState, command: Command) -> Option<Risk> {
         let action = match command {
-            Command::Act(action) | Command::Choose(Target::Screen(action)) => action,
-            Command::Choose(_) | Command::OpenRun(_) => return Some(Risk::RevealsRightAnswer),
+            Command::Perform(action) | Command::OpenTarget(NavigationTarget::Screen(action)) => action,
+            Command::OpenTarget(_) | Command::OpenRun(_) => return Some(Risk::RevealsRightAnswer),
             _ => return None,
         };
 
@@ -115,11 +116,11 @@ impl App {
             // A quiz opens over the question, and returns to it afterwards.
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
             // In a lesson, a jump may land after the answer. A quiz has no answer pages to land on yet.
-            Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_taking_quiz(),
+            Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_quiz_hiding_answers(),
             // The key that opens the lesson is safe if the lesson is already open.
             Action::Lesson => self.is_on_screen_of(action),
             // This action shows or hides the speaker's note, which may state the answer.
-            Action::Notes => are_notes_shown || lesson.note().is_none(),
+            Action::Notes => are_notes_shown || lesson.presenter_note().is_none(),
             _ => action.keeps_answer_hidden(),
         };
         if is_safe { None } else { Some(Risk::RevealsRightAnswer) }
@@ -130,14 +131,14 @@ impl App {
     /// - `AnyPress`: in any way, even by holding the key down.
     /// - `SeparatePress`: with a separate press. Holding the key down does not count.
     /// - `AfterPause`: only after enough time to read the prompt. This protects the vote of an audience.
-    pub(super) fn confirmation_for(&self, risk: Risk) -> Confirmation {
+    pub(super) fn confirmation_for(&self, risk: Risk) -> ConfirmationTiming {
         match risk {
             Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {
-                Confirmation::AfterPause
+                ConfirmationTiming::AfterPause
             }
-            Risk::DiscardsQuiz | Risk::DiscardsEdits => Confirmation::SeparatePress,
-            _ if self.has_voting_audience() || self.has_edits() => Confirmation::SeparatePress,
-            _ => Confirmation::AnyPress,
+            Risk::DiscardsQuiz | Risk::DiscardsEdits => ConfirmationTiming::SeparatePress,
+            _ if self.has_voting_audience() || self.has_edits() => ConfirmationTiming::SeparatePress,
+            _ => ConfirmationTiming::AnyPress,
         }
     }
 
@@ -157,6 +158,6 @@ impl App {
     }
 
     fn has_edits(&self) -> bool {
-        self.places().any(|place| matches!(place.origin, Origin::Edit))
+        self.places().any(|place| matches!(place.origin, PlaceOrigin::Edit))
     }
 }

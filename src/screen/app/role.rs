@@ -4,13 +4,13 @@
 
 use retryscope_core::model::Text;
 
-use super::{App, Layer, Origin, View};
+use super::{App, Layer, PlaceOrigin, PlaceView};
 use crate::keys::Action;
 use crate::screens::challenges::audience::Audience;
-use crate::screens::menu::contents::Contents;
+use crate::screens::menu::contents::MenuContents;
 
 #[derive(Debug)]
-pub(super) enum Role {
+pub(super) enum WorkshopRole {
     Alone,
     /// A workshop takes this role only once it opens the seats, when it first reaches the levels.
     /// The `Audience` has the progress of all seats, which the list of levels shows.
@@ -20,29 +20,29 @@ pub(super) enum Role {
 
 impl App {
     pub(crate) fn host_seats(&mut self, audience: Audience) {
-        self.role = Role::Host(audience);
+        self.role = WorkshopRole::Host(audience);
         self.copy_join_address_to_levels();
     }
 
     /// In a workshop, the list of levels shows the same address as the join screen.
     pub(super) fn copy_join_address_to_levels(&mut self) {
-        if let (Role::Host(audience), Some(phones)) = (&mut self.role, &self.analysis.phones) {
+        if let (WorkshopRole::Host(audience), Some(phones)) = (&mut self.role, &self.analysis.phones) {
             audience.address.clone_from(&phones.address);
             audience.who_can_join = phones.reach;
         }
     }
 
     pub(super) const fn seated_audience(&self) -> Option<&Audience> {
-        if let Role::Host(audience) = &self.role { Some(audience) } else { None }
+        if let WorkshopRole::Host(audience) = &self.role { Some(audience) } else { None }
     }
 
     pub(super) const fn is_hosting_seats(&self) -> bool {
-        matches!(self.role, Role::Host(_))
+        matches!(self.role, WorkshopRole::Host(_))
     }
 
     pub(super) fn refresh_audience(&mut self) {
-        let is_on_levels = self.layer() == Layer::Screen(View::Levels);
-        let Role::Host(audience) = &mut self.role else { return };
+        let is_on_levels = self.top_layer() == Layer::Screen(PlaceView::Levels);
+        let WorkshopRole::Host(audience) = &mut self.role else { return };
         audience.refresh();
         // An error waits until the host is on the list of levels, so that it does not interrupt the talk.
         if is_on_levels && let Some(error) = audience.take_error() {
@@ -51,12 +51,12 @@ impl App {
     }
 
     pub(super) const fn is_seat(&self) -> bool {
-        matches!(self.role, Role::Seat)
+        matches!(self.role, WorkshopRole::Seat)
     }
 
     /// Whether a seat shows a run that the player can watch, but not change.
     pub(super) const fn is_watching_replay(&self) -> bool {
-        self.is_seat() && matches!(self.place.origin, Origin::Replay)
+        self.is_seat() && matches!(self.place.origin, PlaceOrigin::Replay)
     }
 
     /// The reason for refusing the action, if the app is a seat and a seat may not do it.
@@ -65,7 +65,8 @@ impl App {
             return None;
         }
         // A level and the help use the page keys themselves. Elsewhere, those lead to the lesson, which a seat lacks.
-        let uses_page_keys = matches!(self.layer(), Layer::Screen(View::Game | View::Fix) | Layer::Help { .. });
+        let uses_page_keys =
+            matches!(self.top_layer(), Layer::Screen(PlaceView::Game | PlaceView::Fix) | Layer::Help { .. });
         let leads_to_lesson = matches!(action, Action::PageForward | Action::PageBack) && !uses_page_keys;
         if action.works_in_seat() && !leads_to_lesson {
             None
@@ -74,13 +75,13 @@ impl App {
         }
     }
 
-    pub(super) fn menu_contents(&self) -> Contents<'_> {
+    pub(super) fn menu_contents(&self) -> MenuContents<'_> {
         if self.is_seat() {
-            Contents::of_seat()
+            MenuContents::of_seat()
         } else if self.workshop.is_some() {
-            Contents::of_workshop(self.lesson_ignoring_quiz())
+            MenuContents::of_workshop(self.main_lesson())
         } else {
-            Contents::with_lesson(self.lesson_ignoring_quiz())
+            MenuContents::with_lesson(self.main_lesson())
         }
     }
 }

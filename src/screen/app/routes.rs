@@ -1,6 +1,6 @@
-//! Connects each screen's module to the app. A [`View`] names a screen. A new screen needs an arm in each match here.
+//! Connects each screen's module to the app. A [`PlaceView`] names a screen. A new screen needs an arm in each match here.
 //!
-//! For example, the user presses `↓` on the Why screen, which is `View::Why`:
+//! For example, the user presses `↓` on the Why screen, which is `PlaceView::Why`:
 //!
 //! 1. `context_of_view` names the key bindings in force, `Context::Why`. Those turn `↓` into `Action::Move`.
 //! 2. `reply_of_view` gives that action to `why::actions::act`, which selects the next cause.
@@ -12,41 +12,43 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use super::{Analysis, App, View};
+use super::{Analysis, App, PlaceView};
 use crate::frame::input::ViewInput;
 use crate::keys::{Action, Context, Tab};
 use crate::lesson::state::PageKind;
 use crate::screens::challenges::view::open::{self, ChallengeInput};
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 use crate::screens::{advice, challenges, compare, editor, incidents, run, search_map, summary, what_if, why};
 
 impl App {
-    pub(super) fn context_of_view(&self, view: View) -> Context {
+    pub(super) fn context_of_view(&self, view: PlaceView) -> Context {
         match view {
             // On this lesson page, the user can select a run from the table, as on the summary screen.
-            View::Page if self.is_on_selectable_summary() => Context::Summary,
-            View::Page if self.lesson_or_quiz.page().kind == PageKind::Question => Context::Question,
-            View::Page => Context::Lesson,
-            View::Summary => Context::Summary,
-            View::Run if self.live.is_some() => Context::Live,
-            View::Run if self.is_observed() => Context::Recorded,
-            View::Run => Context::Run,
-            View::Incidents => Context::Incidents,
-            View::Why => Context::Why,
-            View::WhatIf => Context::WhatIf,
-            View::Compare => Context::Compare,
-            View::Search if self.search_screen().tab == Tab::Map => Context::Map,
-            View::Search => Context::Search,
-            View::Editor => self.editor_state().map_or(Context::Edit, editor::actions::context),
-            View::Game | View::Fix => challenges::actions::context(self.challenges(), self.editor_state()),
-            View::Levels => Context::Challenges,
-            View::Advice => self.advice_state().map_or(Context::Advice, advice::actions::context),
+            PlaceView::LessonPage if self.is_on_selectable_summary() => Context::Summary,
+            PlaceView::LessonPage if self.lesson_or_quiz.page().kind == PageKind::Question => Context::Question,
+            PlaceView::LessonPage => Context::Lesson,
+            PlaceView::Summary => Context::Summary,
+            PlaceView::Run if self.live.is_some() => Context::Live,
+            PlaceView::Run if self.is_observed() => Context::Recorded,
+            PlaceView::Run => Context::Run,
+            PlaceView::Incidents => Context::Incidents,
+            PlaceView::Why => Context::Why,
+            PlaceView::WhatIf => Context::WhatIf,
+            PlaceView::Compare => Context::Compare,
+            PlaceView::Search if self.search_screen().tab == Tab::Map => Context::Map,
+            PlaceView::Search => Context::Search,
+            PlaceView::Editor => self.editor_state().map_or(Context::Edit, editor::actions::key_context),
+            PlaceView::Game | PlaceView::Fix => {
+                challenges::actions::key_context(self.challenges(), self.editor_state())
+            }
+            PlaceView::Levels => Context::Challenges,
+            PlaceView::Advice => self.advice_state().map_or(Context::Advice, advice::actions::key_context),
         }
     }
 
     /// Gives an action to a screen. Returns `None` if the screen's state is missing. That happens only if a caller of
     /// the library switches screens by assigning to `App::screen`.
-    pub(super) fn reply_of_view(&mut self, view: View, action: Action) -> Option<Reply> {
+    pub(super) fn reply_of_view(&mut self, view: PlaceView, action: Action) -> Option<ScreenReply> {
         let terminal_size = self.terminal_size_if_known();
         // The open screens form a stack. `place_below` is the screen from which the current screen was opened.
         let clock_of_previous_screen = self.place_below().unwrap_or(&self.place).clock_time;
@@ -55,62 +57,70 @@ impl App {
 
         let reply = match view {
             // The lesson controls the other screens, so the app handles its actions.
-            View::Page => Reply::handled_if(self.act_in_lesson(action)),
-            View::Run => {
+            PlaceView::LessonPage => ScreenReply::handled_if(self.act_in_lesson(action)),
+            PlaceView::Run => {
                 let is_at_simulated_end = self.place.clock_time >= self.end_of_run() && !self.is_observed();
                 run::actions::act(action, &self.place.grid, is_at_simulated_end)
             }
-            View::Summary => self.act_on_summary_table(action),
-            View::Incidents => incidents::actions::act(incidents, action),
-            View::Why => why::actions::act(why.as_mut()?, action, self.place.grid.current_run()),
+            PlaceView::Summary => self.act_on_summary_table(action),
+            PlaceView::Incidents => incidents::actions::act(incidents, action),
+            PlaceView::Why => why::actions::act(why.as_mut()?, action, self.place.grid.current_run()),
             // This screen normally lists questions, such as "What if the agent restarts?" While `message_faults` is
             // set, it lists the faults that one message could have instead.
-            View::WhatIf => what_if::actions::act(
+            PlaceView::WhatIf => what_if::actions::act(
                 self.place.what_if_questions.as_mut(),
                 message_faults,
                 action,
                 &self.place.grid,
                 clock_of_previous_screen,
             ),
-            View::Compare => compare::actions::act(compare.as_mut()?, action, &self.place.grid),
-            View::Search => {
+            PlaceView::Compare => compare::actions::act(compare.as_mut()?, action, &self.place.grid),
+            PlaceView::Search => {
                 let search_screen = &mut self.evidence;
                 search_map::actions::act(search_screen, action, self.place.grid.current_spec())
             }
-            View::Editor => editor::actions::act(edit.as_mut()?, action),
-            View::Game | View::Fix => challenges::actions::act(challenges, edit.as_mut()?, action, &self.spawner),
-            View::Levels => challenges::actions::act_in_list(challenges, action),
-            View::Advice => advice::actions::act(advising.as_mut()?, action, terminal_size),
+            PlaceView::Editor => editor::actions::act(edit.as_mut()?, action),
+            PlaceView::Game | PlaceView::Fix => {
+                challenges::actions::act(challenges, edit.as_mut()?, action, &self.spawner)
+            }
+            PlaceView::Levels => challenges::actions::act_in_list(challenges, action),
+            PlaceView::Advice => advice::actions::act(advising.as_mut()?, action, terminal_size),
         };
         Some(reply)
     }
 
     /// Draws a screen. Returns `None` if its state is missing.
-    pub(super) fn draw_view(&self, frame: &mut Frame<'_>, area: Rect, view: View, input: &ViewInput<'_>) -> Option<()> {
+    pub(super) fn draw_view(
+        &self,
+        frame: &mut Frame<'_>,
+        area: Rect,
+        view: PlaceView,
+        input: &ViewInput<'_>,
+    ) -> Option<()> {
         let Analysis { cases: incidents, why, what_if: message_faults, compare, edit, challenges, advising, .. } =
             &self.analysis;
         match view {
             // A lesson page is drawn as a run, a summary or a comparison.
-            View::Page => self.draw_view(frame, area, self.drawn_view(), input)?,
-            View::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(input))),
-            View::Summary => summary::view::draw(frame, area, &self.page_input(input)),
-            View::Incidents => incidents::view::draw(frame, area, incidents, input),
-            View::Why => why::view::draw(frame, area, why.as_ref()?, input),
-            View::WhatIf => {
+            PlaceView::LessonPage => self.draw_view(frame, area, self.drawn_view(), input)?,
+            PlaceView::Run => run::view::draw(frame, area, &self.run_input(&self.page_input(input))),
+            PlaceView::Summary => summary::view::draw(frame, area, &self.page_input(input)),
+            PlaceView::Incidents => incidents::view::draw(frame, area, incidents, input),
+            PlaceView::Why => why::view::draw(frame, area, why.as_ref()?, input),
+            PlaceView::WhatIf => {
                 what_if::view::draw(frame, area, self.place.what_if_questions.as_ref(), message_faults.as_ref(), input);
             }
-            View::Compare => compare::view::draw(frame, area, compare.as_ref()?, &self.page_input(input)),
-            View::Search => search_map::view::draw(frame, area, self.search_screen(), input),
-            View::Editor => editor::view::draw(frame, area, edit.as_ref()?, input),
-            View::Game | View::Fix => {
-                open::draw(frame, area, &ChallengeInput { view: input, challenges, edit: edit.as_ref()? });
+            PlaceView::Compare => compare::view::draw(frame, area, compare.as_ref()?, &self.page_input(input)),
+            PlaceView::Search => search_map::view::draw(frame, area, self.search_screen(), input),
+            PlaceView::Editor => editor::view::draw(frame, area, edit.as_ref()?, input),
+            PlaceView::Game | PlaceView::Fix => {
+                open::draw(frame, area, &ChallengeInput { view: input, challenges, editor: edit.as_ref()? });
             }
-            View::Levels => match self.seated_audience() {
+            PlaceView::Levels => match self.seated_audience() {
                 // The host of a workshop sees a board with the players' progress.
                 Some(audience) => challenges::view::board::draw(frame, area, challenges, audience, input),
                 None => challenges::view::draw(frame, area, challenges, input),
             },
-            View::Advice => advice::view::draw(frame, area, advising.as_ref()?, input),
+            PlaceView::Advice => advice::view::draw(frame, area, advising.as_ref()?, input),
         }
         Some(())
     }
@@ -132,7 +142,7 @@ impl App {
             Context::WhatIf => match self.message_faults() {
                 Some(message_faults) => Some(message_faults.alternative_count()),
                 // Each question has one answer.
-                None => self.place.what_if_questions.as_ref().map(|questions| questions.answers.len()),
+                None => self.place.what_if_questions.as_ref().map(|questions| questions.variations.len()),
             },
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),
             Context::Incidents => Some(incidents.listed().count()),

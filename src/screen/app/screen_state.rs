@@ -4,10 +4,10 @@
 //!
 //! | Method | Names | In the example |
 //! |---|---|---|
-//! | `view()` | The open screen | The lesson page |
+//! | `active_view()` | The open screen | The lesson page |
 //! | `drawn_view()` | The same, or the screen that a lesson page embeds | The summary |
-//! | `layer()` | The screen or popup that takes the keys | The menu |
-//! | `context()` | The key bindings that apply | Those of the menu |
+//! | `top_layer()` | The screen or popup that takes the keys | The menu |
+//! | `layer_key_context()` | The key bindings that apply | Those of the menu |
 
 use std::cell::LazyCell;
 use std::path::PathBuf;
@@ -16,7 +16,7 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 use retryscope_core::trace::{Snapshot, Trace};
 
-use super::{App, Layer, Modal, View};
+use super::{App, Layer, Modal, PlaceView};
 use crate::explain::code::CodeView;
 use crate::keys::Context;
 use crate::lesson::voting::Phones;
@@ -98,27 +98,27 @@ impl App {
 
     /// Whether the summary is on screen, by itself or as a lesson page.
     pub(super) fn shows_summary(&self) -> bool {
-        self.drawn_view() == View::Summary
+        self.drawn_view() == PlaceView::Summary
     }
 
     /// Whether a comparison is on screen, by itself or as a lesson page.
     pub(super) fn shows_comparison(&self) -> bool {
-        self.drawn_view() == View::Compare
+        self.drawn_view() == PlaceView::Compare
     }
 
     pub(super) fn shows_why_screen(&self) -> bool {
-        self.drawn_view() == View::Why
+        self.drawn_view() == PlaceView::Why
     }
 
     /// Whether the screen for a single run is drawn. That screen also draws all lesson pages other than summaries and
     /// comparisons.
     pub(super) fn shows_run_screen(&self) -> bool {
-        self.drawn_view() == View::Run
+        self.drawn_view() == PlaceView::Run
     }
 
     /// Whether the open screen is a level of the game.
     pub(crate) fn is_in_level(&self) -> bool {
-        matches!(self.view(), View::Game | View::Fix)
+        matches!(self.active_view(), PlaceView::Game | PlaceView::Fix)
     }
 
     pub(crate) fn advice_state(&self) -> Option<&AdviceState> {
@@ -127,7 +127,7 @@ impl App {
 
     /// Whether the advice screen shows a page after its questions.
     pub(crate) fn shows_advice_result(&self) -> bool {
-        self.drawn_view() == View::Advice
+        self.drawn_view() == PlaceView::Advice
             && self.advice_state().is_some_and(|advising| advising.page() != Page::Questions)
     }
 
@@ -166,7 +166,7 @@ impl App {
         if self.is_observed() {
             return false;
         }
-        let is_covered_by_popup = matches!(self.context(), Context::Details | Context::Menu);
+        let is_covered_by_popup = matches!(self.layer_key_context(), Context::Details | Context::Menu);
         if is_covered_by_popup {
             return false;
         }
@@ -189,7 +189,7 @@ impl App {
     /// The code that goes with the current page or run, at the current time. `None` if there is none to show.
     pub fn code(&self) -> Option<CodeView> {
         self.place.run.code(
-            self.lesson_if_on_page(),
+            self.lesson_on_screen(),
             &self.place.grid,
             &Snapshot::at(self.trace(), self.place.clock_time),
         )
@@ -197,7 +197,7 @@ impl App {
 
     /// The game of a challenge. `None` if another screen is open, or if a popup such as the help covers the game.
     pub(crate) fn visible_game_state(&self) -> Option<&GameState> {
-        let is_game_on_top = self.layer() == Layer::Screen(View::Game);
-        if is_game_on_top { self.challenges().game() } else { None }
+        let is_game_on_top = self.top_layer() == Layer::Screen(PlaceView::Game);
+        if is_game_on_top { self.challenges().game_on_screen() } else { None }
     }
 }

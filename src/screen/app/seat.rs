@@ -15,7 +15,7 @@ use retryscope_core::lesson::Talk;
 use retryscope_core::model::{Fault, Scenario, Strategy};
 use retryscope_core::trace::Trace;
 
-use super::{App, Layer, Role, View, draw};
+use super::{App, Layer, PlaceView, WorkshopRole, draw};
 use crate::frame::annotations::{Annotations, Announcement};
 use crate::frame::input::Click;
 use crate::frame::window::SIZE_MIN;
@@ -26,7 +26,7 @@ use crate::screens::advice;
 use crate::screens::challenges::audience::Standing;
 use crate::screens::challenges::state::{Catalogue, Challenges, Progress};
 use crate::theme::{Appearance, Theme};
-use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
+use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
 use crate::widgets::picture::Picture;
 
 /// The most edits that a seat keeps.
@@ -82,7 +82,7 @@ pub enum SeatInput {
 pub struct SeatFrame {
     pub picture: Picture,
     /// The areas of the picture that are items of a list.
-    pub targets: Vec<Rect>,
+    pub click_targets: Vec<Rect>,
     pub buttons: Vec<SeatButton>,
     /// The text for a screen reader.
     pub announcement: Announcement,
@@ -106,7 +106,7 @@ impl Seat {
     pub fn resumed(template: &SeatTemplate, standing: &Standing, theme: Theme, spawner: Spawner) -> Self {
         let SeatTemplate { catalogue, lesson, first_run } = template.clone();
         let mut app = App::with_spawner(first_run, lesson, Appearance { theme, ..Appearance::default() }, spawner);
-        app.role = Role::Seat;
+        app.role = WorkshopRole::Seat;
 
         let mut challenges = Challenges::of_catalogue(catalogue, Progress::default());
         // A seat does not save its progress to a file.
@@ -122,14 +122,14 @@ impl Seat {
         &self.app
     }
 
-    pub fn input(&mut self, input: &SeatInput) {
+    pub fn handle_input(&mut self, input: &SeatInput) {
         match *input {
             SeatInput::Key(ref name) => {
                 if let Some(key) = keys::event_from_name(name) {
                     self.app.key(key);
                 }
             }
-            SeatInput::Setting(row) => _ = self.app.apply(Some(Action::NextValue(row))),
+            SeatInput::Setting(row) => _ = self.app.apply_action(Some(Action::NextValue(row))),
             SeatInput::Tap(column, row) => {
                 if let Some(click) = self.annotations.target_at(Position::new(column, row)) {
                     self.app.click(click);
@@ -140,7 +140,7 @@ impl Seat {
         // Seats share their grades, so the grade is ready at once if another seat has made the same submission.
         self.app.collect_grades();
         // The screen may have changed, so taps hit nothing until the next frame is drawn.
-        self.annotations.targets.clear();
+        self.annotations.click_targets.clear();
         self.limit_history();
     }
 
@@ -155,9 +155,9 @@ impl Seat {
 
     /// Whether `↑` and `↓` move through a list or a text, and change nothing else.
     pub fn shows_list(&self) -> bool {
-        match self.app.layer() {
-            Layer::Screen(View::Advice) => !self.app.shows_advice_result(),
-            Layer::Screen(view) => matches!(view, View::Levels | View::WhatIf | View::Fix),
+        match self.app.top_layer() {
+            Layer::Screen(PlaceView::Advice) => !self.app.shows_advice_result(),
+            Layer::Screen(view) => matches!(view, PlaceView::Levels | PlaceView::WhatIf | PlaceView::Fix),
             layer => matches!(layer, Layer::Modal(_) | Layer::Details { .. }),
         }
     }
@@ -183,7 +183,7 @@ impl Seat {
             return;
         }
 
-        let was_grading = grading.submission_run_count().is_some();
+        let was_grading = grading.runs_graded_so_far().is_some();
         grading.cancel_submission();
         let was_advising = self.app.analysis.advising.as_mut().is_some_and(|advising| advising.search_mut().stop());
         if was_grading || was_advising {
@@ -194,15 +194,15 @@ impl Seat {
 
     /// How many of the available rows to draw. The browser stretches them over the same area, so fewer rows are taller.
     fn rows_for(&self, columns: u16, rows: u16) -> u16 {
-        if columns >= PHONE_BELOW_COLUMNS {
+        if columns >= DESKTOP_COLUMNS_MIN {
             return rows;
         }
         // On a phone that is upright, a list has rows to spare, and a finger needs them taller.
         let (_, fewest_rows) = SIZE_MIN;
-        rows.min(match self.app.layer() {
+        rows.min(match self.app.top_layer() {
             Layer::Modal(_) => fewest_rows,
-            Layer::Screen(View::Levels) => LIST_ROWS,
-            Layer::Screen(View::Advice) if !self.app.shows_advice_result() => LIST_ROWS,
+            Layer::Screen(PlaceView::Levels) => LIST_ROWS,
+            Layer::Screen(PlaceView::Advice) if !self.app.shows_advice_result() => LIST_ROWS,
             _ => rows,
         })
     }
@@ -210,11 +210,11 @@ impl Seat {
     pub fn frame(&mut self, columns: u16, rows: u16) -> SeatFrame {
         let rows = self.rows_for(columns, rows);
         self.app.set_terminal_size(Size::new(columns, rows));
-        let (picture, annotations) = draw::annotated(&self.app, (columns, rows));
+        let (picture, annotations) = draw::draw_with_annotations(&self.app, (columns, rows));
         self.annotations = annotations;
 
         let mut announcement = std::mem::take(&mut self.annotations.announcement);
-        if let Some(message) = self.app.message() {
+        if let Some(message) = self.app.status_message() {
             message.text().clone_into(&mut announcement.prompt);
         }
         // A screen reader would repeat the progress of a search at every frame.
@@ -222,14 +222,14 @@ impl Seat {
             "Grading.".clone_into(&mut announcement.prompt);
         }
 
-        let items = self.annotations.targets.iter().filter(|(_, click)| matches!(click, Click::Action(_)));
-        let targets = items.map(|(area, _)| *area).collect();
-        SeatFrame { picture, targets, buttons: buttons::for_screen(&self.app), announcement }
+        let items = self.annotations.click_targets.iter().filter(|(_, click)| matches!(click, Click::Action(_)));
+        let click_targets = items.map(|(area, _)| *area).collect();
+        SeatFrame { picture, click_targets, buttons: buttons::for_screen(&self.app), announcement }
     }
 
     /// The advice as plain text, if it is on screen and its search has ended.
     pub fn advice_text(&self) -> Option<String> {
-        if self.app.layer() != Layer::Screen(View::Advice) || !self.app.shows_advice_result() {
+        if self.app.top_layer() != Layer::Screen(PlaceView::Advice) || !self.app.shows_advice_result() {
             return None;
         }
         advice::text::clipboard_text(self.app.advice_state()?)

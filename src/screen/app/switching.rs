@@ -7,7 +7,7 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Contract, Time};
 use retryscope_core::sim::TooManyEvents;
 
-use super::{App, Origin, Place, View};
+use super::{App, Place, PlaceOrigin, PlaceView};
 use crate::explain::wording;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::{Cell, Grid, Sets};
@@ -98,7 +98,10 @@ impl App {
         // The summary already describes the contract, so it needs no message.
         if !self.shows_summary() {
             let promise = self.trace().scenario().task.effect().substitute_nouns(&contract.brief());
-            self.show_news(format!("Service {number} of {count}, {}: {promise}", wording::service(contract)));
+            self.show_in_caption(format!(
+                "Service {number} of {count}, {}: {promise}",
+                wording::service_name(contract)
+            ));
         }
     }
 
@@ -144,19 +147,24 @@ impl App {
         if was_at_end {
             self.set_clock(self.end_of_run());
         }
-        self.rebuild_stack_for_changed_run(self.depth_below_analysis_screens(), Origin::Edit);
+        self.rebuild_stack_for_changed_run(self.depth_below_analysis_screens(), PlaceOrigin::Edit);
         Ok(())
     }
 
     /// After a reload, every covered screen is about the old scenario. So the stack is rebuilt from its root.
     pub(super) fn make_escape_lead_to_reloaded_run(&mut self) {
         let root_depth = 0;
-        self.rebuild_stack_for_changed_run(root_depth, Origin::Ordinary);
+        self.rebuild_stack_for_changed_run(root_depth, PlaceOrigin::Ordinary);
     }
 
     /// The depth of the highest place that does not edit or analyse a run, or 0 (the root) if there is none.
     fn depth_below_analysis_screens(&self) -> usize {
-        let is_analysis = |view| matches!(view, View::Editor | View::Why | View::WhatIf | View::Search | View::Advice);
+        let is_analysis = |view| {
+            matches!(
+                view,
+                PlaceView::Editor | PlaceView::Why | PlaceView::WhatIf | PlaceView::Search | PlaceView::Advice
+            )
+        };
         self.places().rposition(|place| !is_analysis(place.view())).unwrap_or(0)
     }
 
@@ -171,32 +179,32 @@ impl App {
     /// | Summary, Why, Editor | Summary, new Run, Editor |
     /// | old Run, Why, Editor | new Run, Editor |
     /// | Summary, Compare, Run | Summary, new Run |
-    fn rebuild_stack_for_changed_run(&mut self, base_depth: usize, origin: Origin) {
+    fn rebuild_stack_for_changed_run(&mut self, base_depth: usize, origin: PlaceOrigin) {
         if self.place_below().is_none() {
             return;
         }
-        let new_run = Place::new(View::Run, self.grid().clone(), self.clock_time()).opened_by(origin);
-        let top = Place::new(self.view(), self.grid().clone(), self.clock_time());
+        let new_run = Place::new(PlaceView::Run, self.grid().clone(), self.clock_time()).opened_by(origin);
+        let top = Place::new(self.active_view(), self.grid().clone(), self.clock_time());
 
         // Closing places can reset the editor's state, so set that aside meanwhile.
         let edit = self.analysis.edit.take();
         self.close_screens_above(base_depth);
-        let is_base_a_run = self.view() == View::Run;
+        let is_base_a_run = self.active_view() == PlaceView::Run;
         if is_base_a_run {
             self.replace_top(new_run);
         } else {
-            self.push(new_run);
+            self.push_place(new_run);
         }
         // Reopen the user's screen. A user who was on a run screen is already back on one.
-        if top.view() != View::Run {
-            self.push(top);
+        if top.view() != PlaceView::Run {
+            self.push_place(top);
         }
         self.analysis.edit = edit;
     }
 
     /// Whether going back to this depth would discard an edited run.
     pub(super) fn has_edits_above(&self, depth: usize) -> bool {
-        self.places().skip(depth + 1).any(|place| matches!(place.origin, Origin::Edit))
+        self.places().skip(depth + 1).any(|place| matches!(place.origin, PlaceOrigin::Edit))
     }
 }
 

@@ -8,9 +8,9 @@
 
 use retryscope_core::internal::spec::HasSpec as _;
 
-use super::{App, View};
+use super::{App, PlaceView};
 use crate::runs::task::AnyTask;
-use crate::screens::challenges::actions::{self as challenges, Graded};
+use crate::screens::challenges::actions::{self as challenges, GradeAndRun};
 use crate::screens::reply::SaveRequest;
 
 impl App {
@@ -22,7 +22,7 @@ impl App {
             self.analysis.why = None;
         }
 
-        let is_advice_open = self.view() == View::Advice;
+        let is_advice_open = self.active_view() == PlaceView::Advice;
         if let Some(advice_screen) = &mut self.analysis.advising {
             if is_advice_open {
                 advice_screen.start_search_with(&self.spawner);
@@ -31,7 +31,7 @@ impl App {
             }
         }
 
-        let is_search_open = self.view() == View::Search;
+        let is_search_open = self.active_view() == PlaceView::Search;
         let appearance = self.appearance();
         let Self { evidence: search_screen, advice_and_map, place, spawner, .. } = self;
         if is_search_open {
@@ -73,7 +73,7 @@ impl App {
 
     /// Whether a search is grading the player's submission.
     pub(super) fn is_grading_submission(&self) -> bool {
-        self.challenges().grading.submission_run_count().is_some()
+        self.challenges().grading.runs_graded_so_far().is_some()
     }
 
     /// Records the results of the level's searches that have ended.
@@ -91,8 +91,8 @@ impl App {
     }
 
     /// Records a grade. If the player has submitted a fix that still fails, this also shows the failing run.
-    fn apply_grade(&mut self, graded: Graded) {
-        let Graded { grade, is_failing_run_in_editor, failing_run_outside_editor } = graded;
+    fn apply_grade(&mut self, graded: GradeAndRun) {
+        let GradeAndRun { grade, is_failing_run_in_editor, failing_run_outside_editor } = graded;
 
         // The fix fails under a fault that the level offers, such as a lost response. `apply_finished_search` has
         // already added that fault to the scenario in the editor.
@@ -106,7 +106,7 @@ impl App {
             && self.replace_current_run(failing_run.spec()).is_ok()
         {
             self.pause_at(self.trace().end());
-            self.analysis.challenges.failure = Some(failing_run);
+            self.analysis.challenges.shown_failure = Some(failing_run);
         }
 
         // Showing a failing run clears the level's grade, so record the new grade last.

@@ -7,7 +7,7 @@
 
 use ratatui::layout::{Position, Rect, Size};
 
-use super::{App, View, draw};
+use super::{App, PlaceView, draw};
 use crate::frame::input::LetterSize;
 use crate::screens::run;
 use crate::widgets::picture::Picture;
@@ -34,7 +34,7 @@ enum Preference {
 }
 
 impl App {
-    const fn type_preference(&self) -> Preference {
+    const fn type_size_preference(&self) -> Preference {
         match self.big {
             None => Preference::Automatic,
             Some(true) => Preference::Largest,
@@ -44,12 +44,12 @@ impl App {
 
     /// Whether the user has asked for large type. `_size` remains for API compatibility.
     pub fn is_large_on(&self, _size: Size) -> bool {
-        self.type_preference() == Preference::Largest
+        self.type_size_preference() == Preference::Largest
     }
 
     /// The size of the verdict's letters.
     pub(crate) const fn letter_size(&self, screen: Size) -> LetterSize {
-        match self.type_preference() {
+        match self.type_size_preference() {
             Preference::Largest => largest_letter_size(screen),
             Preference::Normal => LetterSize::Normal,
             Preference::Automatic => {
@@ -67,7 +67,7 @@ impl App {
     }
 
     pub(super) fn allows_double_headline(&self) -> bool {
-        self.line_sizes == LineSizes::NormalAndDouble && self.type_preference() != Preference::Normal
+        self.line_sizes == LineSizes::NormalAndDouble && self.type_size_preference() != Preference::Normal
     }
 
     /// Whether the headline is in double size now. That depends on its length, so this draws a frame off screen.
@@ -90,7 +90,7 @@ impl App {
     fn has_largest_verdict(&self, screen: Size) -> bool {
         // The run screen sometimes reduces the verdict to a status bar of ordinary text, whatever the letter size. It
         // does so during an unfinished run, for example, unless the user has asked for large type.
-        if self.drawn_view() == View::Run {
+        if self.drawn_view() == PlaceView::Run {
             let view_input = self.view_input(Rect::from((Position::ORIGIN, screen)));
             let page_input = self.page_input(&view_input);
             if run::view::is_status_a_bar(&self.run_input(&page_input)) {

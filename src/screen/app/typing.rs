@@ -4,12 +4,12 @@
 
 use crossterm::event::KeyEvent;
 
-use super::{App, Layer, View};
+use super::{App, Layer, PlaceView};
 use crate::keys::Context;
 use crate::screens::advice::actions as advice;
 use crate::screens::editor::actions as editor;
 use crate::screens::editor::state::Edit;
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 
 impl App {
     /// Returns whether a field has taken the key, which then triggers no action.
@@ -23,8 +23,8 @@ impl App {
             return true;
         }
         match self.focused_editor().map(|edit| editor::type_key(edit, key)) {
-            None | Some(Reply::Ignored) => false,
-            Some(Reply::Edited) => {
+            None | Some(ScreenReply::Ignored) => false,
+            Some(ScreenReply::RunChanged) => {
                 self.show_run_from_editor();
                 true
             }
@@ -35,18 +35,19 @@ impl App {
     /// Pastes into the value that is being typed in the editor, if there is one.
     pub fn paste(&mut self, text: &str) {
         if let Some(edit) = self.focused_editor() {
-            editor::paste(edit, text);
+            editor::insert_text(edit, text);
         }
     }
 
     fn is_advice_on_top(&self) -> bool {
-        self.layer() == Layer::Screen(View::Advice)
+        self.top_layer() == Layer::Screen(PlaceView::Advice)
     }
 
     /// The editor, if it has the keyboard focus.
     fn focused_editor(&mut self) -> Option<&mut Edit> {
         // Advice also has the context `Typing`, but for a field of its own.
-        let has_fields = matches!(self.context(), Context::Edit | Context::Typing) && !self.is_advice_on_top();
+        let has_fields =
+            matches!(self.layer_key_context(), Context::Edit | Context::Typing) && !self.is_advice_on_top();
         if has_fields && !self.has_popup() { self.analysis.edit.as_mut() } else { None }
     }
 }

@@ -12,13 +12,13 @@ mod resume;
 use std::fmt::Debug;
 use std::ops::Range;
 
-use super::{App, Place, View};
+use super::{App, Place, PlaceView};
 use crate::keys::Action;
 use crate::keys::menu::WORKSHOP_ENTRIES;
 use crate::lesson::state::{LessonState, PageKind};
 use crate::lesson::voting;
 use crate::lesson::workshop::{
-    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, Moment, Part, Still, WorkshopQuiz,
+    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, Moment, Part, StillId, WorkshopQuiz,
 };
 use crate::screens::challenges::audience::Audience;
 use crate::screens::challenges::state::Challenges;
@@ -28,7 +28,7 @@ pub trait WorkshopServer: Debug {
     fn publish(&mut self, broadcast: Broadcast);
 
     /// Receives the host's position after every change. It must not wait for a disk.
-    fn remember(&mut self, _checkpoint: Checkpoint) {}
+    fn save_checkpoint(&mut self, _checkpoint: Checkpoint) {}
 
     /// A message for the host, such as that the workshop cannot be saved. Each is returned once.
     fn take_problem(&mut self) -> Option<String> {
@@ -97,7 +97,7 @@ impl App {
 
         // Wait while a message or an overlay is on screen. A problem must not replace a message such as "Press q
         // again", or be hidden by an overlay. The join screen is an overlay too, and needs its notice while it is open.
-        if self.message().is_some() || self.overlay.is_some() {
+        if self.status_message().is_some() || self.overlay.is_some() {
             return;
         }
         let Some(workshop) = &mut self.workshop else { return };
@@ -113,7 +113,7 @@ impl App {
             && workshop.last_checkpoint != checkpoint
         {
             workshop.last_checkpoint.clone_from(&checkpoint);
-            workshop.server.remember(checkpoint);
+            workshop.server.save_checkpoint(checkpoint);
         }
     }
 
@@ -121,7 +121,7 @@ impl App {
         let Some(workshop) = &self.workshop else { return };
         let broadcast = Broadcast {
             activity: self.activity_of_phones(),
-            still: self.picture_for_phones(workshop.last_broadcast.still),
+            still_id: self.picture_for_phones(workshop.last_broadcast.still_id),
             withholds_lesson: self.withholds_lesson_from_phones(),
             quiz_rounds: voting::quiz_rounds(&self.lesson_or_quiz),
             correct_answers: self.revealed_quiz_answers(),
@@ -162,16 +162,16 @@ impl App {
 
     /// The still picture of a lesson page that the phones show. They get none during a quiz, and keep the `previous`
     /// picture while the host is on another screen.
-    fn picture_for_phones(&self, previous: Option<Still>) -> Option<Still> {
+    fn picture_for_phones(&self, previous: Option<StillId>) -> Option<StillId> {
         if self.lesson_or_quiz.workshop_quiz.is_some() {
             return None;
         }
         let is_page_visible = self.is_on_lesson_page() && !self.has_popup();
-        if is_page_visible { Some(self.still()) } else { previous }
+        if is_page_visible { Some(self.current_still_id()) } else { previous }
     }
 
     /// Names the picture of the current page: at the start of its run, at its pause for the speaker, or at its end.
-    pub(crate) fn still(&self) -> Still {
+    pub(crate) fn current_still_id(&self) -> StillId {
         let has_finished = !self.is_page_unfinished();
         let moment = if has_finished {
             Moment::End
@@ -180,7 +180,7 @@ impl App {
         } else {
             Moment::Start
         };
-        Still { page: self.lesson_or_quiz.page_index(), moment }
+        StillId { page: self.lesson_or_quiz.page_index(), moment }
     }
 
     /// Phones can download the lesson, but not during a quiz, because the lesson contains the answers.
@@ -231,6 +231,6 @@ impl App {
     /// level, when the stack of open screens is `Page, Levels, Game`.
     fn is_in_levels(&self) -> bool {
         let mut open_views = self.places().map(Place::view);
-        open_views.rfind(|view| matches!(view, View::Levels | View::Page)) == Some(View::Levels)
+        open_views.rfind(|view| matches!(view, PlaceView::Levels | PlaceView::LessonPage)) == Some(PlaceView::Levels)
     }
 }

@@ -5,7 +5,7 @@
 //! For example: response 1 was lost, so the agent timed out; it retried; and without a key, the service could not spot
 //! the repeat. A `Charge` is any effect in the ledger, and one with `nth > 1` is a duplicate.
 //!
-//! Start at [`History::explain`]. Each child module adds the methods that answer one question, such as why a lookup
+//! Start at [`RunHistory::explain`]. Each child module adds the methods that answer one question, such as why a lookup
 //! missed an effect. They return *clauses*, which have no capital or full stop, so that they can be joined.
 
 pub(super) mod initiator;
@@ -63,13 +63,13 @@ pub(crate) enum StageAnchor {
 
 /// A run up to the time on the clock.
 #[derive(Clone, Copy)]
-pub(crate) struct History<'a> {
+pub(crate) struct RunHistory<'a> {
     pub(crate) trace: &'a Trace,
     /// The run's state at the time on the clock.
     pub(crate) snapshot: &'a Snapshot<'a>,
 }
 
-impl<'a> History<'a> {
+impl<'a> RunHistory<'a> {
     /// Explains the latest duplicate, or the outcome if there is no duplicate. If there are several duplicates, the
     /// headline covers all of them.
     pub(crate) fn explain(self) -> Explanation {
@@ -103,12 +103,12 @@ impl<'a> History<'a> {
         let detail = key_cause.sentence.clone();
         causes.truncate(CAUSES_MAX - 1);
         causes.push(key_cause);
-        Explanation { headline: sentence(&reason.clause), detail, causes }
+        Explanation { headline: clause_to_sentence(&reason.clause), detail, causes }
     }
 
     /// For callers that compare keys: the task's latest earlier effect with the duplicate's key. If there is no such
     /// effect, returns the task's latest earlier effect.
-    pub(crate) fn original_of(self, duplicate: &Charge) -> Option<&'a Charge> {
+    pub(crate) fn earlier_effect_to_compare(self, duplicate: &Charge) -> Option<&'a Charge> {
         self.earlier_effect_with_same_key(duplicate).or_else(|| self.earlier_effects_of_task(duplicate).next_back())
     }
 
@@ -202,7 +202,7 @@ impl Explanation {
 
 impl Cause {
     fn new(at: Time, place: StageAnchor, clause: &str) -> Self {
-        Self { at, place, sentence: sentence(clause) }
+        Self { at, place, sentence: clause_to_sentence(clause) }
     }
 
     fn of_agent(event: &Event, clause: &str) -> Self {
@@ -220,6 +220,6 @@ pub(super) fn have_same_key(one: &Charge, other: &Charge) -> bool {
 }
 
 /// Turns a clause into a sentence. The clause must not start with the user's own text, which would get a capital.
-pub(super) fn sentence(clause: &str) -> String {
+pub(super) fn clause_to_sentence(clause: &str) -> String {
     format!("{}.", capital(clause))
 }

@@ -82,23 +82,23 @@ impl<LineId: Copy + PartialEq> Statement<LineId> {
 impl CodeView {
     /// The retry loop of the run's strategy. If `previous`, a run that was shown earlier, is given, the result is a
     /// diff from that run's code.
-    pub(crate) fn harness(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&RunSpec>) -> Self {
+    pub(crate) fn for_harness(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&RunSpec>) -> Self {
         let task = &trace.scenario().task;
         let listing = with_flaw(harness::listing(trace.spec(), task), flaw::of_harness(trace, snapshot));
         let old = previous.map(|run| harness::listing(run, task));
         let lines = diff(listing, old, harness::current_line(trace, snapshot));
-        Self::generated("Harness code", lines, previous.map(|run| names::of_strategy(&run.base_scenario().strategy)))
+        Self::generated("Harness code", lines, previous.map(|run| names::strategy_title(&run.base_scenario().strategy)))
     }
 
     /// The request handler of the run's contract, as a diff if there is a `previous` one.
-    pub(crate) fn service(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&Contract>) -> Self {
+    pub(crate) fn for_service(trace: &Trace, snapshot: &Snapshot<'_>, previous: Option<&Contract>) -> Self {
         let listing = with_flaw(service::listing(&trace.scenario().contract), flaw::of_service(trace, snapshot));
         let lines = diff(listing, previous.map(service::listing), service::current_line(trace, snapshot.at));
         Self::generated("Service code", lines, previous.map(|contract| contract.name.to_string()))
     }
 
     /// The same code without any note about a flaw.
-    pub(crate) fn without_flaws(mut self) -> Self {
+    pub(crate) fn without_flaw_notes(mut self) -> Self {
         for line in &mut self.lines {
             line.flaw = None;
         }

@@ -11,7 +11,7 @@ use retryscope_core::model::{AgentId, Strategy, Time};
 use retryscope_core::sim::details::sources;
 use retryscope_core::trace::{Key, Payload, Trace};
 
-use super::causes::sentence;
+use super::causes::clause_to_sentence;
 use super::wording;
 use crate::runs::grid::Grid;
 
@@ -45,7 +45,7 @@ pub(crate) fn headline(trace: &Trace) -> String {
 pub(crate) fn prepend_circumstances(paragraphs: &mut Vec<Paragraph>, grid: &Grid) {
     let circumstances = wording::circumstance_clauses(grid);
     if !circumstances.is_empty() {
-        paragraphs.insert(0, (Topic::WhatIf, sentence(&wording::join_with_and(&circumstances))));
+        paragraphs.insert(0, (Topic::WhatIf, clause_to_sentence(&wording::join_with_and(&circumstances))));
     }
 }
 
@@ -64,7 +64,7 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
     // A simulated run states its fault even if nothing fails. A recording states only a fault that it lists.
     let has_fault_to_state = is_simulated || !scenario.fault.plan.is_empty();
     if disclosure >= Disclosure::UpToFault && has_fault_to_state {
-        paragraphs.push((Topic::Fault, sentence(&wording::faults(&scenario.fault.plan))));
+        paragraphs.push((Topic::Fault, clause_to_sentence(&wording::faults_clause(&scenario.fault.plan))));
     }
     if disclosure == Disclosure::UpToOutcome {
         paragraphs.push((Topic::Outcome, outcome(trace)));
@@ -91,7 +91,7 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
 
     paragraphs.extend(service(trace));
     // The effects that were in the ledger before the run.
-    paragraphs.extend(with_topics(&printed, &[Topic::Before]));
+    paragraphs.extend(with_topics(&printed, &[Topic::PriorEffect]));
     if is_simulated {
         paragraphs.push((Topic::Network, network(trace)));
     }
@@ -104,7 +104,7 @@ fn with_topics(paragraphs: &[Paragraph], topics: &[Topic]) -> impl Iterator<Item
 
 fn outcome(trace: &Trace) -> String {
     if let Some(reason) = trace.incomplete_outcome() {
-        return sentence(&reason);
+        return clause_to_sentence(&reason);
     }
     if let Some(caveat) = caveat::of_run(trace) {
         return caveat.sentences(trace).join(" ");
@@ -114,10 +114,12 @@ fn outcome(trace: &Trace) -> String {
     let ledger = scenario.task.effect().counted_each(&effects_per_operation);
     let outcome_per_agent = trace.kinds();
     match outcome_per_agent.as_slice() {
-        [kind] => format!("{ledger}: {}.", wording::outcome(*kind)),
+        [kind] => format!("{ledger}: {}.", wording::outcome_text(*kind)),
         kinds => {
-            let each =
-                kinds.iter().zip(1..).map(|(kind, number)| format!(" Agent {number}: {}.", wording::outcome(*kind)));
+            let each = kinds
+                .iter()
+                .zip(1..)
+                .map(|(kind, number)| format!(" Agent {number}: {}.", wording::outcome_text(*kind)));
             format!("{ledger}.{}", each.collect::<String>())
         }
     }
@@ -152,7 +154,7 @@ fn keys(trace: &Trace, disclosure: Disclosure) -> Option<Paragraph> {
         }
     }
     if trace.observed().is_none() {
-        sentences.extend(origin_of_key(trace.spec().key()));
+        sentences.extend(origin_of_key(trace.spec().key_source()));
     }
 
     if sentences.is_empty() { None } else { Some((Topic::Key, sentences.join(" "))) }
@@ -197,7 +199,7 @@ fn service(trace: &Trace) -> Vec<Paragraph> {
         return vec![(Topic::Service, "How it handles idempotency keys is unknown.".to_owned())];
     }
     let scenario = trace.scenario();
-    let rules = sentence(&scenario.task.effect().substitute_nouns(&scenario.contract.describe()));
+    let rules = clause_to_sentence(&scenario.task.effect().substitute_nouns(&scenario.contract.describe()));
     let (source, assumptions) = sources(&scenario.contract);
     let under_same_heading = source.into_iter().chain(assumptions).map(|text| (Topic::Continued, text));
     std::iter::once((Topic::Service, rules)).chain(under_same_heading).collect()

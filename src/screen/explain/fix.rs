@@ -15,7 +15,7 @@ use retryscope_core::model::{Contract, Scenario, Strategy, Text};
 use retryscope_core::trace::OutcomeKind;
 use retryscope_core::trace::world::Charge;
 
-use super::causes::{History, have_same_key};
+use super::causes::{RunHistory, have_same_key};
 
 pub(crate) struct Fix {
     /// The three lines, joined by newlines. The second may be empty.
@@ -39,7 +39,7 @@ impl Fix {
 }
 
 /// `None` if no fix could be confirmed by simulation.
-pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
+pub(crate) fn find(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
     if history.trace.observed().is_some() {
         return for_recording(history, duplicate);
     }
@@ -47,10 +47,10 @@ pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<F
 
     // If the client can correct this run alone, changes to the service are *postponed*. The service may still need them
     // to withstand other faults. That warning goes in the second line, because a small window leaves out the third.
-    let mut further = simulated.further;
-    if !simulated.postponed.is_empty() {
+    let mut further = simulated.precautionary_changes;
+    if !simulated.postponed_changes.is_empty() {
         further.push("A risk remains.".to_owned());
-        further.extend(simulated.postponed);
+        further.extend(simulated.postponed_changes);
     }
     let text = FixText {
         needed_change: &simulated.needed_changes.join(" "),
@@ -62,16 +62,16 @@ pub(crate) fn find(history: History<'_>, duplicate: Option<&Charge>) -> Option<F
 
 /// The fix for a real client, whose code is unknown. It starts from a simulated client that follows the recipe, with
 /// the recorded timing, and finds the changes that even such a client would need.
-fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
+fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<Fix> {
     let recorded = history.trace.scenario();
     let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
-    let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::recipe().strategy.clone() };
+    let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::pinned_key_preset().strategy.clone() };
     // A `Scenario` cannot say that its key is pinned.
     let run_with_recipe = RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_pinned_key();
     let simulated = fix::find(&run_with_recipe)?;
 
     // Two sentences of advice. They are the first two lines of the example at the top of this file.
-    let pin_the_key = recipe::SUMMARY;
+    let pin_the_key = recipe::PINNING_SUMMARY;
     let [.., ask_a_person] = recipe::STEPS;
 
     // If the service keeps no keys, and the fix does not change that, the client must never resend.
@@ -85,14 +85,14 @@ fn for_recording(history: History<'_>, duplicate: Option<&Charge>) -> Option<Fix
     }
 
     let both_effects_had_same_key = duplicate.is_some_and(|duplicate| {
-        history.original_of(duplicate).is_some_and(|original| have_same_key(original, duplicate))
+        history.earlier_effect_to_compare(duplicate).is_some_and(|original| have_same_key(original, duplicate))
     });
     // A recording may not show whether the real service honours keys.
     let closing_remark =
         if history.trace.knows_contract() { simulated.closing_remark } else { "The service must honour the key." };
 
     // If even the recipe is not enough, the other changes come first.
-    let changes_beyond_recipe = [simulated.needed_changes, simulated.further].concat().join(" ");
+    let changes_beyond_recipe = [simulated.needed_changes, simulated.precautionary_changes].concat().join(" ");
     if !changes_beyond_recipe.is_empty() {
         // A client that already resends its key need not be told to pin it.
         let further_changes = if both_effects_had_same_key { "" } else { pin_the_key };
@@ -129,5 +129,5 @@ fn with_standard_service(spec: &RunSpec) -> RunSpec {
     let recorded = &spec.base_scenario().contract;
     let standard = Contract { processing: recorded.processing, ledger: recorded.ledger.clone(), ..Contract::default() };
     let name = if standard == Contract::default() { standard.name.clone() } else { Text::new("fixed") };
-    spec.with(|parts| parts.base_scenario.contract = Contract { name, ..standard })
+    spec.edited(|parts| parts.base_scenario.contract = Contract { name, ..standard })
 }

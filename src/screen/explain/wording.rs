@@ -15,20 +15,20 @@ use retryscope_core::trace::{Key, Message, OutcomeKind, Payload, Trace};
 use crate::runs::grid::Grid;
 
 /// What happened to the task, and what the agent reported.
-pub(crate) const fn outcome(kind: OutcomeKind) -> &'static str {
-    outcome::of_outcome(kind).short_meaning
+pub(crate) const fn outcome_text(kind: OutcomeKind) -> &'static str {
+    outcome::outcome_words(kind).short_meaning
 }
 
 /// The outcome of a whole run, or the long label of a reason to doubt it, such as `a request still in flight`.
 pub(crate) fn outcome_of(trace: &Trace) -> &'static str {
-    let Some(caveat) = caveat::of_run(trace) else { return outcome(trace.worst()) };
+    let Some(caveat) = caveat::of_run(trace) else { return outcome_text(trace.worst()) };
     let [long_label, _short_label] = caveat.long_and_short_label();
     long_label
 }
 
 /// The name of a service on screen. Files and options call the default service `keyed`, but the lesson does not teach
 /// that word, so it is shown as `standard`.
-pub(crate) fn service(contract: &Contract) -> String {
+pub(crate) fn service_name(contract: &Contract) -> String {
     match contract.name.strip_prefix("keyed") {
         Some(suffix @ ("" | "-edited")) => format!("standard{suffix}"),
         _ => contract.name.to_string(),
@@ -60,7 +60,7 @@ pub(crate) fn is_named(fault: &Fault) -> bool {
 }
 
 /// A fault plan as a clause, such as `on call 1, the response is lost`.
-pub(crate) fn faults(plan: &FaultPlan) -> String {
+pub(crate) fn faults_clause(plan: &FaultPlan) -> String {
     fault::in_prose(plan)
 }
 
@@ -80,8 +80,8 @@ pub(crate) fn summary_fault_descriptions(fault: &Fault) -> Option<[&'static str;
 /// prefix `own`, as in `own pinned key`.
 pub(crate) fn column_title(strategies: &[Strategy], column: usize) -> String {
     let strategy = &strategies[column];
-    let title = names::of_strategy(strategy);
-    if strategies[..column].iter().any(|earlier| names::of_strategy(earlier) == title) {
+    let title = names::strategy_title(strategy);
+    if strategies[..column].iter().any(|earlier| names::strategy_title(earlier) == title) {
         return format!("own {title}");
     }
 
@@ -107,7 +107,7 @@ pub(crate) fn simulated_circumstances(grid: &Grid) -> Vec<Circumstance> {
 pub(crate) fn has_changed_call(run: &Trace) -> bool {
     let differs = |agent, args| *run.args(args) != run.task_of(agent).args;
     run.messages().any(|sent| matches!(sent.payload, Payload::Request { args, .. } if differs(sent.agent, args)))
-        || steps::all(run).iter().any(|step| matches!(step.what, StepKind::Called(args) if differs(step.agent, args)))
+        || steps::all(run).iter().any(|step| matches!(step.kind, StepKind::Called(args) if differs(step.agent, args)))
 }
 
 /// `a`, `a and b`, or `a, b and c`.
@@ -132,7 +132,7 @@ pub(crate) fn short_strategy_name(title: &str) -> String {
 /// names of the later strategy get a prefix: `own pinned key`.
 pub(crate) fn strategy_names(strategies: &[Strategy]) -> Vec<[String; 2]> {
     let mut pairs: Vec<[String; 2]> = Vec::new();
-    for title in strategies.iter().map(names::of_strategy) {
+    for title in strategies.iter().map(names::strategy_title) {
         let pair = [title.clone(), short_strategy_name(&title)];
         let is_taken = pairs.iter().flatten().any(|earlier_name| pair.contains(earlier_name));
         pairs.push(if is_taken { pair.map(|name| format!("own {name}")) } else { pair });

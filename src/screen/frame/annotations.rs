@@ -8,7 +8,7 @@ use super::input::Click;
 #[derive(Debug, Default)]
 pub(crate) struct Annotations {
     /// The areas that can be clicked or tapped. If two overlap, the first counts.
-    pub(crate) targets: Vec<(Rect, Click)>,
+    pub(crate) click_targets: Vec<(Rect, Click)>,
     pub(crate) announcement: Announcement,
 }
 
@@ -23,18 +23,18 @@ pub struct Announcement {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum Topic {
+pub(crate) enum AnnouncementTopic {
     Goal,
     Prompt,
     Result,
 }
 
 impl Annotations {
-    pub(super) fn announce(&mut self, topic: Topic, sentence: &str) {
+    pub(super) fn announce(&mut self, topic: AnnouncementTopic, sentence: &str) {
         let text = match topic {
-            Topic::Goal => &mut self.announcement.goal,
-            Topic::Prompt => &mut self.announcement.prompt,
-            Topic::Result => &mut self.announcement.result,
+            AnnouncementTopic::Goal => &mut self.announcement.goal,
+            AnnouncementTopic::Prompt => &mut self.announcement.prompt,
+            AnnouncementTopic::Result => &mut self.announcement.result,
         };
         if !text.is_empty() && !sentence.is_empty() {
             text.push(' ');
@@ -43,6 +43,6 @@ impl Annotations {
     }
 
     pub(crate) fn target_at(&self, position: Position) -> Option<Click> {
-        self.targets.iter().find(|(area, _)| area.contains(position)).map(|(_, click)| *click)
+        self.click_targets.iter().find(|(area, _)| area.contains(position)).map(|(_, click)| *click)
     }
 }

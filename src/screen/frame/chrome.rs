@@ -20,7 +20,7 @@ use super::input::{StatusMessage, ViewInput};
 use super::key_bar;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{
-    capped_u16, columns_in, skip_rows, styled, truncate, wrap_to_rows, write, write_paragraph,
+    capped_u16, skip_rows, styled, truncate, width_inside_margins, wrap_to_rows, write_line, write_paragraph,
 };
 use crate::widgets::{headline, pane};
 
@@ -55,7 +55,7 @@ pub(crate) fn draw_title_and_footer(
     }
     let [top, body, _] = parts(area, input);
     title_bar(frame, top, input, title, status);
-    footer(frame, area, input);
+    draw_footer(frame, area, input);
     body
 }
 
@@ -76,19 +76,19 @@ pub(crate) fn rule_with_titles(frame: &mut Frame<'_>, row: Rect, appearance: App
     {
         left = head;
     }
-    rule(frame, row, appearance, &truncate(appearance, left, left_columns));
+    draw_rule(frame, row, appearance, &truncate(appearance, left, left_columns));
 
     if !right.is_empty() {
         let right = Line::styled(format!(" {right} "), appearance.style(StyleRole::Title));
         // One column of the rule stays visible after the text.
         let columns = [Constraint::Fill(1), Constraint::Length(capped_u16(right.width() + 1))];
         let [_, corner] = Layout::horizontal(columns).areas(row);
-        write(frame, corner, &right);
+        write_line(frame, corner, &right);
     }
 }
 
 /// Draws the key bar, or a message in its place, at the bottom of a screen.
-pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>) {
+pub(crate) fn draw_footer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>) {
     let message = footer_message(input, area);
     let footer_height = message.len().max(1);
     let rows = skip_rows(area, usize::from(area.height).saturating_sub(footer_height));
@@ -111,7 +111,7 @@ pub(crate) fn draw_headline(
 ) -> Rect {
     // User text can be of any length, so cut it to the allowed rows before laying it out.
     let text = wrap_to_rows(appearance, text, headline_columns(area), HEADLINE_ROWS_MAX).join(" ");
-    let lines = headline::lines(appearance, &text, columns_in(area));
+    let lines = headline::lines(appearance, &text, width_inside_margins(area));
 
     let spare_rows = usize::from(area.height).saturating_sub(lines.len() + rows_needed);
     let (margin_above, margin_below) = match spare_rows {
@@ -125,7 +125,7 @@ pub(crate) fn draw_headline(
 
 /// The columns that one line of a headline's text can take in an area.
 pub(crate) fn headline_columns(area: Rect) -> usize {
-    columns_in(area).saturating_sub(HEADLINE_PADDING)
+    width_inside_margins(area).saturating_sub(HEADLINE_PADDING)
 }
 
 /// The area between the title bar and the footer.
@@ -152,7 +152,8 @@ fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
         Some(StatusMessage::News(text)) if !input.has_caption => (StyleRole::Title, text),
         _ => return Vec::new(),
     };
-    styled(input.appearance, role, wrap_to_rows(input.appearance, text, columns_in(area), MESSAGE_ROWS_MAX)).collect()
+    styled(input.appearance, role, wrap_to_rows(input.appearance, text, width_inside_margins(area), MESSAGE_ROWS_MAX))
+        .collect()
 }
 
 /// An error or a confirmation, for a screen that shows it in place of its caption.
@@ -166,8 +167,8 @@ pub(crate) fn message_in_caption(input: &ViewInput<'_>, columns: usize, rows: us
 }
 
 /// Draws a horizontal rule with a title, which may be empty: `─ Title ─────`.
-pub(crate) fn rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, title: &str) {
-    pane::fill(frame, row, appearance.glyph(Glyph::Horizontal), appearance.border());
+pub(crate) fn draw_rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, title: &str) {
+    pane::fill(frame, row, appearance.glyph(Glyph::Horizontal), appearance.border_style());
     if row.width == 0 || title.is_empty() {
         return;
     }
@@ -175,7 +176,7 @@ pub(crate) fn rule(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, tit
     // The title starts after one column of the rule.
     let title_area = Rect { x: row.x + 1, width: row.width - 1, ..row };
     let padded = truncate(appearance, &format!(" {title}"), title_area.width.into()) + " ";
-    write(frame, title_area, &Line::styled(padded, appearance.style(StyleRole::Title)));
+    write_line(frame, title_area, &Line::styled(padded, appearance.style(StyleRole::Title)));
 }
 
 /// Splits an area for a list and its description: side by side, or stacked if it is narrow. Draws a divider
@@ -190,6 +191,6 @@ pub(crate) fn list_and_description(frame: &mut Frame<'_>, area: Rect, appearance
     let list_rows = area.height.saturating_sub(divider_rows + DESCRIPTION_ROWS).max(LIST_ROWS_MIN);
     let rows = [Constraint::Length(list_rows), Constraint::Length(divider_rows), Constraint::Fill(1)];
     let [list, divider, description] = Layout::vertical(rows).areas(area);
-    rule(frame, divider, appearance, "");
+    draw_rule(frame, divider, appearance, "");
     [list, description]
 }

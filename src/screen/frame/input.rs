@@ -13,11 +13,11 @@ use retryscope_core::lesson::{Pane, Staging};
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Trace;
 
-use super::annotations::{Annotations, Topic};
+use super::annotations::{Annotations, AnnouncementTopic};
 use super::key_bar::KeyHint;
 use crate::keys::Action;
 use crate::runs::grid::{Cell, Grid};
-use crate::runs::schedule::Position;
+use crate::runs::schedule::PlaybackPosition;
 use crate::theme::Appearance;
 use crate::widgets::text_block::TextBlock;
 
@@ -32,7 +32,7 @@ pub(crate) struct ViewInput<'a> {
     /// Whether a preview of a run, such as the editor's, shows the events after the clock, dimmed.
     pub(crate) shows_future: bool,
     /// `None` outside the lesson.
-    pub(crate) presentation: Option<Presentation<'a>>,
+    pub(crate) presentation: Option<PagePresentation<'a>>,
     pub(crate) message: Option<&'a StatusMessage>,
     /// Whether the screen shows errors and confirmations in its caption, and not in place of the key bar.
     pub(crate) has_caption: bool,
@@ -79,17 +79,19 @@ impl<'a> ViewInput<'a> {
     /// Like [`Self::add_click_target`]. The iterator runs only if the frame is annotated.
     pub(crate) fn add_click_targets(&self, targets: impl IntoIterator<Item = (Rect, Click)>) {
         if let Some(annotations) = &self.annotations {
-            annotations.borrow_mut().targets.extend(targets.into_iter().filter(|(area, _)| !area.is_empty()));
+            annotations.borrow_mut().click_targets.extend(targets.into_iter().filter(|(area, _)| !area.is_empty()));
         }
     }
 
     /// Makes targets of the buttons in a text that is drawn in `area`.
     pub(crate) fn add_buttons(&self, area: Rect, text: &TextBlock) {
-        self.add_click_targets(area.rows().zip(text.actions()).filter_map(|(row, action)| Some((row, action?.into()))));
+        self.add_click_targets(
+            area.rows().zip(text.row_actions()).filter_map(|(row, action)| Some((row, action?.into()))),
+        );
     }
 
     /// Gives a seat's screen reader a sentence, after any earlier ones on the topic.
-    pub(crate) fn announce_to_screen_reader(&self, topic: Topic, sentence: &str) {
+    pub(crate) fn announce_to_screen_reader(&self, topic: AnnouncementTopic, sentence: &str) {
         if let Some(annotations) = &self.annotations {
             annotations.borrow_mut().announce(topic, sentence);
         }
@@ -98,7 +100,7 @@ impl<'a> ViewInput<'a> {
     /// Announces text that is already wrapped.
     pub(crate) fn announce_lines_to_screen_reader<'l>(
         &self,
-        topic: Topic,
+        topic: AnnouncementTopic,
         lines: impl IntoIterator<Item = &'l Line<'static>>,
     ) {
         if self.is_seat() {
@@ -126,14 +128,14 @@ pub(crate) struct Clock {
     pub(crate) animated_at: Time,
     /// How far the animation has got, with its caption and the playing time that is left. It is set while the run
     /// plays, is paused, or waits at a lesson page's stop.
-    pub(crate) position: Option<Position>,
+    pub(crate) playback_position: Option<PlaybackPosition>,
     /// The end of the longest run on screen.
     pub(crate) end: Time,
     /// The present time of a *live* run, which the lab is still recording from a real client.
     pub(crate) live_end: Option<Time>,
     /// The time until the next event, if stepping there would take several presses.
     pub(crate) long_wait: Option<SimDuration>,
-    pub(crate) playback: Playback,
+    pub(crate) playback: PlaybackStatus,
     /// Whether playback is fast-forwarding through a wait.
     pub(crate) is_fast_forwarding: bool,
     /// The time of the summary's runs while they play or are paused. `None` once they have finished.
@@ -141,7 +143,7 @@ pub(crate) struct Clock {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum Playback {
+pub(crate) enum PlaybackStatus {
     /// A lesson page shows one moment.
     Still,
     /// The lesson turns the page by itself after this time.
@@ -159,7 +161,7 @@ pub(crate) enum Playback {
 
 /// How a lesson page shows its run.
 #[derive(Clone, Copy)]
-pub(crate) struct Presentation<'a> {
+pub(crate) struct PagePresentation<'a> {
     /// The page's own settings, such as the columns that it hides.
     pub(crate) staging: &'a Staging,
     /// The time at which the page stops the run.
@@ -169,7 +171,7 @@ pub(crate) struct Presentation<'a> {
     /// Whether a request without a key is labelled `no key`. It is false until the lesson has introduced keys.
     pub(crate) mentions_keys: bool,
     /// The column that is highlighted as the evidence for an answer.
-    pub(crate) evidence: Option<Pane>,
+    pub(crate) evidence_column: Option<Pane>,
 }
 
 /// Whether a frame is interactive or exported.

@@ -5,14 +5,14 @@ use ratatui::layout::Rect;
 use retryscope_core::model::text::width;
 
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{LineBuilder, write};
+use crate::widgets::lines::{LineBuilder, write_line};
 
 const MARGIN: &str = " ";
 const GAP: &str = "  ";
 
 /// The priority of a hint, highest first. It decides which hints a narrow terminal keeps, and not their order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Rank {
+pub(crate) enum HintRank {
     /// Help, back and quit.
     Exit,
     /// The controls without which the screen cannot be used.
@@ -31,7 +31,7 @@ pub(crate) enum Rank {
 pub(crate) struct KeyHint {
     pub(crate) key: String,
     pub(crate) label: &'static str,
-    pub(crate) rank: Rank,
+    pub(crate) rank: HintRank,
     /// Whether the key is highlighted as the best one to press now.
     pub(crate) is_suggested: bool,
 }
@@ -52,7 +52,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, hin
             line.text(StyleRole::Key, key.clone()).text(StyleRole::Dim, format!(" {label}{GAP}"))
         };
     }
-    write(frame, row, &line.line());
+    write_line(frame, row, &line.into_line());
 }
 
 /// The indices of the hints that fit in `columns`, in display order.

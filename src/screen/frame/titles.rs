@@ -5,7 +5,7 @@ use retryscope_core::model::Contract;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::trace::Trace;
 
-use super::input::{Playback, ViewInput};
+use super::input::{PlaybackStatus, ViewInput};
 use crate::explain::wording;
 use crate::theme::{Appearance, Glyph};
 use crate::widgets::geometry::SHORT_TITLES_BELOW;
@@ -13,14 +13,14 @@ use crate::widgets::lines::truncate;
 
 /// The strategy (or the source of a recorded run) and the fault.
 pub(crate) fn run_name(appearance: Appearance, trace: &Trace) -> String {
-    format!("{} {} {}", names::of_client(trace), appearance.glyph(Glyph::Times), trace.scenario().fault.name)
+    format!("{} {} {}", names::client_title(trace), appearance.glyph(Glyph::Times), trace.scenario().fault.name)
 }
 
 /// The right side of the title bar: the [`contract_label`], if there is one, and the state of playback.
-pub(crate) fn status(input: &ViewInput<'_>, columns: u16) -> String {
+pub(crate) fn status_label(input: &ViewInput<'_>, columns: u16) -> String {
     match contract_label(input, columns) {
-        Some(contract) => format!("{contract}  {}", playback(input)).trim_end().to_owned(),
-        None => playback(input),
+        Some(contract) => format!("{contract}  {}", playback_label(input)).trim_end().to_owned(),
+        None => playback_label(input),
     }
 }
 
@@ -40,24 +40,24 @@ pub(crate) fn contract_label(input: &ViewInput<'_>, columns: u16) -> Option<Stri
 
     let prefix = if columns < SHORT_TITLES_BELOW { "" } else { "service: " };
     let name_columns_max = usize::from(columns / 4);
-    Some(format!("{prefix}{}", truncate(input.appearance, &wording::service(contract), name_columns_max)))
+    Some(format!("{prefix}{}", truncate(input.appearance, &wording::service_name(contract), name_columns_max)))
 }
 
 /// The state of playback, such as `▮▮ paused`. The time is on the stage's axis.
-pub(crate) fn playback(input: &ViewInput<'_>) -> String {
+pub(crate) fn playback_label(input: &ViewInput<'_>) -> String {
     let glyph = |glyph| input.appearance.glyph(glyph);
     let playing = glyph(Glyph::Playing);
     match input.clock.playback {
         // A lesson page that has finished playing.
-        Playback::Still => String::new(),
-        Playback::NextPageIn(time_left) => {
+        PlaybackStatus::Still => String::new(),
+        PlaybackStatus::NextPageIn(time_left) => {
             format!("{playing}auto, next in {} s", time_left.as_millis().div_ceil(1_000))
         }
-        Playback::Live => format!("{playing}live"),
+        PlaybackStatus::Live => format!("{playing}live"),
         // A live run goes on, but the view has stopped following it.
-        Playback::Frozen => format!("{} frozen", glyph(Glyph::Paused)),
-        Playback::Playing { speed_factor } => format!("{playing}{speed_factor}x"),
-        Playback::Paused => format!("{} paused", glyph(Glyph::Paused)),
-        Playback::Ended => format!("{}end", glyph(Glyph::AtEnd)),
+        PlaybackStatus::Frozen => format!("{} frozen", glyph(Glyph::Paused)),
+        PlaybackStatus::Playing { speed_factor } => format!("{playing}{speed_factor}x"),
+        PlaybackStatus::Paused => format!("{} paused", glyph(Glyph::Paused)),
+        PlaybackStatus::Ended => format!("{}end", glyph(Glyph::AtEnd)),
     }
 }

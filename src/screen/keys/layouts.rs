@@ -11,7 +11,7 @@ const OTHER_LAYOUTS: [&str; 3] = [
 ];
 
 /// The Latin letter on the same key, in the same case, such as `Q` for `Й`. Any other character is returned unchanged.
-pub(crate) fn latin(typed: char) -> char {
+pub(crate) fn latin_equivalent(typed: char) -> char {
     if typed.is_ascii() {
         return typed;
     }
@@ -52,7 +52,7 @@ mod tests {
         for keys in OTHER_LAYOUTS {
             assert_eq!(keys.chars().count(), LATIN.len());
         }
-        let read = |typed: &str| typed.chars().map(latin).collect::<String>();
+        let read = |typed: &str| typed.chars().map(latin_equivalent).collect::<String>();
         assert_eq!(read("йцу ЙЦУ"), "qwe QWE");
         assert_eq!(read("φ Φ ς"), "f F w");
         assert_eq!(read("іїІ"), "s]S");

@@ -2,7 +2,7 @@
 
 use super::{Action, Tab};
 
-pub(crate) struct Entry {
+pub(crate) struct MenuEntry {
     /// The group in which the entry is listed, such as "Learn".
     pub(crate) group: &'static str,
     pub(crate) name: &'static str,
@@ -12,8 +12,8 @@ pub(crate) struct Entry {
     pub(crate) action: Action,
 }
 
-const fn entry(group: &'static str, name: &'static str, description: &'static str, action: Action) -> Entry {
-    Entry { group, name, description, action }
+const fn entry(group: &'static str, name: &'static str, description: &'static str, action: Action) -> MenuEntry {
+    MenuEntry { group, name, description, action }
 }
 
 const WORKSHOP: &str = "Workshop";
@@ -22,7 +22,7 @@ const THIS_RUN: &str = "This run";
 const APPLY: &str = "Apply it";
 const ADVANCED: &str = "Advanced";
 
-pub(crate) const ENTRIES: &[Entry] = &[
+pub(crate) const ENTRIES: &[MenuEntry] = &[
     entry(LEARN, "Lesson", "continue where you left it", Action::Lesson),
     entry(LEARN, "Explore", "pick a strategy and a fault", Action::PickRun),
     entry(LEARN, "Summary", "every strategy under every fault", Action::Summary),
@@ -40,7 +40,7 @@ pub(crate) const ENTRIES: &[Entry] = &[
 ];
 
 /// The parts of a workshop in their order. They take the place of the lesson, the quiz and the challenges.
-pub(crate) const WORKSHOP_ENTRIES: &[Entry] = &[
+pub(crate) const WORKSHOP_ENTRIES: &[MenuEntry] = &[
     entry(WORKSHOP, "Quiz before", "see what the room knows", Action::QuizBefore),
     entry(WORKSHOP, "Lesson", "continue where you left it", Action::Lesson),
     entry(WORKSHOP, "Levels", "everyone plays in their browser", Action::Challenges),

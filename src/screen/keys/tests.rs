@@ -78,7 +78,8 @@ fn a_capital_with_its_own_meaning_never_acts_as_the_lowercase_letter() {
 #[test]
 fn the_first_page_of_the_help_has_about_a_dozen_keys_one_per_action() {
     for context in Context::VARIANTS {
-        let basics: Vec<Action> = bindings(*context).filter(|row| row.is_basic).map(|row| row.action).collect();
+        let basics: Vec<Action> =
+            bindings(*context).filter(|row| row.is_on_first_help_page).map(|row| row.action).collect();
         assert!(basics.len() <= 14, "{} in {context:?}", basics.len());
         for (index, action) in basics.iter().enumerate() {
             assert!(!basics[..index].contains(action), "{action:?} twice in {context:?}");

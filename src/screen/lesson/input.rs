@@ -35,11 +35,11 @@ pub(crate) struct PageInput<'a> {
     pub(crate) sentence_while_playing: Option<&'a Text>,
     pub(crate) shows_code: bool,
     /// The presenter's note, if notes are switched on.
-    pub(crate) note: Option<String>,
+    pub(crate) presenter_note: Option<String>,
     /// The most votes that came from one IP address.
     pub(crate) most_votes_from_one_address: usize,
     /// The confirmation or the error of the latest attempt to save the quiz.
-    pub(crate) quiz_save: Option<&'a Result<String, String>>,
+    pub(crate) quiz_save_result: Option<&'a Result<String, String>>,
     /// A workshop's first quiz, as taken since the program started. The second quiz is compared with it.
     pub(crate) first_quiz_of_this_session: Option<&'a LessonState>,
     /// Results from a saved file, which are used if `first_quiz_of_this_session` has no votes.

@@ -6,7 +6,7 @@ use std::fmt;
 pub struct JoinAddress {
     pub url: String,
     /// Who can join, in a sentence.
-    pub reach: &'static str,
+    pub who_can_join: &'static str,
 }
 
 /// The addresses of a room that listens on all interfaces. They change when the computer joins another network.

@@ -29,12 +29,12 @@ pub struct PresenterNotes {
 /// schedule, as in `Note (1:30 behind): …`.
 pub(crate) fn on_screen(lesson: &LessonState, talk_time: Duration) -> String {
     let note = if lesson.begun {
-        lesson.note().map_or("none for this page.", |note| &**note)
+        lesson.presenter_note().map_or("none for this page.", |note| &**note)
     } else {
         "the lesson has not started. F5 or l opens it."
     };
-    let planned_slot = if talk_time.is_zero() { None } else { lesson.slot() };
-    match planned_slot.and_then(|slot| slot.deviation(talk_time.as_secs())) {
+    let planned_slot = if talk_time.is_zero() { None } else { lesson.schedule_slot() };
+    match planned_slot.and_then(|slot| slot.deviation_text(talk_time.as_secs())) {
         Some(deviation) => format!("Note ({deviation}): {note}"),
         None => format!("Note: {note}"),
     }

@@ -23,8 +23,8 @@ use crate::stage::caption;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::headline;
-use crate::widgets::lines::{self, LineBuilder, capped_u16, columns_in, skip_rows, styled, write_paragraph};
-use crate::widgets::text_block::{Priority, TextBlock, prose};
+use crate::widgets::lines::{self, LineBuilder, capped_u16, skip_rows, styled, width_inside_margins, write_paragraph};
+use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 
 /// The most rows of a note on the audience's screen. The presenter's terminal shows all of it.
 pub(crate) const NOTE_ROWS: usize = 4;
@@ -44,7 +44,7 @@ pub(crate) fn add_text(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
     match (lesson.page().kind, &lesson.beat().question) {
         (PageKind::Answer, Some(question)) if !input.is_playing_answer => {
             question::add_answer(text, input, question, columns);
-            text.add(Priority::Required, handout_notice(input, columns));
+            text.add(SectionPriority::Required, handout_notice(input, columns));
         }
         // The question stays on screen while the run that answers it plays.
         (PageKind::Question | PageKind::Answer, Some(question)) => {
@@ -68,7 +68,7 @@ pub(crate) fn voting_line(input: &PageInput<'_>, columns: usize) -> Option<Line<
 }
 
 /// The sentence that replaces the page's text while its run plays. `is_tall` allows a headline of three rows.
-pub(crate) fn interim_text(
+pub(crate) fn text_while_playing(
     is_tall: bool,
     input: &PageInput<'_>,
     scene: &Scene<'_>,
@@ -76,7 +76,7 @@ pub(crate) fn interim_text(
 ) -> Option<TextBlock> {
     let sentence = input.sentence_while_playing?;
     let mut text = TextBlock::default();
-    text.is_tall = is_tall;
+    text.allows_tall_headline = is_tall;
     let appearance = input.view.appearance;
     // The sentence has no background before the stop, is a full headline at the stop, and is grey afterwards.
     match input.stop {
@@ -97,7 +97,7 @@ fn add_stepped_caption(text: &mut TextBlock, input: &PageInput<'_>, scene: &Scen
             let (_role, lines) = caption::lines(scene, columns, rows);
             styled(input.view.appearance, StyleRole::Request, lines).collect()
         });
-        text.add_expandable(Priority::High, one_row, two_rows);
+        text.add_expandable(SectionPriority::High, one_row, two_rows);
     }
 }
 
@@ -123,7 +123,7 @@ pub(crate) fn add_narration(text: &mut TextBlock, input: &PageInput<'_>, columns
     let role = if has_headline { StyleRole::Text } else { StyleRole::Title };
     add_sentences(text, input, lesson.narration(), role, columns);
     if let Some(source) = &lesson.staging().source {
-        text.add(Priority::Required, slide::link_lines(input.view.appearance, source, columns));
+        text.add(SectionPriority::Required, slide::link_lines(input.view.appearance, source, columns));
     }
 }
 
@@ -139,28 +139,28 @@ pub(crate) fn add_sentences(
         return;
     }
     let line_by_line =
-        sentences.iter().flat_map(|sentence| prose(input.view.appearance, role, sentence, columns)).collect();
-    let one_paragraph = prose(input.view.appearance, role, &join_sentences(sentences), columns);
-    text.add_expandable(Priority::Required, one_paragraph, line_by_line);
+        sentences.iter().flat_map(|sentence| wrap_prose(input.view.appearance, role, sentence, columns)).collect();
+    let one_paragraph = wrap_prose(input.view.appearance, role, &join_sentences(sentences), columns);
+    text.add_expandable(SectionPriority::Required, one_paragraph, line_by_line);
 }
 
 /// Adds the score and the links of a lesson's last page. Other pages, and a quiz with hidden answers, have neither.
 pub(super) fn add_score_and_links(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, link_style: LinkStyle) {
     let lesson = input.lesson;
-    if lesson.is_taking_quiz() || !lesson.is_at_end() {
+    if lesson.is_quiz_hiding_answers() || !lesson.is_at_end() {
         return;
     }
-    text.add(Priority::Required, score_lines(input.view.appearance, lesson, columns));
-    text.add(Priority::Required, handout_notice(input, columns));
+    text.add(SectionPriority::Required, score_lines(input.view.appearance, lesson, columns));
+    text.add(SectionPriority::Required, handout_notice(input, columns));
     text.add_space();
 
     for Link { key, label, .. } in lesson.links() {
         let Some(binding) = keys::binding_of_key(Context::Lesson, key) else { continue };
         let key_label = LineBuilder::new(input.view.appearance).text(StyleRole::Key, format!("{key}  "));
-        let line = key_label.truncated_text(StyleRole::Text, label, columns).line();
+        let line = key_label.truncated_text(StyleRole::Text, label, columns).into_line();
         match link_style {
             LinkStyle::Button => text.add_button(line, binding.action),
-            LinkStyle::OptionalText => text.add(Priority::Low, [line]),
+            LinkStyle::OptionalText => text.add(SectionPriority::Low, [line]),
         }
     }
 }
@@ -173,7 +173,7 @@ pub(crate) fn handout_notice(input: &PageInput<'_>, columns: usize) -> Vec<Line<
         Some(HandoutStatus::Ready) => (StyleRole::Key, "The voting page now offers this lesson as a file."),
         None => return Vec::new(),
     };
-    lines::wrapped(input.view.appearance, role, notice, columns)
+    lines::wrap_styled(input.view.appearance, role, notice, columns)
 }
 
 /// Draws the narration at the top of an area and returns the rest.
@@ -183,17 +183,17 @@ pub(crate) fn draw_narration_above(frame: &mut Frame<'_>, area: Rect, input: &Pa
         return area;
     }
     let mut text = TextBlock::for_screen(frame.area().height);
-    add_narration(&mut text, input, columns_in(area));
-    add_score_and_links(&mut text, input, columns_in(area), LinkStyle::Button);
+    add_narration(&mut text, input, width_inside_margins(area));
+    add_score_and_links(&mut text, input, width_inside_margins(area), LinkStyle::Button);
     // Optional lines are kept only while the text takes at most a sixth of the area.
-    text.fit(area.height / 6);
+    text.fit_to_height(area.height / 6);
     write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
 /// The presenter's note for the page in at most `rows`, if notes are switched on.
 pub(crate) fn note_lines(input: &PageInput<'_>, columns: usize, rows: usize) -> impl Iterator<Item = Line<'static>> {
     let lines = input
-        .note
+        .presenter_note
         .as_ref()
         .map_or_else(Vec::new, |note| lines::wrap_to_rows(input.view.appearance, note, columns, rows));
     styled(input.view.appearance, StyleRole::WARNING, lines)
@@ -201,7 +201,7 @@ pub(crate) fn note_lines(input: &PageInput<'_>, columns: usize, rows: usize) -> 
 
 /// Draws the note at the bottom of an area and returns the rest.
 pub(crate) fn draw_notes_below(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, rows: usize) -> Rect {
-    let notes: Vec<_> = note_lines(input, columns_in(area), rows).collect();
+    let notes: Vec<_> = note_lines(input, width_inside_margins(area), rows).collect();
     let height = area.height.saturating_sub(capped_u16(notes.len()));
     write_paragraph(frame, skip_rows(area, height.into()), &notes);
     Rect { height, ..area }

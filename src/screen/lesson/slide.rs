@@ -18,7 +18,7 @@ mod text;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::{Bar, bars, decisions, steps};
+use retryscope_core::internal::lesson::{Bar, bars, code_steps, recipe_decisions};
 use retryscope_core::lesson::Slide;
 use retryscope_core::trace::Snapshot;
 pub(crate) use text::link_lines;
@@ -27,9 +27,9 @@ use super::page::{self, LinkStyle};
 use crate::frame::{chrome, titles};
 use crate::lesson::input::PageInput;
 use crate::widgets::geometry;
-use crate::widgets::lines::{capped_u16, columns_in, skip_rows, truncate, write_paragraph};
+use crate::widgets::lines::{capped_u16, skip_rows, truncate, width_inside_margins, write_paragraph};
 use crate::widgets::listing::Listing;
-use crate::widgets::text_block::{Priority, TextBlock};
+use crate::widgets::text_block::{SectionPriority, TextBlock};
 
 /// The width of a slide in a wide terminal.
 const COLUMNS_MAX: u16 = 140;
@@ -50,12 +50,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
         Slide::Text { title, link } => {
             let bars = bars(input.lesson.staging());
             // The headline and its padding may take a ninth of the height, or a seventh above a chart. If they need
-            // more, `fit` drops the padding. It never drops the headline itself.
+            // more, `fit_to_height` drops the padding. It never drops the headline itself.
             let headline_rows = if bars.is_empty() { body.height / 9 } else { body.height / 7 };
             let mut headline = TextBlock::for_screen(area.height);
-            headline.add(Priority::Low, [Line::default()]);
-            page::add_headline(&mut headline, input, columns_in(body));
-            headline.fit(headline_rows);
+            headline.add(SectionPriority::Low, [Line::default()]);
+            page::add_headline(&mut headline, input, width_inside_margins(body));
+            headline.fit_to_height(headline_rows);
             let below_headline = draw_at_top(frame, body, &headline);
 
             if bars.is_empty() {
@@ -78,11 +78,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
 /// large type, which is made of block characters that a screen reader cannot read.
 fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> String {
     if input.is_autoplay {
-        return titles::playback(input.view);
+        return titles::playback_label(input.view);
     }
     let bars = bars(input.lesson.staging());
     if !bars.is_empty() {
-        return bars.iter().map(Bar::value).collect::<Vec<_>>().join(", ");
+        return bars.iter().map(Bar::value_text).collect::<Vec<_>>().join(", ");
     }
     match slide {
         Slide::Text { title: Some(title), .. } => truncate(input.view.appearance, title, usize::from(columns / 2)),
@@ -93,10 +93,10 @@ fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> Strin
 /// Draws the page's listing. A recipe shows its steps instead, until the speaker asks for the code.
 fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
     let trace = input.view.trace();
-    let Some(code) = input.lesson.code(trace, &Snapshot::at(trace, input.view.clock.at)) else { return };
-    let recipe_steps = input.lesson.staging().code.as_ref().map(steps).unwrap_or_default();
+    let Some(code) = input.lesson.page_code(trace, &Snapshot::at(trace, input.view.clock.at)) else { return };
+    let recipe_steps = input.lesson.staging().code.as_ref().map(code_steps).unwrap_or_default();
     if input.lesson.is_on_recipe() && !input.shows_code {
-        return recipe::draw(frame, body, input, recipe_steps, decisions(input.lesson.staging()));
+        return recipe::draw(frame, body, input, recipe_steps, recipe_decisions(input.lesson.staging()));
     }
 
     let listing = Listing::new(input.view.appearance, &code, recipe_steps, body.width);
@@ -108,12 +108,14 @@ fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
 
 /// A status message, or on the last page the score and the link to the advanced chapters.
 fn footnotes(input: &PageInput<'_>, body: Rect) -> Vec<Line<'static>> {
-    if let Some(status_message) = chrome::message_in_caption(input.view, columns_in(body), STATUS_MESSAGE_ROWS_MAX) {
+    if let Some(status_message) =
+        chrome::message_in_caption(input.view, width_inside_margins(body), STATUS_MESSAGE_ROWS_MAX)
+    {
         return status_message;
     }
     let mut text = TextBlock::default();
-    page::add_score_and_links(&mut text, input, columns_in(body), LinkStyle::OptionalText);
-    text.fit(body.height.saturating_sub(SLIDE_ROWS_MIN).min(ENDING_ROWS));
+    page::add_score_and_links(&mut text, input, width_inside_margins(body), LinkStyle::OptionalText);
+    text.fit_to_height(body.height.saturating_sub(SLIDE_ROWS_MIN).min(ENDING_ROWS));
     text.lines().cloned().collect()
 }
 
@@ -140,11 +142,11 @@ fn draw_narration(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, figu
     let mut text = TextBlock::for_screen(frame.area().height);
     text.add_space();
     if input.lesson.is_on_recipe() || input.lesson.narration().is_empty() {
-        page::add_headline(&mut text, input, columns_in(area));
+        page::add_headline(&mut text, input, width_inside_margins(area));
     } else {
-        page::add_narration(&mut text, input, columns_in(area));
+        page::add_narration(&mut text, input, width_inside_margins(area));
         text.add_space();
     }
-    text.fit(area.height.saturating_sub(figure_rows));
+    text.fit_to_height(area.height.saturating_sub(figure_rows));
     draw_at_top(frame, area, &text)
 }

@@ -18,7 +18,7 @@ use crate::stage::sequence::Stage;
 use crate::stage::status;
 use crate::theme::StyleRole;
 use crate::widgets::geometry::split_at_column;
-use crate::widgets::lines::{skip_rows, write};
+use crate::widgets::lines::{skip_rows, write_line};
 
 /// A run whose area has at least this many rows gives one to its title.
 const MIN_ROWS_FOR_TITLE: u16 = 7;
@@ -43,7 +43,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, oth
 fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Trace, title: &str) {
     // Show events up to the time at which the page stops playing, or later if the user has stepped the clock further.
     let picture_end = input.page_end_time().max(input.view.clock.at);
-    let scene = Scene { picture_end, shows_future: false, ..Scene::of(input.view, trace) };
+    let scene = Scene { picture_end, shows_future: false, ..Scene::at_clock_time(input.view, trace) };
 
     // If the title gets no row of its own, it is written over the bottom border.
     let bottom_row = skip_rows(area, usize::from(area.height.saturating_sub(1)));
@@ -57,7 +57,7 @@ fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Tr
     let columns = stage.columns();
     let title_indent = columns.agent.x + 1 - area.x;
     let [_, title_area] = split_at_column(title_area, title_indent);
-    write(frame, title_area, &Line::styled(format!(" {title} "), scene.appearance.style(StyleRole::Title)));
+    write_line(frame, title_area, &Line::styled(format!(" {title} "), scene.appearance.style(StyleRole::Title)));
 
     let count_area = Rect { y: bottom_row.y, height: 1, ..columns.ledger }.inner(Margin::new(1, 0));
     status::draw_ledger_bar(frame, count_area, &scene);

@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use retryscope_core::internal::lesson::{bars, steps};
+use retryscope_core::internal::lesson::{bars, code_steps};
 use retryscope_core::lesson::{self, Choice, Code};
 
 use super::join_address::AddressChoice;
@@ -65,7 +65,7 @@ impl Slide {
         let sentences = lesson.narration().iter().map(ToString::to_string);
         match (staging.slide.as_ref()?, &staging.code) {
             (lesson::Slide::Text { title, link }, _) => {
-                let chart_rows = bars(staging).iter().map(|bar| format!("{}: {}", bar.label, bar.value()));
+                let chart_rows = bars(staging).iter().map(|bar| format!("{}: {}", bar.label, bar.value_text()));
                 Some(Self {
                     title: title.as_ref().map(ToString::to_string),
                     text: chart_rows.chain(sentences).collect(),
@@ -74,7 +74,8 @@ impl Slide {
                 })
             }
             (lesson::Slide::Code, Some(code @ Code::Own(listing))) => {
-                let numbered_steps = steps(code).iter().zip(1..).map(|(step, n)| format!("{n}. {}", step.sentence()));
+                let numbered_steps =
+                    code_steps(code).iter().zip(1..).map(|(step, n)| format!("{n}. {}", step.sentence()));
                 Some(Self {
                     title: listing.title.as_ref().map(ToString::to_string),
                     text: sentences.chain(numbered_steps).collect(),

@@ -112,7 +112,7 @@ pub struct EarlierQuiz {
 pub struct Broadcast {
     pub activity: Activity,
     /// The latest page of the lesson that the projector has shown. There is none during a quiz.
-    pub still: Option<Still>,
+    pub still_id: Option<StillId>,
     /// Phones can normally download the lesson after the talk. This blocks the download during a quiz, so that nobody
     /// can look up the answers.
     pub withholds_lesson: bool,
@@ -139,7 +139,7 @@ pub enum Activity {
 
 /// Identifies a picture of a lesson page. Phones show such still pictures instead of the animation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Still {
+pub struct StillId {
     /// The index of the page.
     pub page: usize,
     pub moment: Moment,
@@ -153,7 +153,7 @@ pub enum Moment {
     End,
 }
 
-impl fmt::Display for Still {
+impl fmt::Display for StillId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let moment = match self.moment {
             Moment::Start => "start",

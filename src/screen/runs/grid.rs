@@ -27,7 +27,7 @@ mod what_if;
 
 use std::sync::{Arc, OnceLock};
 
-use circumstances::Circumstances;
+use circumstances::GridCircumstances;
 use column::ColumnKey;
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
@@ -86,7 +86,7 @@ pub struct Grid {
     /// How each of `strategies` makes its key.
     column_keys: Vec<ColumnKey>,
     /// The two scenarios of `own`, with their keys and circumstances.
-    own_with_keys: OwnSpecs,
+    own_specs: OwnSpecs,
     /// Each cell's spec starts as a copy of this. It supplies the keys of any further agents, such as a second worker.
     cell_spec_template: RunSpec,
 
@@ -100,7 +100,7 @@ pub struct Grid {
     pub shows_seen: bool,
 
     /// What happens in every cell besides its fault, such as a restart of the agent.
-    circumstances: Circumstances,
+    circumstances: GridCircumstances,
     /// If set, the preset strategies use this timeout in place of their own.
     preset_timeout: Option<SimDuration>,
 
@@ -123,7 +123,7 @@ impl Grid {
         let sets = &self.sets;
         let all = self.outcomes.len();
         let standard = sets.strategies.len() * sets.faults.len();
-        let strategies = self.strategies.iter().skip(sets.strategies.len()).map(names::of_strategy);
+        let strategies = self.strategies.iter().skip(sets.strategies.len()).map(names::strategy_title);
         let faults = self.faults[sets.faults.len()..].iter().map(|fault| fault.name.to_string());
         let custom_names: Vec<String> = strategies.chain(faults).filter(|name| !name.is_empty()).collect();
         if custom_names.is_empty() || sets.every_strategy || sets.every_fault {

@@ -15,9 +15,9 @@ pub struct Live {
     pub(crate) run_number: u32,
     pub(crate) now: Time,
     /// Whether the clock follows live traffic.
-    pub(crate) follows: bool,
+    pub(crate) follows_traffic: bool,
     /// The fault that the user last armed.
-    pub(crate) armed: Option<ArmedFault>,
+    pub(crate) armed_fault: Option<ArmedFault>,
 }
 
 /// A fault that the user has *armed*: scheduled for the client's next call.
@@ -31,7 +31,7 @@ pub(crate) struct ArmedFault {
 impl Live {
     /// The caption of a live run, `trace`, that has no events yet.
     pub(crate) fn waiting_caption(&self, trace: &Trace) -> Option<&'static str> {
-        if !self.follows || trace.event_count() > 0 {
+        if !self.follows_traffic || trace.event_count() > 0 {
             return None;
         }
         Some(if self.feed.runs_client() {

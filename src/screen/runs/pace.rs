@@ -1,4 +1,4 @@
-//! How long each part of a run takes to play. A [`Schedule`](super::schedule::Schedule) applies a pace to runs.
+//! How long each part of a run takes to play. A [`PlaybackSchedule`](super::schedule::Schedule) applies a pace to runs.
 
 use std::time::Duration;
 
@@ -27,9 +27,9 @@ pub struct Pace {
     /// The hold at the end.
     pub(super) lead_out: Duration,
     /// The target for a short run. Such a run is slowed down towards this time, but to no less than half its speed.
-    pub(super) shortest: Duration,
+    pub(super) playing_time_target: Duration,
     /// The limit for a whole run. To fit, a longer run first gets shorter holds, and then moves faster.
-    pub(super) longest: Duration,
+    pub(super) playing_time_max: Duration,
     pub(super) picture: Picture,
 }
 
@@ -59,8 +59,8 @@ impl Pace {
         caption_hold: Duration::ZERO,
         key_comparison_hold: Duration::ZERO,
         lead_out: Duration::ZERO,
-        shortest: Duration::ZERO,
-        longest: ms(60_000),
+        playing_time_target: Duration::ZERO,
+        playing_time_max: ms(60_000),
         picture: Picture::Diagram,
     };
 
@@ -80,8 +80,8 @@ impl Pace {
         duplicate_hold: ms(700),
         caption_hold: Duration::ZERO,
         key_comparison_hold: ms(1_000),
-        shortest: ms(2_000),
-        longest: ms(14_000),
+        playing_time_target: ms(2_000),
+        playing_time_max: ms(14_000),
         ..Self::RUN
     };
 
@@ -93,7 +93,7 @@ impl Pace {
         wait_max: ms(550),
         duplicate_hold: ms(100),
         lead_out: ms(350),
-        longest: ms(2_300),
+        playing_time_max: ms(2_300),
         picture: Picture::Chat,
         ..Self::WITHOUT_HOLDS
     };
@@ -105,8 +105,8 @@ impl Pace {
         wait_max: ms(1_100),
         duplicate_hold: ms(300),
         lead_out: ms(600),
-        shortest: ms(7_500),
-        longest: ms(7_500),
+        playing_time_target: ms(7_500),
+        playing_time_max: ms(7_500),
         picture: Picture::Table,
         ..Self::WITHOUT_HOLDS
     };
@@ -116,17 +116,17 @@ impl Pace {
         message_crossing: ms(400),
         wait_max: ms(600),
         turning_point_hold: ms(200),
-        longest: ms(3_000),
+        playing_time_max: ms(3_000),
         ..Self::WITHOUT_HOLDS
     };
 
     /// A move in a game, up to the next choice.
     pub const MOVE: Self =
-        Self { message_crossing: ms(300), wait_max: ms(450), longest: ms(900), ..Self::WITHOUT_HOLDS };
+        Self { message_crossing: ms(300), wait_max: ms(450), playing_time_max: ms(900), ..Self::WITHOUT_HOLDS };
 
-    /// This pace with more time before anything moves. The target `shortest` includes the lead-in, so it grows by the
+    /// This pace with more time before anything moves. The target `playing_time_target` includes the lead-in, so it grows by the
     /// same delay. Otherwise a short run would move faster than before.
     pub(crate) fn delayed_by(self, delay: Duration) -> Self {
-        Self { lead_in: self.lead_in + delay, shortest: self.shortest + delay, ..self }
+        Self { lead_in: self.lead_in + delay, playing_time_target: self.playing_time_target + delay, ..self }
     }
 }

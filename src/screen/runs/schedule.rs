@@ -11,7 +11,7 @@
 //! | 5.0 to 7.4 s | 00:04 to 00:30 | the wait for the timeout, hurried |
 //!
 //! In a *hold*, the simulated clock stands still. A *hurried* wait is fast-forwarded. A *tick* is one simulated second.
-//! A segment's `start` and `end` are playing times. Its `from` and `to` are simulated times.
+//! A segment's `start` and `end` are playing times. Its `clock_from` and `clock_to` are simulated times.
 //!
 //! Building a schedule takes time in proportion to the events in its span. Every query is a binary search.
 
@@ -23,7 +23,7 @@ mod segment;
 
 use std::time::Duration;
 
-use captions::Caption;
+use captions::ScheduledCaption;
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
 use segment::{Segment, SegmentKind};
@@ -32,7 +32,7 @@ use super::clock::tick_at_or_before;
 use super::pace::{Pace, Picture};
 
 /// The time between two frames of a moving picture.
-pub const FRAME: Duration = Duration::from_millis(33);
+pub const FRAME_INTERVAL: Duration = Duration::from_millis(33);
 
 /// The part of the runs that plays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub struct Span {
     /// would give that charge away.
     pub holds_only_at_agent_events: bool,
     /// A stop outside the span is ignored.
-    pub stop: Option<Stop>,
+    pub stop: Option<SpeakerStop>,
 }
 
 impl Span {
@@ -54,7 +54,7 @@ impl Span {
 
 /// The point at which a lesson page waits for the speaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Stop {
+pub struct SpeakerStop {
     pub at: Time,
     /// The number of events that have happened, if the stop is between two events with the same time, such as a timeout
     /// and its retry.
@@ -63,58 +63,59 @@ pub struct Stop {
 
 /// What the screen shows at one playing time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Position {
+pub struct PlaybackPosition {
     /// The time on the clock: the latest whole tick or event.
-    pub at: Time,
+    pub clock_time: Time,
     /// The exact simulated time, which moves arrows and the playhead.
-    pub motion: Time,
+    pub exact_time: Time,
     /// Whether a long wait is being fast-forwarded.
     pub is_fast_forwarding: bool,
     /// The time of the event whose caption is shown. With `None`, the caption describes the time on the clock.
-    pub caption: Option<Time>,
+    pub caption_event_time: Option<Time>,
     /// The stop's [`Stop::event_limit`], while the run is at that stop.
     pub event_limit: Option<usize>,
     /// The playing time so far.
     pub played: Duration,
     /// The playing time that remains.
-    pub left: Duration,
+    pub remaining: Duration,
 }
 
-impl Position {
+impl PlaybackPosition {
     const fn without_playing_time(self) -> Self {
-        Self { played: Duration::ZERO, left: Duration::ZERO, ..self }
+        Self { played: Duration::ZERO, remaining: Duration::ZERO, ..self }
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Schedule {
-    span: Span,
+pub struct PlaybackSchedule {
+    range: Span,
     /// What moves on screen, such as the stage, or a chat between the agent and its user.
     picture: Picture,
     segments: Vec<Segment>,
-    captions: Vec<Caption>,
+    captions: Vec<ScheduledCaption>,
     stop_time: Option<Duration>,
 }
 
-impl Schedule {
+impl PlaybackSchedule {
     pub fn new(runs: &[&Trace], pace: Pace, span: Span) -> Self {
         let start = span.start.min(span.end);
         let stop = span.stop.filter(|stop| (start..=span.end).contains(&stop.at));
-        let span = Span { start, stop, ..span };
+        let range = Span { start, stop, ..span };
 
-        let segments = divide::divide_span(runs, &pace, span);
+        let segments = divide::divide_span(runs, &pace, range);
         let captions = if pace.caption_hold.is_zero() { Vec::new() } else { captions::schedule(&segments) };
-        let stop_time = segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.start);
-        Self { span, picture: pace.picture, segments, captions, stop_time }
+        let stop_time =
+            segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.playing_start);
+        Self { range, picture: pace.picture, segments, captions, stop_time }
     }
 
-    pub const fn span(&self) -> Span {
-        self.span
+    pub const fn range(&self) -> Span {
+        self.range
     }
 
     /// The whole playing time. It is zero for an empty span without a stop.
     pub fn duration(&self) -> Duration {
-        self.segments.last().map_or(Duration::ZERO, Segment::end)
+        self.segments.last().map_or(Duration::ZERO, Segment::playing_end)
     }
 
     /// The playing time at which the stop is reached. A brief hold always follows, so this is less than the duration.
@@ -123,46 +124,46 @@ impl Schedule {
     }
 
     /// The position after playing for this long. It stays at the end once the duration has passed.
-    pub fn position(&self, played: Duration) -> Position {
+    pub fn position(&self, played: Duration) -> PlaybackPosition {
         let played = played.min(self.duration());
-        let left = self.duration().saturating_sub(played);
+        let remaining = self.duration().saturating_sub(played);
         let Some(segment) = self.segment_at(played) else {
-            let end = self.span.end;
+            let end = self.range.end;
             let event_limit = self.event_limit(played, end);
-            return Position {
-                at: end,
-                motion: end,
+            return PlaybackPosition {
+                clock_time: end,
+                exact_time: end,
                 is_fast_forwarding: false,
-                caption: None,
+                caption_event_time: None,
                 event_limit,
                 played,
-                left,
+                remaining,
             };
         };
 
-        let motion = segment.time_at(played);
+        let exact_time = segment.time_at(played);
         let latest_caption = self.captions[..self.started_caption_count(played)].last();
-        Position {
-            at: tick_at_or_before(motion).max(segment.last_event_at),
-            motion,
-            is_fast_forwarding: segment.kind == SegmentKind::Hurried,
-            caption: latest_caption.map(|caption| caption.instant),
-            event_limit: self.event_limit(played, motion),
+        PlaybackPosition {
+            clock_time: tick_at_or_before(exact_time).max(segment.last_event_at),
+            exact_time,
+            is_fast_forwarding: segment.kind == SegmentKind::FastForward,
+            caption_event_time: latest_caption.map(|caption| caption.instant),
+            event_limit: self.event_limit(played, exact_time),
             played,
-            left,
+            remaining,
         }
     }
 
     /// The stop's event limit, if playback has reached the stop's simulated time and has not yet gone on.
     fn event_limit(&self, played: Duration, simulated: Time) -> Option<usize> {
-        let stop = self.span.stop?;
+        let stop = self.range.stop?;
         let is_at_stop = stop.at == simulated && played <= self.stop_time?;
         if is_at_stop { stop.event_limit } else { None }
     }
 
     /// The first playing time at which the run has reached `time`.
     pub fn playing_time(&self, time: Time) -> Duration {
-        let index = self.segments.partition_point(|segment| segment.to < time);
+        let index = self.segments.partition_point(|segment| segment.clock_to < time);
         self.segments.get(index).map_or(self.duration(), |segment| segment.playing_time(time))
     }
 
@@ -170,8 +171,9 @@ impl Schedule {
     pub fn next_change(&self, played: Duration) -> Option<Duration> {
         let segment = self.segment_at(played)?;
         // A chat goes on typing while the simulated clock stands still.
-        let is_still = segment.from == segment.to && self.picture != Picture::Chat;
-        let next_frame = if is_still { segment.end() } else { segment.end().min(played + FRAME) };
+        let is_still = segment.clock_from == segment.clock_to && self.picture != Picture::Chat;
+        let next_frame =
+            if is_still { segment.playing_end() } else { segment.playing_end().min(played + FRAME_INTERVAL) };
         let next_caption = self.captions.get(self.started_caption_count(played));
         let change_at = match next_caption {
             Some(caption) => caption.start.min(next_frame),
@@ -182,11 +184,14 @@ impl Schedule {
 
     /// The playing times at which a segment or a caption starts, in no particular order. An export puts frames there.
     pub fn boundaries(&self) -> impl Iterator<Item = Duration> {
-        self.segments.iter().map(|segment| segment.start).chain(self.captions.iter().map(|caption| caption.start))
+        self.segments
+            .iter()
+            .map(|segment| segment.playing_start)
+            .chain(self.captions.iter().map(|caption| caption.start))
     }
 
     /// Whether two positions give the same picture. Only the typing of a chat depends on the playing time itself.
-    pub fn looks_the_same(&self, one: Position, other: Position) -> bool {
+    pub fn looks_the_same(&self, one: PlaybackPosition, other: PlaybackPosition) -> bool {
         match self.picture {
             Picture::Chat => one == other,
             Picture::Diagram | Picture::Table => one.without_playing_time() == other.without_playing_time(),
@@ -194,7 +199,7 @@ impl Schedule {
     }
 
     fn segment_at(&self, played: Duration) -> Option<&Segment> {
-        self.segments.get(self.segments.partition_point(|segment| segment.end() <= played))
+        self.segments.get(self.segments.partition_point(|segment| segment.playing_end() <= played))
     }
 
     fn started_caption_count(&self, played: Duration) -> usize {

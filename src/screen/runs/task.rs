@@ -28,10 +28,10 @@ impl Spawner {
         Self(Arc::new(spawn))
     }
 
-    /// The same spawner, for jobs with this [`Job::subject`].
+    /// The same spawner, for jobs with this [`Job::result_id`].
     pub(crate) fn with_search_id(&self, search_id: usize) -> Self {
         let spawn = Arc::clone(&self.0);
-        Self::new(move |job| spawn(Job { subject: Some(search_id), ..job }))
+        Self::new(move |job| spawn(Job { result_id: Some(search_id), ..job }))
     }
 }
 
@@ -46,7 +46,7 @@ pub struct Job {
     /// Identifies the result that the job computes. A workshop's queue may interrupt a long job to make way for a
     /// waiting one. A job is never interrupted for another with the same subject, as when two players submit the same
     /// fix.
-    pub subject: Option<usize>,
+    pub result_id: Option<usize>,
     work: Box<dyn FnOnce() + Send>,
     is_cancelled: Box<dyn Fn() -> bool + Send>,
 }
@@ -142,7 +142,7 @@ impl<T: Send + 'static> Task<T> {
             Box::new(move || publisher.is_stopped())
         };
         let Spawner(spawn) = spawner;
-        spawn(Job { subject: None, work, is_cancelled });
+        spawn(Job { result_id: None, work, is_cancelled });
 
         let state = State::Running(publisher);
         *self = Self { latest: initial, progress: (0, 1), state, polls: 0, completion: Some(completion) };
@@ -151,7 +151,7 @@ impl<T: Send + 'static> Task<T> {
 
 impl<T> Task<T> {
     /// A task whose result is already known.
-    pub(crate) const fn done(result: T) -> Self {
+    pub(crate) const fn from_result(result: T) -> Self {
         Self { latest: Some(result), progress: (1, 1), state: State::Done, polls: 0, completion: None }
     }
 

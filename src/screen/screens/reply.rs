@@ -10,7 +10,7 @@ use crate::keys::Action;
 use crate::runs::grid::{Cell, Sets};
 
 /// What a screen asks of the app after an action.
-pub(crate) enum Reply {
+pub(crate) enum ScreenReply {
     /// The screen has no use for the action, so the layer below it gets it.
     Ignored,
     Handled,
@@ -18,7 +18,7 @@ pub(crate) enum Reply {
     Close,
     /// Closes the screen, and gives the action to the layer below it.
     CloseAndPassOn,
-    Go(Target),
+    Go(NavigationTarget),
     /// Opens a run at its start. Esc returns to the screen.
     OpenRun(RunSpec),
     /// Opens a run in the same way, and plays it.
@@ -26,18 +26,18 @@ pub(crate) enum Reply {
     /// Switches to another run of the grid, at its start.
     SelectCell(Cell),
     /// Switches to other strategies or faults.
-    ShowSets(Sets),
+    ShowPresetSets(Sets),
     /// Opens the current run as changed by a "What if" question, such as a restart. Esc undoes the change.
     ApplyWhatIf(RunChange),
     /// The runs side by side have changed, so the clock must fit their length.
     RunsChanged,
     /// The editor's run or the game's position has changed, so the app must show the new run.
-    Edited,
+    RunChanged,
     Message(StatusMessage),
     Save(SaveRequest),
 }
 
-impl Reply {
+impl ScreenReply {
     pub(crate) const fn handled_if(is_handled: bool) -> Self {
         if is_handled { Self::Handled } else { Self::Ignored }
     }
@@ -45,7 +45,7 @@ impl Reply {
 
 /// A place to which a screen can lead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Target {
+pub(crate) enum NavigationTarget {
     /// The screen that an action of the menu opens.
     Screen(Action),
     /// The run that is selected in the summary or in Compare.

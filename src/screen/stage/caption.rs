@@ -13,8 +13,8 @@
 mod moment;
 
 use moment::{describe_activity, describe_moment};
-use retryscope_core::internal::Argument;
-use retryscope_core::internal::names::{Vocabulary, of_report};
+use retryscope_core::internal::DisplayedArgument;
+use retryscope_core::internal::names::{Vocabulary, status_word};
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::world::Gap;
@@ -22,7 +22,7 @@ use retryscope_core::trace::{Belief, Key, Payload, Snapshot};
 
 use super::opening;
 use super::scene::Scene;
-use crate::explain::causes::{Explanation, History};
+use crate::explain::causes::{Explanation, RunHistory};
 use crate::explain::wording::{agent_name, distinguishing_operation_id, key_name, message_name};
 use crate::theme::StyleRole;
 use crate::widgets::lines::{self, fitting_sentences, wrap};
@@ -46,7 +46,7 @@ impl Caption {
 }
 
 /// The caption at the current time.
-pub(crate) fn of(scene: &Scene<'_>) -> Caption {
+pub(crate) fn for_scene(scene: &Scene<'_>) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
     if snapshot.ended {
         return at_end(scene);
@@ -54,8 +54,8 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
 
     let is_lesson_page = scene.page_end.is_some();
     if snapshot.at == Time::ZERO && !scene.is_real_client() && !is_lesson_page {
-        let headline = [opening::job(trace), opening::fault(trace)].join(" ").trim_end().to_owned();
-        return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy(trace)] };
+        let headline = [opening::job_sentence(trace), opening::fault_sentence(trace)].join(" ").trim_end().to_owned();
+        return Caption { role: StyleRole::Title, headline, details: vec![opening::strategy_sentence(trace)] };
     }
     if let Some(agent) = mistaken_agent(scene) {
         return about_mistaken_agent(scene, agent);
@@ -77,7 +77,7 @@ pub(crate) fn of(scene: &Scene<'_>) -> Caption {
 
 /// The caption's style, and its text wrapped to at most `rows` lines, with as many whole sentences as fit.
 pub(crate) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRole, Vec<String>) {
-    let Caption { role, headline, details } = of(scene);
+    let Caption { role, headline, details } = for_scene(scene);
     let text = [headline, details.join(" ")].join(" ");
     let fitting = fitting_sentences(text.trim_end(), |part| wrap(part, columns).len() <= rows);
     let shown = if fitting.is_empty() { &text } else { fitting };
@@ -87,7 +87,7 @@ pub(crate) fn lines(scene: &Scene<'_>, columns: usize, rows: usize) -> (StyleRol
 /// The caption of a run that has ended.
 fn at_end(scene: &Scene<'_>) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
-    let history = History { trace, snapshot };
+    let history = RunHistory { trace, snapshot };
     let is_outcome_known = trace.incomplete_outcome().is_none();
     if is_outcome_known {
         let Explanation { headline, detail, .. } = history.explain();
@@ -115,7 +115,7 @@ fn about_mistaken_agent(scene: &Scene<'_>, agent: AgentId) -> Caption {
     let Scene { trace, snapshot, .. } = scene;
     // A live run does not pause at a duplicate, so keep showing the duplicate's cause.
     let shows_cause = scene.is_real_client() && snapshot.is_duplicate();
-    let cause = if shows_cause { History { trace, snapshot }.explain().detail } else { String::new() };
+    let cause = if shows_cause { RunHistory { trace, snapshot }.explain().detail } else { String::new() };
     Caption::from_texts(StyleRole::Bad, &[describe_wrong_belief(scene, agent), cause, describe_moment(scene)])
 }
 
@@ -126,7 +126,7 @@ fn with_duplicating_request(scene: &Scene<'_>, reason: String) -> String {
     // `nth` counts the effects of one operation from 1.
     let Some(duplicate) = snapshot.ledger.iter().rfind(|effect| effect.nth > 1) else { return reason };
     let Some(request) = duplicate.request else { return reason };
-    let Some(original) = History { trace, snapshot }.original_of(duplicate) else { return reason };
+    let Some(original) = RunHistory { trace, snapshot }.earlier_effect_to_compare(duplicate) else { return reason };
 
     let name = message_name(trace, trace.message(request));
     let noun = &trace.task_of(duplicate.agent).effect().noun;
@@ -202,7 +202,7 @@ fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     let agent = trace.agents().find(misses_effect)?;
     let task = trace.task_of(agent);
     let effect = task.effect();
-    let arguments = Argument::texts(effect, &task.args);
+    let arguments = DisplayedArgument::texts(effect, &task.args);
     // The amount, if there is one, is listed last.
     let of_value = arguments.last().map_or_else(String::new, |last| format!(" of {last}"));
     Some(format!(
@@ -224,7 +224,7 @@ fn describe_request_after_report(scene: &Scene<'_>) -> Option<Vec<String>> {
         snapshot.wire.iter().find(|in_flight| matches!(in_flight.message.payload, Payload::Request { .. }))?;
     let name = trace.message_label(request.message.id);
     if snapshot.at == reported_at {
-        return Some(vec![format!("The agent reports \"{}\", but {name} is still in flight.", of_report(report))]);
+        return Some(vec![format!("The agent reports \"{}\", but {name} is still in flight.", status_word(report))]);
     }
     if !trace.events_at(snapshot.at).is_empty() {
         // Another event happens now, and the caption describes that event instead.

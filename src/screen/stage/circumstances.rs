@@ -21,7 +21,7 @@ pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
     let has_no_fault = without_circumstances.fault.plan == FaultPlan::default();
     if input.grid.has_circumstances() && has_no_fault {
         // A simulated client is named after its strategy.
-        names::of_client(input.trace())
+        names::client_title(input.trace())
     } else {
         titles::run_name(input.appearance, input.trace())
     }
@@ -57,7 +57,7 @@ pub(crate) fn line(input: &ViewInput<'_>, start: &str, columns: usize) -> Option
     let spaces_and_full_stop = 3;
     let clause = clause(input, columns.saturating_sub(width(start) + spaces_and_full_stop))?;
     let line = LineBuilder::new(input.appearance).text(StyleRole::Text, format!(" {start} "));
-    Some(line.text(StyleRole::WARNING, clause).text(StyleRole::Text, ".").line())
+    Some(line.text(StyleRole::WARNING, clause).text(StyleRole::Text, ".").into_line())
 }
 
 /// `The arguments change only in the retry of run 2.`, for runs that are shown side by side.
@@ -78,5 +78,5 @@ pub(crate) fn changed_arguments_line(input: &ViewInput<'_>, columns: usize) -> O
     }
     let subject = if run_numbers.len() == 1 { "the retry of run" } else { "the retries of runs" };
     let sentence = format!(" The arguments change only in {subject} {}.", wording::join_with_and(&run_numbers));
-    Some(LineBuilder::new(input.appearance).truncated_text(StyleRole::WARNING, &sentence, columns).line())
+    Some(LineBuilder::new(input.appearance).truncated_text(StyleRole::WARNING, &sentence, columns).into_line())
 }

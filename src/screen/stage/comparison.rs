@@ -13,13 +13,13 @@ use retryscope_core::trace::Trace;
 
 use super::scene::Scene;
 use super::{caption, circumstances};
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::runs::side_by_side::Runs;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::headline;
-use crate::widgets::lines::{best_fit, columns_in, styled, write_paragraph};
-use crate::widgets::text_block::{Priority, TextBlock};
+use crate::widgets::lines::{best_fit, styled, width_inside_margins, write_paragraph};
+use crate::widgets::text_block::{SectionPriority, TextBlock};
 
 /// The rows that the text leaves for the diagrams and the progress bar. Any of the 16 standard runs fits in them.
 const PICTURE_ROWS: u16 = 19;
@@ -28,7 +28,7 @@ const JUMP_HINT: &str = "] skips the wait.";
 
 /// The scene of one compared run. Events after the clock are shown only if a lesson page asks for them.
 pub(crate) fn scene<'a>(input: &'a ViewInput<'a>, trace: &'a Trace) -> Scene<'a> {
-    let scene = Scene::of(input, trace);
+    let scene = Scene::at_clock_time(input, trace);
     Scene { shows_future: scene.shows_future && input.is_lesson_page(), picture_end: trace.end(), ..scene }
 }
 
@@ -41,8 +41,8 @@ pub(crate) fn draw_text(
     wordings: &[String],
     remarks: impl IntoIterator<Item = Line<'static>>,
 ) -> Rect {
-    input.announce_to_screen_reader(Topic::Goal, headline);
-    let columns = columns_in(area);
+    input.announce_to_screen_reader(AnnouncementTopic::Goal, headline);
+    let columns = width_inside_margins(area);
 
     // During a long wait, the sentence names the key that skips it, because the key bar may have no room for that key.
     let is_in_long_wait = input.clock.long_wait.is_some() && input.clock.at > Time::ZERO;
@@ -54,11 +54,11 @@ pub(crate) fn draw_text(
 
     let mut text = TextBlock::default();
     text.add_space();
-    text.add(Priority::Required, headline_and_sentence(input.appearance, headline, &wordings, columns));
-    text.add(Priority::Required, circumstances::line(input, "In each run,", columns));
-    text.add(Priority::Required, remarks);
-    text.add(Priority::Low, [Line::default()]);
-    text.fit(area.height.saturating_sub(PICTURE_ROWS));
+    text.add(SectionPriority::Required, headline_and_sentence(input.appearance, headline, &wordings, columns));
+    text.add(SectionPriority::Required, circumstances::line(input, "In each run,", columns));
+    text.add(SectionPriority::Required, remarks);
+    text.add(SectionPriority::Low, [Line::default()]);
+    text.fit_to_height(area.height.saturating_sub(PICTURE_ROWS));
     write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
@@ -87,7 +87,7 @@ pub(crate) fn sentences(input: &ViewInput<'_>, runs: &Runs) -> Vec<String> {
     let selected = &runs.rows[selected_index];
     // A run lacks a trace if it had too many events to simulate. The message of that error is shown instead.
     let Some(trace) = &selected.trace else { return vec![format!("{}: {TooManyEvents}.", capital(&selected.name))] };
-    let event = caption::of(&scene(input, trace)).headline;
+    let event = caption::for_scene(&scene(input, trace)).headline;
     let number = selected_index + 1;
     vec![format!("{identical} Run {number}: {event}"), identical]
 }

@@ -3,7 +3,7 @@
 //! For example: "The job is one charge: acme $49.00. The first response will be lost. After a timeout, the agent sends
 //! the request again."
 
-use retryscope_core::internal::Argument;
+use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource};
 use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
 use retryscope_core::model::strategy::{Reaction, Verify};
@@ -13,10 +13,10 @@ use retryscope_core::trace::Trace;
 use crate::explain::wording;
 
 /// `The job is one charge: acme $49.00.`
-pub(super) fn job(trace: &Trace) -> String {
+pub(super) fn job_sentence(trace: &Trace) -> String {
     let task = &trace.scenario().task;
     let effect = task.effect();
-    let arguments = Argument::texts(effect, &task.args).join(" ");
+    let arguments = DisplayedArgument::texts(effect, &task.args).join(" ");
     match trace.scenario().tasks().len() {
         1 if arguments.is_empty() => format!("The job is one {}.", effect.noun),
         1 => format!("The job is one {}: {arguments}.", effect.noun),
@@ -25,7 +25,7 @@ pub(super) fn job(trace: &Trace) -> String {
 }
 
 /// `The first response will be lost.` More complex faults are listed as the scenario's file states them.
-pub(super) fn fault(trace: &Trace) -> String {
+pub(super) fn fault_sentence(trace: &Trace) -> String {
     let plan = &trace.scenario().fault.plan;
     // Besides faults, a plan can have `pauses`: fixed lengths for random backoff delays. `len` does not count those.
     let has_single_fault = plan.len() == 1 && plan.pauses.is_empty();
@@ -33,7 +33,7 @@ pub(super) fn fault(trace: &Trace) -> String {
         return sentence;
     }
     if !plan.is_empty() {
-        return format!("{}.", capital(&wording::faults(plan)));
+        return format!("{}.", capital(&wording::faults_clause(plan)));
     }
 
     // A circumstance, such as a restart, may still make something fail. Another line of the screen names it.
@@ -59,11 +59,11 @@ fn fault_of_first_call(fault: &CallFault) -> Option<String> {
 }
 
 /// What distinguishes the strategy: its key, or else what it does after a timeout.
-pub(super) fn strategy(trace: &Trace) -> String {
+pub(super) fn strategy_sentence(trace: &Trace) -> String {
     const KEY_DEFINITION: &str = "An idempotency key lets the service spot a repeat.";
 
     // `key_use` follows `KEY_DEFINITION` in the caption, so its "one" or "it" means the key.
-    let key_use = match trace.spec().key() {
+    let key_use = match trace.spec().key_source() {
         KeySource::None => return after_timeout(trace),
         KeySource::Pinned(pin) if pin.sends_once() => return "The agent sends its request only once.".to_owned(),
         KeySource::PerAttempt => "Each try gets a new one.",

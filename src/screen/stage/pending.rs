@@ -77,5 +77,5 @@ fn is_service_processing(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
 fn awaits_person(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     let steps = steps::all(trace);
     let mut recent = steps[..steps.partition_point(|step| step.at <= snapshot.at)].iter().rev().take(RECENT);
-    recent.any(|step| matches!(step.what, StepKind::WaitsForPerson(until) if until > snapshot.at))
+    recent.any(|step| matches!(step.kind, StepKind::WaitsForPerson(until) if until > snapshot.at))
 }

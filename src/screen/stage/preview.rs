@@ -6,7 +6,7 @@ use ratatui::text::Line;
 use retryscope_core::trace::Trace;
 
 use super::scene::Scene;
-use super::sequence::{Heights, Stage};
+use super::sequence::{Stage, StageHeights};
 use super::status;
 use crate::theme::Appearance;
 use crate::widgets::geometry;
@@ -23,7 +23,7 @@ const ROWS_MAX: u16 = 30;
 /// Draws a finished run, if the area has room for one.
 pub(crate) fn draw_finished(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, trace: &Trace) {
     if area.height >= FINISHED_MIN.height && area.width >= FINISHED_MIN.width {
-        draw_current(frame, area, &Scene::finished(appearance, trace));
+        draw_at_clock_time(frame, area, &Scene::at_end_of_run(appearance, trace));
     }
 }
 
@@ -43,18 +43,19 @@ pub(crate) fn draw_text_and_run(
 
 /// The rows that a finished run needs, with its status:
 ///
-/// - `whole` shows every event.
-/// - `up_to_outcome` stops at the last effect if the run has a duplicate. Otherwise it equals `whole`.
+/// - `whole_run` shows every event.
+/// - `up_to_outcome` stops at the last effect if the run has a duplicate. Otherwise it equals `whole_run`.
 ///
 /// A run that is too long to measure gets `ROWS_MAX` for both heights.
-pub(crate) fn heights(scene: &Scene<'_>) -> Heights {
-    let stage = Stage::heights(scene, ROWS_MAX).unwrap_or(Heights { up_to_outcome: ROWS_MAX, whole: ROWS_MAX });
+pub(crate) fn heights(scene: &Scene<'_>) -> StageHeights {
+    let stage =
+        Stage::heights(scene, ROWS_MAX).unwrap_or(StageHeights { up_to_outcome: ROWS_MAX, whole_run: ROWS_MAX });
     let with_status = |rows: u16| (rows + STATUS_ROWS).clamp(STATUS_FROM_HEIGHT, ROWS_MAX);
-    Heights { up_to_outcome: with_status(stage.up_to_outcome), whole: with_status(stage.whole) }
+    StageHeights { up_to_outcome: with_status(stage.up_to_outcome), whole_run: with_status(stage.whole_run) }
 }
 
 /// Draws a run at the current time.
-pub(crate) fn draw_current(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
+pub(crate) fn draw_at_clock_time(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let area = geometry::content_area(Rect { height: area.height.min(ROWS_MAX), ..area });
     let stage_height = if area.height >= STATUS_FROM_HEIGHT { area.height - STATUS_ROWS } else { area.height };
     let stage = Stage::new(Rect { height: stage_height, ..area }, scene);

@@ -20,7 +20,7 @@ use crate::frame::titles;
 use crate::runs::clock::{event_count_until, tick_at_or_before};
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{capped_u16, put};
+use crate::widgets::lines::{capped_u16, write_clipped};
 use crate::widgets::pane::fill;
 
 /// The columns before the bar, which hold `▮▮ paused` or the summary's clock.
@@ -75,11 +75,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sce
     let Some(scale) = Scale::new(area, bar_end) else { return };
     let hidden_panes = &scene.staging.hide;
     // Only the events that have already happened get a mark.
-    let mut marks = scale.marks(scene.trace, scene.settled_until());
+    let mut marks = scale.marks(scene.trace, scene.all_events_shown_until());
     marks.retain(|(_, mark)| !hidden_panes.contains(&mark.pane()));
 
     let playhead = if scene.is_finished() { None } else { Some(scene.animated_at) };
-    let label = if input.is_lesson_page() { String::new() } else { titles::playback(input) };
+    let label = if input.is_lesson_page() { String::new() } else { titles::playback_label(input) };
     draw_bar(frame, &scale, input.appearance, &label, &marks, playhead);
     if area.height > 1 {
         draw_names(frame, &scale, scene, &marks);
@@ -124,11 +124,11 @@ fn draw_bar(
     let Rect { x, y, width, .. } = scale.area;
     let past = appearance.style(StyleRole::Dim);
     // The label has a space on either side.
-    put(frame, (x - LABEL_COLUMNS + 1, y), label, (LABEL_COLUMNS - 2).into(), past);
-    put(frame, (x + width + 1, y), &scale.end.to_string(), usize::MAX, past);
+    write_clipped(frame, (x - LABEL_COLUMNS + 1, y), label, (LABEL_COLUMNS - 2).into(), past);
+    write_clipped(frame, (x + width + 1, y), &scale.end.to_string(), usize::MAX, past);
 
     let playhead_column = playhead.map(|at| scale.column(at));
-    fill(frame, scale.area, appearance.glyph(Glyph::Horizontal), appearance.border());
+    fill(frame, scale.area, appearance.glyph(Glyph::Horizontal), appearance.border_style());
     let played = Rect { width: playhead_column.unwrap_or(width), ..scale.area };
     fill(frame, played, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), past);
 
@@ -141,10 +141,16 @@ fn draw_bar(
         let column = if is_taken { exact_column.saturating_sub(1) } else { exact_column };
         last_drawn_column = Some(column);
         let (symbol, role) = mark.symbol_and_role(appearance);
-        put(frame, (x + column, y), symbol, 1, appearance.line_style(role));
+        write_clipped(frame, (x + column, y), symbol, 1, appearance.line_style(role));
     }
     if let Some(playhead_column) = playhead_column {
-        put(frame, (x + playhead_column, y), appearance.glyph(Glyph::PLAYHEAD), 1, appearance.style(StyleRole::Title));
+        write_clipped(
+            frame,
+            (x + playhead_column, y),
+            appearance.glyph(Glyph::PLAYHEAD),
+            1,
+            appearance.style(StyleRole::Title),
+        );
     }
 }
 
@@ -167,7 +173,7 @@ fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[
             continue;
         }
         let (_, role) = mark.symbol_and_role(scene.appearance);
-        put(
+        write_clipped(
             frame,
             (scale.area.x + start, scale.area.y - 1),
             name,

@@ -83,7 +83,7 @@ pub(crate) fn line<'a>(
     let difference_wordings = wordings_longest_first(noun, first, &strategies);
     let is_timeout_shared = strategies.iter().all(|(_, other)| other.timeout == first.timeout);
     // The default timeout, which the 16 runs have, needs no mention.
-    let default_timeout = || Policy::recipe().strategy.timeout;
+    let default_timeout = || Policy::pinned_key_preset().strategy.timeout;
     let shares_custom_timeout = is_timeout_shared && first.timeout != default_timeout();
     let wordings = if shares_custom_timeout {
         // The timeout of a recorded client is not known.

@@ -1,10 +1,10 @@
 //! The event loop: draws a frame, waits for input or the next animation step, and passes it to the [`Program`].
 //!
-//! For example, the user presses a key that quits. The [`Inbox`] delivers a `Message::Key`, the program answers
+//! For example, the user presses a key that quits. The [`Inbox`] delivers a `InboxMessage::Key`, the program answers
 //! `ControlFlow::Quit(0)`, and the loop returns the exit status 0.
 //!
 //! The inbox also delivers signals, and the terminal's replies to the *start-up queries*, such as whether its
-//! background is light. [`Extensions`] holds further methods of the program, which the released trait cannot gain.
+//! background is light. [`ProgramExtensions`] holds further methods of the program, which the released trait cannot gain.
 
 use std::time::{Duration, Instant};
 
@@ -13,10 +13,10 @@ use ratatui::layout::Position;
 use retryscope_platform::input::InputEvent;
 use retryscope_platform::{Signal, signals};
 
-use super::input::{Inbox, Message};
+use super::input::{Inbox, InboxMessage};
 use super::output::{self, Screen};
 use super::{
-    CANNOT_SET_UP, CANNOT_SUSPEND, CANNOT_WRITE, Error, Extensions, Program, ThemeChoice, context,
+    CANNOT_SET_UP, CANNOT_SUSPEND, CANNOT_WRITE, Error, Program, ProgramExtensions, ThemeChoice, context,
     exit_status_for_signal,
 };
 use crate::keys::ControlFlow;
@@ -34,7 +34,7 @@ pub(super) fn event_loop<P: Program>(
     screen: &mut Screen,
     inbox: &Inbox,
     theme_choice: ThemeChoice,
-    extensions: &Extensions<P>,
+    extensions: &ProgramExtensions<P>,
 ) -> Result<u8, Error> {
     // The time of the last `advance`, while an animation is running.
     let mut last_advance: Option<Instant> = None;
@@ -80,48 +80,48 @@ pub(super) fn event_loop<P: Program>(
 
 /// Handles one message. Returns the exit status if the program should exit.
 fn handle<P: Program>(
-    message: Message,
+    message: InboxMessage,
     program: &mut P,
     screen: &mut Screen,
     theme_choice: ThemeChoice,
-    extensions: &Extensions<P>,
+    extensions: &ProgramExtensions<P>,
 ) -> Result<Option<u8>, Error> {
     match message {
-        Message::Key { key, repeated_after } => {
+        InboxMessage::Key { key, repeated_after } => {
             if key.code == KeyCode::Char('!') {
                 inject_test_fault();
             }
             return apply_control_flow((extensions.key)(program, key, repeated_after));
         }
-        Message::Input(InputEvent::Click { column, row }) => {
+        InboxMessage::Input(InputEvent::Click { column, row }) => {
             return apply_control_flow(program.click(Position::new(column, row)));
         }
-        Message::Input(InputEvent::Pasted(text)) => program.paste(&text),
+        InboxMessage::Input(InputEvent::Pasted(text)) => program.paste(&text),
 
         // The replies to the start-up queries.
-        Message::Input(InputEvent::LightBackground) => {
+        InboxMessage::Input(InputEvent::LightBackground) => {
             let appearance = program.look();
             appearance.on_light = true;
             if theme_choice == ThemeChoice::Automatic && appearance.theme == Theme::Dark {
                 appearance.theme = Theme::Light;
             }
         }
-        Message::Input(InputEvent::AsciiOnly) => {
+        InboxMessage::Input(InputEvent::AsciiOnly) => {
             program.look().ascii = true;
             // The terminal may have read the previous frame's UTF-8 as control characters.
             screen.activate().map_err(context(CANNOT_SET_UP))?;
         }
-        Message::Input(InputEvent::DoubleSizeLines) => (extensions.enable_double_lines)(program),
+        InboxMessage::Input(InputEvent::DoubleSizeLines) => (extensions.enable_double_lines)(program),
 
-        Message::Input(InputEvent::Resized) | Message::Signal(Signal::Resize) => screen.erase_on_next_frame(),
-        Message::Signal(Signal::Suspend) if signals::has_job_control() => {
+        InboxMessage::Input(InputEvent::Resized) | InboxMessage::Signal(Signal::Resize) => screen.erase_on_next_frame(),
+        InboxMessage::Signal(Signal::Suspend) if signals::has_job_control() => {
             output::restore();
             signals::suspend().map_err(context(CANNOT_SUSPEND))?;
         }
-        Message::Signal(Signal::Resume) => screen.activate().map_err(context(CANNOT_SET_UP))?,
-        Message::Signal(Signal::Terminate(signal)) => return Ok(Some(exit_status_for_signal(signal))),
-        Message::Unreadable(cause) => return Err(Error("Cannot read from the terminal", cause)),
-        Message::Input(_) | Message::Signal(_) => {}
+        InboxMessage::Signal(Signal::Resume) => screen.activate().map_err(context(CANNOT_SET_UP))?,
+        InboxMessage::Signal(Signal::Terminate(signal)) => return Ok(Some(exit_status_for_signal(signal))),
+        InboxMessage::ReadError(cause) => return Err(Error("Cannot read from the terminal", cause)),
+        InboxMessage::Input(_) | InboxMessage::Signal(_) => {}
     }
     Ok(None)
 }

@@ -10,13 +10,13 @@ use super::Program;
 use super::runtime::Runtime;
 use crate::app::Opener;
 use crate::keys::{self, Action, Context, ControlFlow};
-use crate::screens::findings::state::{FindingEntry, ListState};
+use crate::screens::findings::state::{FindingEntry, FindingListState};
 use crate::screens::findings::{actions, view};
 use crate::theme::Appearance;
 
 /// A program that lists findings. `F` opens the run of the finding at an index.
 pub struct FindingList<F> {
-    state: ListState,
+    state: FindingListState,
     open_run: F,
     /// The open run, which covers the list and receives all input.
     run: Option<Runtime>,
@@ -26,7 +26,7 @@ pub struct FindingList<F> {
 impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
     pub const fn new(title: String, entries: Vec<FindingEntry>, appearance: Appearance, open_run: F) -> Self {
         Self {
-            state: ListState { title, entries, selected: 0, first_detail: 0, appearance },
+            state: FindingListState { title, entries, selected: 0, first_visible_detail: 0, appearance },
             open_run,
             run: None,
             size: None,
@@ -68,7 +68,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> Program for FindingList<F> {
     fn key(&mut self, key: KeyEvent) -> ControlFlow {
         let Some(run) = &mut self.run else { return self.list_key(key) };
         let app = run.app_mut();
-        if app.returns_to_findings() && keys::action(app.context(), &key) == Some(Action::Close) {
+        if app.returns_to_findings() && keys::action(app.layer_key_context(), &key) == Some(Action::Close) {
             // Keep a theme that the user chose on the run screen.
             self.state.appearance = app.look;
             self.run = None;

@@ -27,7 +27,7 @@ const RESTORE_TIMEOUT: Duration = Duration::from_millis(200);
 const BATCH_MAX: usize = 1000;
 
 #[derive(Debug)]
-pub(crate) enum Message {
+pub(crate) enum InboxMessage {
     Key {
         key: KeyEvent,
         /// The time since the previous key, if that was the same one.
@@ -36,13 +36,13 @@ pub(crate) enum Message {
     /// Any input other than a key.
     Input(InputEvent),
     Signal(Signal),
-    Unreadable(io::Error),
+    ReadError(io::Error),
 }
 
 #[derive(Debug)]
 pub(crate) struct Inbox {
-    sender: Sender<Message>,
-    receiver: Receiver<Message>,
+    sender: Sender<InboxMessage>,
+    receiver: Receiver<InboxMessage>,
 }
 
 impl Inbox {
@@ -54,7 +54,7 @@ impl Inbox {
         signals::listen(move |signal| match signal {
             Signal::Terminate(number) => terminate(&signal_sender, number),
             // Sending only fails after the event loop has ended.
-            other => _ = signal_sender.send(Message::Signal(other)),
+            other => _ = signal_sender.send(InboxMessage::Signal(other)),
         })?;
         Ok(Self { sender, receiver })
     }
@@ -68,7 +68,7 @@ impl Inbox {
 
     /// Waits for a message, and returns the pending messages, up to `BATCH_MAX`. The result is empty if `timeout`
     /// passes first. Without a timeout, this waits indefinitely.
-    pub(crate) fn wait(&self, timeout: Option<Duration>) -> Vec<Message> {
+    pub(crate) fn wait(&self, timeout: Option<Duration>) -> Vec<InboxMessage> {
         let first = match timeout {
             Some(timeout) => self.receiver.recv_timeout(timeout),
             None => self.receiver.recv().map_err(RecvTimeoutError::from),
@@ -80,13 +80,13 @@ impl Inbox {
 }
 
 /// Asks the event loop to exit, and exits the process here if the loop is stuck computing or writing.
-fn terminate(sender: &Sender<Message>, signal: i32) -> ! {
-    if sender.send(Message::Signal(Signal::Terminate(signal))).is_ok() {
+fn terminate(sender: &Sender<InboxMessage>, signal: i32) -> ! {
+    if sender.send(InboxMessage::Signal(Signal::Terminate(signal))).is_ok() {
         thread::sleep(GRACE);
     }
     // The event loop drops its receiver when it ends, and a sender can detect that only by sending. Send `Resize`,
     // because a loop that is still running merely redraws the screen.
-    let has_loop_ended = sender.send(Message::Signal(Signal::Resize)).is_err();
+    let has_loop_ended = sender.send(InboxMessage::Signal(Signal::Resize)).is_err();
     if has_loop_ended {
         // The loop's caller is cleaning up, and normally exits the process before this sleep ends.
         thread::sleep(SHUTDOWN_TIMEOUT);
@@ -98,7 +98,7 @@ fn terminate(sender: &Sender<Message>, signal: i32) -> ! {
 }
 
 /// Forwards input. A closed terminal ends the program even if `SIGHUP` is ignored.
-fn forward_input(sender: &Sender<Message>) {
+fn forward_input(sender: &Sender<InboxMessage>) {
     // Keys are timed here, because a slow frame would make a held key look like separate presses.
     let mut last_key: Option<(KeyEvent, Instant)> = None;
     let result = read_events(|event| {
@@ -108,9 +108,9 @@ fn forward_input(sender: &Sender<Message>) {
                     Some((previous, pressed_at)) if previous == key => Some(pressed_at.elapsed()),
                     _ => None,
                 };
-                Message::Key { key, repeated_after }
+                InboxMessage::Key { key, repeated_after }
             }
-            other => Message::Input(other),
+            other => InboxMessage::Input(other),
         };
         // Keep reading for as long as the event loop receives.
         sender.send(message).is_ok()
@@ -119,7 +119,7 @@ fn forward_input(sender: &Sender<Message>) {
     match result {
         Ok(()) => {}
         Err(error) if is_closed(&error) => terminate(sender, SIGHUP),
-        Err(error) => _ = sender.send(Message::Unreadable(error)),
+        Err(error) => _ = sender.send(InboxMessage::ReadError(error)),
     }
 }
 
@@ -133,7 +133,7 @@ mod tests {
         let (sender, receiver) = mpsc::channel();
         let inbox = Inbox { sender, receiver };
         for _ in 0..BATCH_MAX + 30 {
-            inbox.sender.send(Message::Signal(Signal::Resize)).expect("an open inbox");
+            inbox.sender.send(InboxMessage::Signal(Signal::Resize)).expect("an open inbox");
         }
         assert_eq!(
             [None, None, Some(Duration::from_millis(1))].map(|timeout| inbox.wait(timeout).len()),

@@ -26,7 +26,7 @@ use crate::frame::window::replace_non_ascii_if_needed;
 use crate::keys::{self, Action, Context, ControlFlow};
 use crate::lesson::notes::PresenterNotes;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{columns_in, skip_rows, wrap, write, write_paragraph};
+use crate::widgets::lines::{skip_rows, width_inside_margins, wrap, write_line, write_paragraph};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -68,7 +68,7 @@ pub fn lines(notes: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole, 
     let note = notes.note.as_deref().unwrap_or("No note for this page.");
     sections.push(("Your note", StyleRole::Text, vec![note.to_owned()]));
     if !notes.answers.is_empty() {
-        sections.push(("Answers", StyleRole::Text, answers(notes)));
+        sections.push(("Answers", StyleRole::Text, option_lines(notes)));
     }
     let next = if notes.next.is_empty() { "This is the last page.".to_owned() } else { plain_text(&notes.next) };
     sections.push(("Next", StyleRole::Text, vec![next]));
@@ -88,7 +88,7 @@ pub fn lines(notes: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole, 
 }
 
 /// Each option of the question, such as `right: Two (14 of 20)`.
-fn answers(notes: &PresenterNotes) -> Vec<String> {
+fn option_lines(notes: &PresenterNotes) -> Vec<String> {
     let total: u32 = notes.answers.iter().map(|(.., votes)| u32::from(*votes)).sum();
     let mut answers = Vec::new();
     for (is_right, text, votes) in &notes.answers {
@@ -120,13 +120,14 @@ impl Program for NotesView {
         chrome::rule_with_titles(frame, Rect { height: area.height.min(1), ..area }, self.appearance, &title, &timer);
 
         let body = Rect { y: area.y + 1, height: area.height.saturating_sub(2), ..area };
-        let texts = self.schedule_lines(columns_in(area)).into_iter().chain(lines(notes, columns_in(area)));
+        let texts =
+            self.schedule_lines(width_inside_margins(area)).into_iter().chain(lines(notes, width_inside_margins(area)));
         let paragraph: Vec<Line<'_>> =
             texts.map(|(role, text)| Line::styled(text, self.appearance.style(role))).collect();
         write_paragraph(frame, skip_rows(body, 1), &paragraph);
 
         let footer = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
-        write(frame, footer, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));
+        write_line(frame, footer, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));
         replace_non_ascii_if_needed(frame, self.appearance);
     }
 

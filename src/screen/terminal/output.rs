@@ -92,16 +92,16 @@ pub(crate) fn restore_within(limit: Duration) {
 
 thread_local! {
     /// Whether this thread is inside [`contain_panic`].
-    static CONTAINS_PANICS: Cell<bool> = const { Cell::new(false) };
+    static IS_CATCHING_PANICS: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Runs `work`, and returns the message if it panics. Such a panic leaves the terminal and the process alone.
 ///
 /// The caller must discard whatever `work` was changing.
 pub fn contain_panic<T>(work: impl FnOnce() -> T) -> Result<T, String> {
-    let was_containing = CONTAINS_PANICS.replace(true);
+    let was_containing = IS_CATCHING_PANICS.replace(true);
     let result = panic::catch_unwind(panic::AssertUnwindSafe(work));
-    CONTAINS_PANICS.set(was_containing);
+    IS_CATCHING_PANICS.set(was_containing);
     result.map_err(|payload| {
         let formatted = payload.downcast_ref::<String>().map(String::as_str);
         formatted.or(payload.downcast_ref::<&str>().copied()).unwrap_or("a panic without a message").to_owned()
@@ -116,7 +116,7 @@ pub(crate) fn restore_on_panic() {
     let default_hook = panic::take_hook();
     let main_thread = thread::current().id();
     panic::set_hook(Box::new(move |info| {
-        if CONTAINS_PANICS.get() {
+        if IS_CATCHING_PANICS.get() {
             return;
         }
         restore();
@@ -221,9 +221,9 @@ impl Screen {
         } else if doubled_row != doubled_before {
             // A row that changes its size may lose its text, so write every cell again while no row is doubled.
             let no_doubled_row = None;
-            with_row_sizes(canvas.overwrite(no_doubled_row), doubled_before, doubled_row)
+            with_row_sizes(canvas.escapes_for_full_redraw(no_doubled_row), doubled_before, doubled_row)
         } else if self.overwrites_next_frame {
-            canvas.overwrite(doubled_row)
+            canvas.escapes_for_full_redraw(doubled_row)
         } else {
             changes
         };

@@ -31,7 +31,7 @@ const ANSI_COLOURS: [(Color, [u8; 3]); 16] = [
 
 impl Rgb {
     /// Blends this colour over a background, with the given opacity.
-    pub(crate) fn over(self, background: Self, opacity_percent: u16) -> Self {
+    pub(crate) fn blended_over(self, background: Self, opacity_percent: u16) -> Self {
         let mix = |channel: usize| {
             let sum = u16::from(self.0[channel]) * opacity_percent
                 + u16::from(background.0[channel]) * (100 - opacity_percent);
@@ -76,6 +76,6 @@ mod tests {
     #[test]
     fn a_colour_on_another_is_mixed() {
         let [colour, expected] = [[200, 100, 0], [100, 50, 0]].map(super::Rgb);
-        assert_eq!(colour.over(super::Rgb::default(), 50), expected);
+        assert_eq!(colour.blended_over(super::Rgb::default(), 50), expected);
     }
 }

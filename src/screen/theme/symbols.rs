@@ -18,7 +18,7 @@ pub(crate) enum Stroke {
 
 impl Appearance {
     /// The light line that joins the given sides of a cell. For example, `DOWN | RIGHT` is `╭`.
-    pub(crate) const fn junction(self, sides: u8) -> &'static str {
+    pub(crate) const fn junction_symbol(self, sides: u8) -> &'static str {
         const UNICODE: [&str; 16] = [" ", "│", "│", "│", "─", "╯", "╮", "┤", "─", "╰", "╭", "├", "─", "┴", "┬", "┼"];
         const ASCII: [&str; 16] = [" ", "|", "|", "|", "-", "'", ".", "+", "-", "'", ".", "+", "-", "+", "+", "+"];
         let index = (sides & 15) as usize;
@@ -36,23 +36,23 @@ impl Appearance {
             (Stroke::Heavy, sides) if sides == UP | RIGHT => ("┗", "'"),
             (Stroke::Dashed, sides) if sides == LEFT | RIGHT => ("╌", "~"),
             (Stroke::Dashed, sides) if sides == UP | DOWN => ("┊", ":"),
-            _ => return self.junction(sides),
+            _ => return self.junction_symbol(sides),
         };
         if self.ascii { ascii } else { unicode }
     }
 
     /// A vertical border from which a line leaves to one side.
-    pub(crate) const fn tee(self, stroke: Stroke, side: u8) -> &'static str {
+    pub(crate) const fn side_tee_symbol(self, stroke: Stroke, side: u8) -> &'static str {
         match (stroke, side) {
             (Stroke::Heavy, RIGHT) if !self.ascii => "┝",
             (Stroke::Heavy, LEFT) if !self.ascii => "┥",
-            _ => self.junction(UP | DOWN | side),
+            _ => self.junction_symbol(UP | DOWN | side),
         }
     }
 
     /// A horizontal line from which another leaves downwards.
-    pub(crate) const fn branch(self, stroke: Stroke) -> &'static str {
-        if matches!(stroke, Stroke::Heavy) && !self.ascii { "┰" } else { self.junction(LEFT | RIGHT | DOWN) }
+    pub(crate) const fn down_tee_symbol(self, stroke: Stroke) -> &'static str {
+        if matches!(stroke, Stroke::Heavy) && !self.ascii { "┰" } else { self.junction_symbol(LEFT | RIGHT | DOWN) }
     }
 
     /// One cell of the bar that an effect draws down the Ledger pane.

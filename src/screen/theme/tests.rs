@@ -63,7 +63,7 @@ impl Terminal {
         let background = self.rgb_of(style.bg, self.background);
         let mut text = self.rgb_of(style.fg, self.text);
         if style.add_modifier.contains(Modifier::DIM) {
-            text = text.over(background, DIM_OPACITY_PERCENT);
+            text = text.blended_over(background, DIM_OPACITY_PERCENT);
         }
         let [text, background] = [text, background].map(|colour| luminance(colour) + 0.05);
         text.max(background) / text.min(background)
@@ -81,16 +81,16 @@ fn luminance(Rgb(channels): Rgb) -> f64 {
 fn styles(appearance: Appearance) -> Vec<(String, Style)> {
     let mut styles = vec![
         ("the selection".to_owned(), appearance.selection()),
-        ("code".to_owned(), appearance.code()),
+        ("code".to_owned(), appearance.code_style()),
         // A chip is the coloured label of an idempotency key. Successive keys alternate between two styles.
         ("the first chip".to_owned(), appearance.first_key_chip()),
-        ("the second chip".to_owned(), appearance.second_key_chip()),
+        ("the second chip".to_owned(), appearance.alternate_key_chip()),
     ];
     for role in StyleRole::iter() {
         styles.push((format!("{role:?}"), appearance.style(role)));
         styles.push((format!("filled {role:?}"), appearance.filled(role)));
         // The band is the grey row that marks the current time.
-        if appearance.theme.band().is_some() {
+        if appearance.theme.band_background().is_some() {
             styles.push((format!("{role:?} on the band"), appearance.on_highlight_band(appearance.style(role))));
         }
     }

@@ -1,6 +1,6 @@
 //! The released constructors and methods that need threads for background tasks, such as a search.
 //!
-//! Screens do not start threads themselves. Their methods take a `Spawner`, and [`threads`] returns the spawner that
+//! Screens do not start threads themselves. Their methods take a `Spawner`, and [`thread_spawner`] returns the spawner that
 //! starts real threads. The methods here were released without that parameter, so they supply it.
 
 use ratatui::layout::Size;
@@ -16,8 +16,8 @@ use crate::runs::task::{Publisher, Task};
 use crate::screens::advice::state::AdviceState;
 use crate::screens::search_map::state::heat::HeatMap;
 use crate::screens::search_map::state::search::Search;
-use crate::screens::search_map::state::{Evidence, USUAL_SIZE, without_fault};
-use crate::terminal::threads;
+use crate::screens::search_map::state::{Evidence, USUAL_SIZE, normalised_for_search};
+use crate::terminal::thread_spawner;
 use crate::theme::Appearance;
 
 impl App {
@@ -32,7 +32,7 @@ impl App {
 
     /// Opens a run paused at the start.
     pub fn showing(trace: Trace, lesson: LessonState, appearance: Appearance) -> Self {
-        Self::with_spawner(trace, lesson, appearance, threads())
+        Self::with_spawner(trace, lesson, appearance, thread_spawner())
     }
 
     /// Opens the lesson's current page.
@@ -46,7 +46,7 @@ impl App {
 impl<T: Send + 'static> Task<T> {
     /// Replaces any running job. If no thread can be spawned, the task ends at once.
     pub fn start(&mut self, initial: Option<T>, job: impl FnOnce(&Publisher<T>) + Send + 'static) {
-        self.start_with(&threads(), initial, job);
+        self.start_with(&thread_spawner(), initial, job);
     }
 }
 
@@ -56,9 +56,9 @@ impl Evidence {
     /// Only the map uses the scenario's fault. The other tabs try faults of their own.
     #[expect(deprecated, reason = "the removed tabs still compute their results")]
     pub fn open(&mut self, scenario: &Scenario, appearance: Appearance) {
-        let faultless = without_fault(&RunSpec::from_scenario(scenario.clone()));
+        let faultless = normalised_for_search(&RunSpec::from_scenario(scenario.clone()));
         match self.tab {
-            Tab::Search => self.search.start_unless_cached(&faultless, &threads()),
+            Tab::Search => self.search.start_unless_cached(&faultless, &thread_spawner()),
             Tab::Map => self.heat.open(scenario, self.size.unwrap_or(USUAL_SIZE), appearance),
             Tab::Policies => self.policy.open(&faultless.to_scenario()),
             Tab::Odds => self.chance.open(&faultless.to_scenario()),
@@ -69,20 +69,20 @@ impl Evidence {
 impl Search {
     /// Starts a search, unless its result is cached.
     pub fn open(&mut self, scenario: &Scenario) {
-        self.start_unless_cached(&RunSpec::from_scenario(scenario.clone()), &threads());
+        self.start_unless_cached(&RunSpec::from_scenario(scenario.clone()), &thread_spawner());
     }
 }
 
 impl HeatMap {
     /// Computes a map that fills the screen.
     pub fn open(&mut self, scenario: &Scenario, screen: Size, appearance: Appearance) {
-        self.start_unless_cached(&RunSpec::from_scenario(scenario.clone()), screen, appearance, &threads());
+        self.start_unless_cached(&RunSpec::from_scenario(scenario.clone()), screen, appearance, &thread_spawner());
     }
 }
 
 impl AdviceState {
     /// Starts the search if one is due.
     pub fn start_search(&mut self) {
-        self.start_search_with(&threads());
+        self.start_search_with(&thread_spawner());
     }
 }

@@ -20,7 +20,7 @@ use retryscope_core::model::number::counted;
 use retryscope_core::model::text::width;
 
 use super::geometry::split_at_column;
-use super::lines::{LineBuilder, capped_u16, skip_rows, write};
+use super::lines::{LineBuilder, capped_u16, skip_rows, write_line};
 use super::{list, pane};
 use crate::explain::code::{Change, CodeLine, CodeView};
 use crate::theme::{Appearance, Glyph, StyleRole};
@@ -71,13 +71,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, co
     let caption = Line::styled(caption(code, shown.len()), appearance.style(StyleRole::Dim));
     if has_caption_row {
         let [_indent, caption_area] = split_at_column(body, CAPTION_INDENT);
-        write(frame, caption_area, &caption);
+        write_line(frame, caption_area, &caption);
     } else if shown.len() < code.lines.len() {
         // A caption such as "2 lines hidden" goes at the right end of the first row that has space for it.
         let caption_start = body.width.saturating_sub(capped_u16(caption.width() + usize::from(RIGHT_MARGIN)));
         if let Some(row) = line_widths.iter().position(|width| width + CAPTION_GAP <= caption_start) {
             let [_code, caption_area] = split_at_column(skip_rows(body, row), caption_start);
-            write(frame, caption_area, &caption);
+            write_line(frame, caption_area, &caption);
         }
     }
 }
@@ -106,7 +106,7 @@ fn draw_lines(
     for (line, row) in lines.iter().zip(area.rows()) {
         let builder = with_text(line_markers(appearance, code, line), line, area.width);
         widths.push(capped_u16(builder.width()));
-        write(frame, row, &builder.line());
+        write_line(frame, row, &builder.into_line());
     }
     widths
 }
@@ -237,7 +237,7 @@ fn with_highlighted_code(mut builder: LineBuilder, line: &CodeLine) -> LineBuild
         let is_key = is_outside_string && matches!(token, "key " | "key, " | "op ");
         let style = if line.is_marked || is_key {
             // The highlight is the style that inline code has in prose.
-            appearance.code()
+            appearance.code_style()
         } else if is_outside_string && role == StyleRole::Text && KEYWORDS.contains(&token.trim_end()) {
             // Keywords borrow the colour of requests.
             appearance.style(StyleRole::Request)

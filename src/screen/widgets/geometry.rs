@@ -5,7 +5,7 @@ use ratatui::layout::{Margin, Rect};
 /// Terminals narrower than this get shorter titles.
 pub(crate) const SHORT_TITLES_BELOW: u16 = 70;
 /// A narrower screen is laid out for a phone that is upright.
-pub(crate) const PHONE_BELOW_COLUMNS: u16 = 58;
+pub(crate) const DESKTOP_COLUMNS_MIN: u16 = 58;
 /// The widest content. On a wider stage, it is hard to follow a row from the Agent column to the Ledger column.
 const WIDTH_MAX: u16 = 160;
 
@@ -26,7 +26,7 @@ pub(crate) fn split_at_column(area: Rect, columns: u16) -> [Rect; 2] {
 }
 
 /// The middle item, or the later of the two middle ones.
-pub(crate) fn middle<T>(items: impl Iterator<Item = T>) -> Option<T> {
+pub(crate) fn middle_item<T>(items: impl Iterator<Item = T>) -> Option<T> {
     let mut items: Vec<T> = items.collect();
     if items.is_empty() { None } else { Some(items.swap_remove(items.len() / 2)) }
 }

@@ -7,7 +7,7 @@ use ratatui::text::Line;
 use retryscope_core::model::text::width;
 
 use super::lines::wrap;
-use super::text_block::{Priority, TextBlock};
+use super::text_block::{SectionPriority, TextBlock};
 use crate::theme::{Appearance, StyleRole};
 
 /// Wraps a headline, with a space on each side of every line. Backticks, which mark code in other text, are removed.
@@ -35,11 +35,11 @@ fn add_in_style(block: &mut TextBlock, appearance: Appearance, headline: &str, c
     // The mark is invisible. It lets `double` find the headline in the finished frame.
     let style = style.add_modifier(double::MARK);
     let compact: Vec<_> = lines(appearance, headline, columns).into_iter().map(|line| line.style(style)).collect();
-    if !block.is_tall {
-        return block.add(Priority::Required, compact);
+    if !block.allows_tall_headline {
+        return block.add(SectionPriority::Required, compact);
     }
     // The block uses the padded lines if it has room, and otherwise the compact ones.
-    block.add_expandable(Priority::Required, compact, padded_lines(headline, columns, style));
+    block.add_expandable(SectionPriority::Required, compact, padded_lines(headline, columns, style));
 }
 
 /// Wraps a headline into a rectangle, with a blank row above and below, and two spaces on each side.

@@ -7,7 +7,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use super::lines::{capped_u16, put};
+use super::lines::{capped_u16, write_clipped};
 use crate::theme::Appearance;
 
 /// A character is 7 pixels high, which takes 4 rows of cells.
@@ -69,7 +69,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, te
                 cells.push(appearance.quarters(top | bottom));
             }
         }
-        put(frame, (line.x, line.y), &cells, line.width.min(columns(text)).into(), style);
+        write_clipped(frame, (line.x, line.y), &cells, line.width.min(columns(text)).into(), style);
     }
 }
 

@@ -9,9 +9,9 @@ use super::lines::{capped_u16, replacing_modifiers};
 use crate::theme::Appearance;
 
 /// The size in cells of a letter with one pixel per cell.
-pub(crate) const FULL_FONT: Size = Size::new(8, 8);
+pub(crate) const FULL_LETTER_SIZE: Size = Size::new(8, 8);
 /// The size in cells of a letter with four pixels per cell.
-pub(crate) const QUARTER_FONT: Size = Size::new(4, 4);
+pub(crate) const QUARTER_LETTER_SIZE: Size = Size::new(4, 4);
 
 /// A letter's pixels. Each byte is a row, with its leftmost pixel in the lowest bit.
 type Bitmap = [u8; 8];
@@ -19,7 +19,7 @@ type Bitmap = [u8; 8];
 /// The font lacks this sign.
 const EURO: Bitmap = [0x3c, 0x66, 0x1f, 0x06, 0x1f, 0x66, 0x3c, 0x00];
 
-/// Draws one line of block letters, clipped to the area. `size` is [`FULL_FONT`] or [`QUARTER_FONT`].
+/// Draws one line of block letters, clipped to the area. `size` is [`FULL_LETTER_SIZE`] or [`QUARTER_LETTER_SIZE`].
 pub(crate) fn draw_centered(
     frame: &mut Frame<'_>,
     area: Rect,
@@ -28,7 +28,7 @@ pub(crate) fn draw_centered(
     text: &str,
     style: Style,
 ) {
-    let pixels_per_cell = Size::new(FULL_FONT.width / size.width, FULL_FONT.height / size.height);
+    let pixels_per_cell = Size::new(FULL_LETTER_SIZE.width / size.width, FULL_LETTER_SIZE.height / size.height);
     let start = area.x + area.width.saturating_sub(capped_u16(text.chars().count()) * size.width) / 2;
     // An underline would run through every row of a letter.
     let style = style.remove_modifier(Modifier::UNDERLINED);

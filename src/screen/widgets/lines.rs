@@ -6,7 +6,7 @@ mod builder;
 
 use std::borrow::Borrow;
 
-pub(crate) use buffer::{diff_option, put, replacing_modifiers, row_cells, write};
+pub(crate) use buffer::{diff_option, replacing_modifiers, row_cells, write_clipped, write_line};
 pub(crate) use builder::LineBuilder;
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -64,7 +64,7 @@ pub(crate) fn last_chars(text: &str, chars: usize) -> &str {
 // Wrapping.
 
 /// Wraps text, and gives every line the role's style.
-pub(crate) fn wrapped(appearance: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
+pub(crate) fn wrap_styled(appearance: Appearance, role: StyleRole, text: &str, columns: usize) -> Vec<Line<'static>> {
     styled(appearance, role, wrap_with_urls(text, columns)).collect()
 }
 
@@ -125,11 +125,11 @@ pub(crate) fn wrap_beside_heading(
     let appearance = head.appearance;
     let heads = std::iter::once(head).chain(std::iter::repeat_with(|| LineBuilder::new(appearance)));
     let lines = wrap_with_urls(text, columns.saturating_sub(indent)).into_iter().zip(heads);
-    lines.map(|(line, head)| head.pad_to(indent).text(role, line).line()).collect()
+    lines.map(|(line, head)| head.pad_to(indent).text(role, line).into_line()).collect()
 }
 
 /// Puts pieces side by side with gaps between them, and starts a new line whenever the next piece does not fit.
-pub(crate) fn flow(appearance: Appearance, pieces: Vec<LineBuilder>, columns: usize) -> Vec<Line<'static>> {
+pub(crate) fn flow_into_lines(appearance: Appearance, pieces: Vec<LineBuilder>, columns: usize) -> Vec<Line<'static>> {
     let places = flow_places(&pieces, columns);
     let mut lines: Vec<LineBuilder> = Vec::new();
     for (piece, place) in pieces.into_iter().zip(places) {
@@ -140,10 +140,10 @@ pub(crate) fn flow(appearance: Appearance, pieces: Vec<LineBuilder>, columns: us
             lines.push(last_line.pad_to(place.x.into()).append(piece));
         }
     }
-    lines.into_iter().map(LineBuilder::line).collect()
+    lines.into_iter().map(LineBuilder::into_line).collect()
 }
 
-/// Where [`flow`] puts each piece, counted from the start of its first line.
+/// Where [`flow_into_lines`] puts each piece, counted from the start of its first line.
 pub(crate) fn flow_places(pieces: &[LineBuilder], columns: usize) -> Vec<Rect> {
     const GAP: u16 = 3;
     let mut places: Vec<Rect> = Vec::new();
@@ -166,7 +166,7 @@ pub(crate) fn flow_places(pieces: &[LineBuilder], columns: usize) -> Vec<Rect> {
 pub(crate) fn write_all<'a>(frame: &mut Frame<'_>, area: Rect, lines: impl IntoIterator<Item: Borrow<Line<'a>>>) {
     let mut lines = lines.into_iter();
     for (row, line) in area.rows().zip(lines.by_ref()) {
-        write(frame, row, line.borrow());
+        write_line(frame, row, line.borrow());
     }
     if !area.is_empty() && lines.any(|line| line.borrow().width() > 0) {
         buffer::end_with_ellipsis(frame, skip_rows(area, usize::from(area.height) - 1), Style::new());
@@ -175,23 +175,23 @@ pub(crate) fn write_all<'a>(frame: &mut Frame<'_>, area: Rect, lines: impl IntoI
 
 /// Writes lines with a left margin and returns the area below them.
 pub(crate) fn write_paragraph(frame: &mut Frame<'_>, area: Rect, lines: &[Line<'_>]) -> Rect {
-    write_all(frame, indented(area), lines);
+    write_all(frame, without_left_margin(area), lines);
     skip_rows(area, lines.len())
 }
 
 /// Writes text in the middle of the first row of an area.
 pub(crate) fn write_centered(frame: &mut Frame<'_>, area: Rect, text: &str, style: Style) {
     let margin = area.width.saturating_sub(capped_u16(width(text))) / 2;
-    write(frame, Rect { x: area.x + margin, width: area.width - margin, ..area }, &Line::styled(text, style));
+    write_line(frame, Rect { x: area.x + margin, width: area.width - margin, ..area }, &Line::styled(text, style));
 }
 
 /// The width of an area without its two margins.
-pub(crate) fn columns_in(area: Rect) -> usize {
+pub(crate) fn width_inside_margins(area: Rect) -> usize {
     area.width.saturating_sub(2).into()
 }
 
-/// The area without its left margin of one column. To keep a right margin too, wrap the text to [`columns_in`].
-pub(crate) fn indented(area: Rect) -> Rect {
+/// The area without its left margin of one column. To keep a right margin too, wrap the text to [`width_inside_margins`].
+pub(crate) fn without_left_margin(area: Rect) -> Rect {
     Rect { x: area.x + 1, width: area.width.saturating_sub(1), ..area }
 }
 

@@ -13,11 +13,11 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use super::lines::{LineBuilder, capped_u16, indented, write};
+use super::lines::{LineBuilder, capped_u16, without_left_margin, write_line};
 use crate::theme::{Appearance, StyleRole};
 
 /// The area of each row on screen, with its index.
-pub(crate) type Rows = Vec<(Rect, usize)>;
+pub(crate) type ListRowAreas = Vec<(Rect, usize)>;
 
 /// Draws a list of `len` rows, scrolled to the row at index `selected`, and a count of the hidden rows.
 /// `build_row` receives an index and a width.
@@ -27,7 +27,7 @@ pub(crate) fn draw(
     appearance: Appearance,
     (selected, len): (usize, usize),
     build_row: impl Fn(usize, usize) -> LineBuilder,
-) -> Rows {
+) -> ListRowAreas {
     draw_with_headings(frame, area, appearance, (Some(selected), len), |_| false, build_row)
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn draw_with_headings(
     (selected, len): (Option<usize>, usize),
     is_heading: impl Fn(usize) -> bool,
     build_row: impl Fn(usize, usize) -> LineBuilder,
-) -> Rows {
+) -> ListRowAreas {
     let overflows = len > usize::from(area.height);
     let list_rows = if overflows { area.height.saturating_sub(1) } else { area.height };
     let shown = visible_range(selected.unwrap_or(0), len, list_rows);
@@ -61,9 +61,9 @@ pub(crate) fn draw_with_headings(
     for (index, row_area) in shown.clone().zip(area.rows()) {
         let is_selected = Some(index) == selected;
         let row = LineBuilder::list_row(appearance, is_selected).append(build_row(index, columns));
-        write(frame, row_area, &row.line());
+        write_line(frame, row_area, &row.into_line());
         if is_selected {
-            frame.buffer_mut().set_style(indented(row_area), appearance.filled(StyleRole::HIGHLIGHT));
+            frame.buffer_mut().set_style(without_left_margin(row_area), appearance.filled(StyleRole::HIGHLIGHT));
         }
     }
 
@@ -71,7 +71,7 @@ pub(crate) fn draw_with_headings(
         let count_items = |rows: Range<usize>| rows.filter(|index| !is_heading(*index)).count();
         let text = format!("  {}", hidden_items_label(count_items(0..shown.start), count_items(shown.end..len)));
         let last = Rect { y: area.bottom() - 1, height: 1, ..area };
-        write(frame, last, &Line::styled(text, appearance.style(StyleRole::Dim)));
+        write_line(frame, last, &Line::styled(text, appearance.style(StyleRole::Dim)));
     }
     area.rows().zip(shown).collect()
 }

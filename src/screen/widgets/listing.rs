@@ -19,9 +19,9 @@ use retryscope_core::internal::lesson::Step;
 
 use super::code;
 use super::geometry::split_at_column;
-use super::lines::{LineBuilder, capped_u16, indented, skip_rows, write_all};
-use super::pane::Border;
-use super::text_block::prose;
+use super::lines::{LineBuilder, capped_u16, skip_rows, without_left_margin, write_all};
+use super::pane::PaneBorder;
+use super::text_block::wrap_prose;
 use crate::explain::code::CodeView;
 use crate::theme::{Appearance, StyleRole};
 
@@ -31,7 +31,7 @@ const NUMBER_COLUMNS: usize = 4;
 const BOX_SIDE_COLUMNS: u16 = 2;
 /// The top and bottom borders of the box.
 const BORDER_ROWS: u16 = 2;
-/// The page's left margin, which [`indented`] leaves.
+/// The page's left margin, which [`without_left_margin`] leaves.
 const MARGIN: u16 = 1;
 /// The column of the page at which the code starts in its box.
 const CODE_INDENT: u16 = MARGIN + BOX_SIDE_COLUMNS;
@@ -88,7 +88,7 @@ impl<'a> Listing<'a> {
             let verb = step.verb.as_ref()?;
             row = row.append(step_number(self.appearance, Some(index))).text(StyleRole::Title, format!("{verb} "));
         }
-        Some(row.line())
+        Some(row.into_line())
     }
 
     fn draw_code_and_steps(&self, frame: &mut Frame<'_>, area: Rect) {
@@ -96,9 +96,9 @@ impl<'a> Listing<'a> {
             && self.code_fits(area.width.saturating_sub(CODE_INDENT + BOX_SIDE_COLUMNS));
         let spacing = Spacing::within(area.height.saturating_sub(self.boxed_rows()), self);
         let code_rows = if has_box {
-            self.draw_boxed(frame, indented(area), spacing)
+            self.draw_boxed(frame, without_left_margin(area), spacing)
         } else {
-            self.draw_unboxed(frame, indented(area))
+            self.draw_unboxed(frame, without_left_margin(area))
         };
 
         // The numbers line up with those in the code, if that leaves room for the text.
@@ -120,7 +120,7 @@ impl<'a> Listing<'a> {
         }
         let height = capped_u16(lines.len()) + BORDER_ROWS + 2 * spacing.padding;
         let title = code::full_title(self.code);
-        let inner = Border::new(self.appearance, &title).draw(frame, Rect { height, ..area });
+        let inner = PaneBorder::new(self.appearance, &title).draw(frame, Rect { height, ..area });
         write_all(frame, inner.inner(Margin::new(1, spacing.padding)), lines);
         height
     }
@@ -168,7 +168,7 @@ impl<'a> Listing<'a> {
                 let index = self.steps.iter().position(|step| step.line == line_number);
                 code::with_diff_sign(step_number(self.appearance, index), self.code, line)
             };
-            code::with_text(start, line, columns).line()
+            code::with_text(start, line, columns).into_line()
         });
         lines.collect()
     }
@@ -212,10 +212,10 @@ fn reserve_gaps(count: usize, spare: &mut u16) -> u16 {
 /// The wrapped text of a step. The first row starts with the step's number, and the other rows with as many spaces.
 fn explanation(appearance: Appearance, index: usize, step: &Step, columns: u16) -> Vec<Line<'static>> {
     let text_columns = usize::from(columns).saturating_sub(NUMBER_COLUMNS);
-    let mut lines = prose(appearance, StyleRole::Title, &step.sentence(), text_columns);
+    let mut lines = wrap_prose(appearance, StyleRole::Title, &step.sentence(), text_columns);
     for (row, line) in lines.iter_mut().enumerate() {
         let prefix = step_number(appearance, if row == 0 { Some(index) } else { None });
-        line.spans.splice(..0, prefix.line().spans);
+        line.spans.splice(..0, prefix.into_line().spans);
     }
     lines
 }

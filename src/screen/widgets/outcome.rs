@@ -47,7 +47,7 @@ pub(crate) const fn merge_duplicate_kinds(kind: OutcomeKind) -> OutcomeKind {
 }
 
 pub(crate) fn is_wrong(kind: OutcomeKind) -> bool {
-    Judgement::of(kind) == Judgement::Wrong
+    Judgement::of_outcome(kind) == Judgement::Wrong
 }
 
 /// The style of a result on a solid bar. Without colours all bars would look alike, so only a wrong result gets one.

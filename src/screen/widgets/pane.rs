@@ -9,7 +9,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::lines::{diff_option, put, replacing_modifiers, row_cells, truncate};
+use super::lines::{diff_option, replacing_modifiers, row_cells, truncate, write_clipped};
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::theme::{Appearance, Glyph, StyleRole};
 
@@ -22,7 +22,7 @@ const WIDTH_MIN: u16 = 2 + TITLE_PADDING + MARKER_COLUMNS;
 
 /// A rounded border with a title.
 #[derive(Clone, Copy)]
-pub(crate) struct Border<'a> {
+pub(crate) struct PaneBorder<'a> {
     pub(crate) appearance: Appearance,
     pub(crate) title: &'a str,
     pub(crate) is_highlighted: bool,
@@ -30,7 +30,7 @@ pub(crate) struct Border<'a> {
     pub(crate) role: StyleRole,
 }
 
-impl<'a> Border<'a> {
+impl<'a> PaneBorder<'a> {
     pub(crate) const fn new(appearance: Appearance, title: &'a str) -> Self {
         Self { appearance, title, is_highlighted: false, role: StyleRole::Dim }
     }
@@ -42,12 +42,12 @@ impl<'a> Border<'a> {
         }
         let appearance = self.appearance;
         let role = if self.is_highlighted { StyleRole::HIGHLIGHT } else { self.role };
-        let style = if role == StyleRole::Dim { appearance.border() } else { appearance.style(role) };
+        let style = if role == StyleRole::Dim { appearance.border_style() } else { appearance.style(role) };
 
         let inner = Rect::new(area.x + 1, area.y + 1, area.width - 2, area.height - 2);
         draw_edge(frame, area, appearance, DOWN, style);
         for x in [area.x, inner.right()] {
-            fill(frame, Rect { x, width: 1, ..inner }, appearance.junction(UP | DOWN), style);
+            fill(frame, Rect { x, width: 1, ..inner }, appearance.junction_symbol(UP | DOWN), style);
         }
         draw_edge(frame, Rect { y: inner.bottom(), ..area }, appearance, UP, style);
         if !self.title.is_empty() {
@@ -65,16 +65,21 @@ impl<'a> Border<'a> {
             let title = truncate(appearance, self.title, (top_edge.width - TITLE_PADDING).into());
             (format!(" {title} "), appearance.style(StyleRole::Title))
         };
-        put(frame, (top_edge.x, top_edge.y), &title, top_edge.width.into(), style);
+        write_clipped(frame, (top_edge.x, top_edge.y), &title, top_edge.width.into(), style);
     }
 }
 
 /// Draws a horizontal edge in the first row of `area`, whose corners turn `DOWN` at the top or `UP` at the bottom.
 fn draw_edge(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, turn: u8, style: Style) {
     let row = Rect { height: 1, ..area };
-    fill(frame, row, appearance.junction(LEFT | RIGHT), style);
-    fill(frame, Rect { width: 1, ..row }, appearance.junction(turn | RIGHT), style);
-    fill(frame, Rect { x: row.right().saturating_sub(1), width: 1, ..row }, appearance.junction(turn | LEFT), style);
+    fill(frame, row, appearance.junction_symbol(LEFT | RIGHT), style);
+    fill(frame, Rect { width: 1, ..row }, appearance.junction_symbol(turn | RIGHT), style);
+    fill(
+        frame,
+        Rect { x: row.right().saturating_sub(1), width: 1, ..row },
+        appearance.junction_symbol(turn | LEFT),
+        style,
+    );
 }
 
 /// Fills an area with a one-column symbol.

@@ -126,7 +126,7 @@ impl Canvas {
     ///
     /// `doubled_row` is the upper of two rows that the terminal shows in double size. Only the left half of those rows
     /// is written, because the rest would wrap.
-    pub(crate) fn overwrite(&self, doubled_row: Option<u16>) -> String {
+    pub(crate) fn escapes_for_full_redraw(&self, doubled_row: Option<u16>) -> String {
         let (columns, rows) = self.size();
         let cells = (0..rows).flat_map(|y| {
             let is_doubled = doubled_row.is_some_and(|upper| (upper..=upper + 1).contains(&y));
@@ -164,7 +164,7 @@ fn resolve_style(cell: &Cell) -> ResolvedStyle {
     let ground = rgb(cell.bg).unwrap_or(DEFAULT_BACKGROUND);
     let text = rgb(cell.fg).unwrap_or(DEFAULT_TEXT);
     let has = |modifier| cell.modifier.contains(modifier);
-    let text = if has(Modifier::DIM) { text.over(ground, DIM_OPACITY_PERCENT) } else { text };
+    let text = if has(Modifier::DIM) { text.blended_over(ground, DIM_OPACITY_PERCENT) } else { text };
     let (text, ground) = if has(Modifier::REVERSED) { (ground, text) } else { (text, ground) };
     ResolvedStyle { text, ground, bold: has(Modifier::BOLD), underlined: has(Modifier::UNDERLINED) }
 }

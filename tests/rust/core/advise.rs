@@ -27,7 +27,7 @@ use crate::support::{self, effort};
 const SAVE_AND_RESEND: &str = "Pin the key: save it and the first arguments, and resend those";
 
 fn recommended_spec(advice: &advise::Advice) -> RunSpec {
-    SpecAdvice::from(advice).recommended()
+    SpecAdvice::from(advice).recommended_spec()
 }
 
 fn opened(strategy: &str, fault: &str) -> App {
@@ -294,7 +294,7 @@ fn a_service_side_fix_comes_with_the_recipe_for_today() {
 
         // Today's scenario keeps the service unchanged.
         let today = recommended_spec(&advice);
-        assert_eq!(today.key().pin().map(|pin| pin.key_lifetime), lifetime.parse().ok());
+        assert_eq!(today.key_source().pin_options().map(|pin| pin.key_lifetime), lifetime.parse().ok());
         assert!(today.settings().contract == contract && !advice.is_recommendation_safe());
         assert!(advice.meanwhile.as_ref().is_some_and(|today| today.swept.wrongs < advice.now.wrongs), "{summary}");
         assert_eq!(
@@ -691,13 +691,13 @@ fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restar
         }
         let advice = advise::Advice { scenario, now: now.clone(), mend: Remedy::None, meanwhile: None };
         let recipe = recommended_spec(&advice);
-        let lifetime = recipe.key().pin().expect("a pinned key").key_lifetime;
+        let lifetime = recipe.key_source().pin_options().expect("a pinned key").key_lifetime;
         let is_in_time = contract.retention.limit().is_none_or(|kept| lifetime <= kept);
         assert!(is_in_time && lifetime.is_zero() != contract.stores_keys(), "{:?}", advice.scenario);
 
-        let restarted = recipe
-            .with_fault(lost.clone())
-            .with(|parts| parts.add(CircumstanceKind::Restart.with_default_options(&parts.base_scenario)));
+        let restarted = recipe.with_fault(lost.clone()).edited(|parts| {
+            parts.add_circumstance(CircumstanceKind::Restart.with_default_options(&parts.base_scenario));
+        });
         let run = restarted.simulate().expect("a short run");
         assert!(recipe.rewording().is_some() && run.ledger().len() == 1, "{:?}", advice.scenario);
         assert!(run.worst().is_honest(), "{:?}", advice.scenario);
@@ -731,7 +731,7 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
 
         let recipe = recommended_spec(&advice);
         let kept = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
-        let lifetime = recipe.key().pin().expect("a pinned key").key_lifetime;
+        let lifetime = recipe.key_source().pin_options().expect("a pinned key").key_lifetime;
         assert!(kept.is_none_or(|kept| lifetime <= kept) && lifetime.is_zero() != contract.stores_keys(), "{summary}");
         let strategy = &recipe.base_scenario().strategy;
         assert!(strategy.max_attempts == scenario.strategy.max_attempts && !strategy.verify.looks_alike(), "{summary}");

@@ -11,7 +11,7 @@ use retryscope::trace::{OutcomeKind, Payload, Trace};
 use retryscope_core::internal::assumption::{self, Assumptions};
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
-use retryscope_outside::internal::{Length, check_advice};
+use retryscope_outside::internal::{ReportLength, check_advice};
 use serde_json::{Value, json};
 
 use crate::support::{effort, run_on_file};
@@ -113,7 +113,7 @@ fn a_search_names_the_cause_of_its_example_first() {
         let Some(example) = search.failure() else { continue };
 
         let run = example.spec().simulate().unwrap();
-        let first = Assumptions::of(&search).failed[0].assumption.kind.name();
+        let first = Assumptions::of_exploration(&search).failed[0].assumption.kind.name();
         assert!(possible_causes(&run).contains(&first), "{file}: {first}");
         if example.counterexample.plan.is_empty() && run.scenario().strategy.crash.is_none() {
             let is_race = run.ledger()[0].agent != run.ledger()[1].agent;
@@ -143,7 +143,7 @@ fn an_example_of_any_length_keeps_the_harm() {
         }
         let checked = [CheckResult::of(Text::new("file"), run, true)];
         for other_lines in [0, 10, 30] {
-            let Some(text) = check_advice(&checked, Length::Short { other_lines }) else { continue };
+            let Some(text) = check_advice(&checked, ReportLength::Short { other_lines }) else { continue };
             assert!(text.contains(harm), "{file}\n{text}");
         }
     }

@@ -9,7 +9,7 @@ use retryscope::model::{SimDuration, Task, Text};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::trace::Trace;
 use retryscope_core::internal::challenge::{ChallengeSpec, Goal};
-use retryscope_core::internal::spec::{HasSpec as _, KeySource, Parts, Pin, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, PinOptions, Policy, RunSpec, SpecParts};
 use serde_json::{Value, json};
 
 use crate::support;
@@ -40,12 +40,17 @@ fn next_runs(challenge: &ChallengeSpec, run: &RunSpec) -> Vec<RunSpec> {
     let trace = run.simulate().unwrap();
     let faults = trace.messages().flat_map(|message| alternatives(&trace, message.id).unwrap());
     let faults = faults.map(|fault| run.with_fault(fault.scenario.fault.clone()));
-    let circumstances = challenge.rules().circumstances.iter().map(|one| run.with(|parts| parts.add(one.clone())));
+    let circumstances = challenge
+        .rules()
+        .offered_circumstances
+        .iter()
+        .map(|one| run.edited(|parts| parts.add_circumstance(one.clone())));
     faults.chain(circumstances).collect()
 }
 
 fn moves_of(challenge: &ChallengeSpec, run: &RunSpec) -> String {
-    let mut moves: Vec<String> = challenge.rules().chosen_in(run).map(|one| one.kind().name().to_owned()).collect();
+    let mut moves: Vec<String> =
+        challenge.rules().chosen_circumstances_in(run).map(|one| one.kind().name().to_owned()).collect();
     moves.sort();
     let plan = &run.base_scenario().fault.plan;
     moves.extend((!plan.is_empty()).then(|| plan.describe()));
@@ -116,14 +121,14 @@ fn each_earlier_puzzle_has_its_own_solutions_and_four_need_two_moves() {
 /// Every combination of the settings on a fix's screen, with its description.
 fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
     let start = challenge.initial_run();
-    let pin = start.with(Parts::pin_key);
+    let pin = start.edited(SpecParts::pin_key);
     let mut keys = vec![
         ("no key".to_owned(), KeyPolicy::None, KeySource::None),
         ("new key".to_owned(), KeyPolicy::PerAttempt, KeySource::PerAttempt),
         ("hashed key".to_owned(), KeyPolicy::PerIntent, KeySource::Hashed),
     ];
-    for key_lifetime in challenge.rules().key_lifetimes.iter().copied().chain([Pin::KEY_LIFETIME]) {
-        let pin = Pin { key_lifetime, ..pin.key().pin().unwrap().clone() };
+    for key_lifetime in challenge.rules().key_lifetimes.iter().copied().chain([PinOptions::DEFAULT_KEY_LIFETIME]) {
+        let pin = PinOptions { key_lifetime, ..pin.key_source().pin_options().unwrap().clone() };
         keys.push((format!("pinned for {key_lifetime}"), KeyPolicy::PerIntent, KeySource::Pinned(pin)));
     }
 
@@ -136,7 +141,7 @@ fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
                 let mut strategy = start.base_scenario().strategy.clone();
                 (strategy.key, strategy.verify) = (policy, verify);
                 (strategy.max_attempts, strategy.on_exhausted) = (Attempts::new(attempts), report);
-                let fix = start.with(|parts| parts.set_policy(Policy { strategy, key: key.clone() }));
+                let fix = start.edited(|parts| parts.set_policy(Policy { strategy, key: key.clone() }));
                 if fix.check().is_ok() {
                     fixes.push((format!("{words}, lookup {verify:?}, {attempts} attempts, {report:?}"), fix));
                 }
@@ -166,10 +171,15 @@ fn every_best_fix_pins_the_key_and_no_two_challenges_share_one() {
                 // The margin is one timeout here.
                 let timeout = fix.base_scenario().strategy.timeout.as_ms();
                 let retention = fix.base_scenario().contract.retention.limit();
-                let true_lifetime = retention.map_or(Pin::KEY_LIFETIME, |kept| SimDuration::ms(kept.as_ms() - timeout));
+                let true_lifetime =
+                    retention.map_or(PinOptions::DEFAULT_KEY_LIFETIME, |kept| SimDuration::ms(kept.as_ms() - timeout));
                 let true_lifetime =
                     if fix.base_scenario().contract.stores_keys() { true_lifetime } else { SimDuration::ZERO };
-                assert_eq!(fix.key().pin().map(|pin| pin.key_lifetime), Some(true_lifetime), "{name}: {words}");
+                assert_eq!(
+                    fix.key_source().pin_options().map(|pin| pin.key_lifetime),
+                    Some(true_lifetime),
+                    "{name}: {words}"
+                );
                 best.insert(words);
             }
         }
@@ -318,7 +328,7 @@ fn an_earlier_file_keeps_the_rules_that_were_in_the_program_unless_it_is_renamed
     let mut paths: Vec<_> = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     let stored = paths.iter().map(|path| ChallengeSpec::from_json(&std::fs::read_to_string(path).unwrap()).unwrap());
-    assert!(stored.eq(Challenge::built_in().into_iter().map(ChallengeSpec::of)));
+    assert!(stored.eq(Challenge::built_in().into_iter().map(ChallengeSpec::from_challenge)));
 
     let hashed = Challenge::built_in().swap_remove(3);
     assert_eq!(hashed.par_of_faults(), Some(1));
@@ -330,15 +340,15 @@ fn an_earlier_file_keeps_the_rules_that_were_in_the_program_unless_it_is_renamed
 #[test]
 fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
     let level = built_in().into_iter().find(|level| level.challenge().kind == Kind::Mend).unwrap();
-    let pinned = level.initial_run().with(Parts::pin_key);
+    let pinned = level.initial_run().edited(SpecParts::pin_key);
     assert!(level.judge_fix_or_claim(&pinned).grade.at_par);
 
     let grade =
-        level.judge_fix_or_claim(&pinned.with(|parts| parts.base_scenario.strategy.verify = Verify::LookAlike)).grade;
+        level.judge_fix_or_claim(&pinned.edited(|parts| parts.base_scenario.strategy.verify = Verify::LookAlike)).grade;
     assert!(grade.score.is_some() && !grade.at_par && grade.told.contains("buys it again"), "{}", grade.told);
 
     let hopeful = level
-        .judge_fix_or_claim(&pinned.with(|parts| parts.base_scenario.strategy.on_server_error = Reaction::Completed));
+        .judge_fix_or_claim(&pinned.edited(|parts| parts.base_scenario.strategy.on_server_error = Reaction::Completed));
     assert!(hopeful.grade.score.is_some() && !hopeful.grade.at_par, "{}", hopeful.grade.told);
     assert!(hopeful.failure_outside_moves.unwrap().spec().simulate().unwrap().ledger().is_empty());
 }

@@ -62,7 +62,7 @@ proptest! {
         let forgets = |what: EventKind| matches!(what, EventKind::HarnessResumed { progress_kept: false, .. });
         prop_assert_eq!(trace.events().iter().any(|event| forgets(event.what)), !(own_progress && added_progress));
         prop_assert_eq!(trace.unused_faults(), [""; 0]);
-        let flattened = spec(&file).flattened().simulate().unwrap();
+        let flattened = spec(&file).with_circumstances_inlined().simulate().unwrap();
         prop_assert_eq!(flattened.events(), trace.events());
     }
 }
@@ -115,7 +115,7 @@ fn nothing_passes_a_file_that_has_no_room_for_an_agent() {
         let others = vec![json!({ "startsAt": "1m" }); 7];
         let file = json!({ "strategy": { "key": "pinned" }, "fault": "none", "others": others, "whatIf": [word] });
         assert_eq!(judgement::outcome_of_run(&run(&file)), None);
-        assert_eq!(spec(&file).flattened().unsimulated_circumstances().len(), 1);
+        assert_eq!(spec(&file).with_circumstances_inlined().unsimulated_circumstances().len(), 1);
         for (command, expected) in [
             ("run", 0),
             ("check", 1),
@@ -143,7 +143,7 @@ fn a_report_names_the_setting_that_was_used() {
     ] {
         let mut file = json!({ "strategy": strategy, "fault": "none", "contract": contract, "whatIf": [word] });
         file["strategy"]["key"] = json!("pinned");
-        assert_eq!(spec(&file).setup().circumstances, [clause]);
+        assert_eq!(spec(&file).describe_setup().circumstances, [clause]);
     }
 }
 
@@ -182,7 +182,7 @@ fn the_recipe_keeps_an_argument_material_unless_only_its_words_change() {
             "task": { "id": "t", "tool": "pay", "args": args }, "strategy": { "key": "hashed" }, "fault": "lost-ack",
             "whatIf": [{ "model-rewords": { "retry": retry } }],
         });
-        let trace = spec(&file).with_strategy_adding_record(&Policy::recipe().strategy).simulate().unwrap();
+        let trace = spec(&file).with_strategy_adding_record(&Policy::pinned_key_preset().strategy).simulate().unwrap();
         let report = if is_rewording { Report::Completed } else { Report::UnknownEscalate };
         assert_eq!((trace.ledger().len(), trace.tally().reports[0]), (1, Some(report)), "{retry}");
     }
@@ -191,10 +191,10 @@ fn the_recipe_keeps_an_argument_material_unless_only_its_words_change() {
 #[test]
 fn an_edit_of_the_scenario_never_drops_the_record() {
     let pinned = spec(&json!({ "strategy": { "key": "pinned" }, "fault": "lost-ack" }));
-    let edited = pinned.with(|parts| parts.base_scenario.strategy = Strategy::preset("naive-retry").unwrap());
-    assert!(edited.key().pin().is_some() && !steps::all(&edited.simulate().unwrap()).is_empty());
+    let edited = pinned.edited(|parts| parts.base_scenario.strategy = Strategy::preset("naive-retry").unwrap());
+    assert!(edited.key_source().pin_options().is_some() && !steps::all(&edited.simulate().unwrap()).is_empty());
 
-    let keyless = pinned.with(|parts| parts.set_key(KeySource::None));
+    let keyless = pinned.edited(|parts| parts.set_key_source(KeySource::None));
     assert!(keyless.is_bare_scenario() && keyless.simulate().unwrap().ledger().len() == 2);
 }
 
@@ -203,15 +203,15 @@ fn only_a_plain_scenario_gets_a_drift_for_a_hash() {
     let hashed = spec(&json!({ "strategy": { "key": "hashed" }, "fault": "lost-ack", "whatIf": ["model-rewords"] }));
     assert_eq!(hashed.settings().strategy.drift, None);
     let released = RunSpec::from_scenario(hashed.to_scenario());
-    assert_eq!((released.key(), released.simulate().unwrap().ledger().len()), (&KeySource::HashedWithId, 2));
+    assert_eq!((released.key_source(), released.simulate().unwrap().ledger().len()), (&KeySource::HashedWithId, 2));
 }
 
 #[test]
 fn the_recipe_is_the_released_preset_with_a_record() {
-    let Policy { strategy, key } = Policy::recipe();
+    let Policy { strategy, key } = Policy::pinned_key_preset();
     let released = Strategy::preset("pinned-intent-key").unwrap();
     assert_eq!(*strategy, Strategy { name: retryscope::model::Text::new("pinned-key"), ..released });
-    assert_eq!(key.pin().map(|pin| pin.key_lifetime), Some(SimDuration::hours(23)));
+    assert_eq!(key.pin_options().map(|pin| pin.key_lifetime), Some(SimDuration::hours(23)));
 }
 
 #[test]

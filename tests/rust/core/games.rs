@@ -7,7 +7,7 @@ use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Strategy, Task, Time};
 use retryscope::trace::{EventKind, Payload};
 use retryscope_core::internal::challenge::{
-    ChallengeSpec, DeadlineKind, Game, GameSearchResult, Monitor, Move, Stop, Trick,
+    ChallengeSpec, DeadlineKind, Game, GameSearchResult, Move, SearchMonitor, StopReason, Trick,
 };
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
@@ -42,16 +42,16 @@ fn past(game: &Game, until: Time) -> Vec<String> {
 
 /// Makes a move, and checks the rules that hold for every move.
 fn play(game: &Game, made: Move) -> Game {
-    let next = game.after(made).unwrap();
-    let context = || format!("{made:?} at {} after {:?} in {}", game.now(), game.played(), json!(game.to_spec()));
-    assert!(game.moves().len() <= 6, "{}", context());
+    let next = game.after_move(made).unwrap();
+    let context = || format!("{made:?} at {} after {:?} in {}", game.now(), game.played_moves(), json!(game.to_spec()));
+    assert!(game.legal_moves().len() <= 6, "{}", context());
     let [before, after] = [game, &next].map(|position| past(position, game.now()));
     assert!(after.starts_with(&before), "{}\n{before:#?}\n{after:#?}", context());
-    assert!(next.is_over() || (next.now() >= game.now() && !next.moves().is_empty()), "{}", context());
+    assert!(next.is_over() || (next.now() >= game.now() && !next.legal_moves().is_empty()), "{}", context());
     if made == Move::Proceed && !next.is_over() {
         assert_eq!(
-            (next.held().count(), next.trick_count()),
-            (game.held().count(), game.trick_count()),
+            (next.held_messages().count(), next.trick_count()),
+            (game.held_messages().count(), game.trick_count()),
             "{}",
             context()
         );
@@ -63,15 +63,16 @@ fn every_game(game: &Game, visit: &mut impl FnMut(&Game)) {
     if game.is_over() {
         visit(game);
     }
-    for made in game.moves() {
+    for made in game.legal_moves() {
         every_game(&play(game, made), visit);
     }
 }
 
 fn moves_of(game: &Game) -> String {
-    let moves = game.played().iter().map(|played| {
+    let moves = game.played_moves().iter().map(|played| {
         let message = game.message_of(played).map(|message| game.trace().message_label(message.id));
-        let made = if let Move::Trick(trick) = played.made { format!("{trick:?}") } else { "Release".to_owned() };
+        let made =
+            if let Move::Trick(trick) = played.player_move { format!("{trick:?}") } else { "Release".to_owned() };
         format!("{} {made} {}", played.at, message.unwrap_or_default()).trim_end().to_owned()
     });
     moves.collect::<Vec<_>>().join("; ")
@@ -87,7 +88,10 @@ fn every_game_of_each_level_keeps_the_past_and_none_beats_the_par() {
         let mut wins = BTreeSet::new();
         every_game(&Game::new(&level).unwrap(), &mut |game| {
             games += 1;
-            assert!(game.trick_count() <= level.rules().move_limit as usize && game.held().next().is_none(), "{name}");
+            assert!(
+                game.trick_count() <= level.rules().move_limit as usize && game.held_messages().next().is_none(),
+                "{name}"
+            );
             if level.judge_game(game, None).is_some_and(|grade| grade.score.is_some()) {
                 let trace = game.trace();
                 let operations: BTreeSet<_> = trace.agents().map(|agent| trace.task_id_of(agent)).collect();
@@ -142,7 +146,7 @@ fn no_move_changes_the_past_under_any_strategy_or_contract() {
                 let mut game = Game::new(&level).unwrap();
                 while !game.is_over() {
                     state = (state * 75 + 74) % 65_537;
-                    let moves = game.moves();
+                    let moves = game.legal_moves();
                     game = play(&game, moves[state % moves.len()]);
                 }
                 played += 1;
@@ -163,7 +167,7 @@ fn every_earlier_file_can_be_played_to_its_best_mark() {
     for path in sampled(paths, 9) {
         let challenge = ChallengeSpec::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap();
         if let Some(par) = challenge.fewest_tricks() {
-            assert_eq!(challenge.play_every_game(), GameSearchResult::Won { tricks: par }, "{}", path.display());
+            assert_eq!(challenge.play_every_game(), GameSearchResult::Winnable { tricks: par }, "{}", path.display());
         }
     }
 }
@@ -185,18 +189,21 @@ fn the_deadlines_follow_from_the_past() {
 fn running_on_keeps_holding_and_stops_at_the_next_timer() {
     let level = levels().nth(1).unwrap();
     let mut game = play(&Game::new(&level).unwrap(), Move::Trick(Trick::Hold));
-    assert_eq!((game.stop(), game.now().as_ms()), (Stop::BetweenMessages, 30_000));
+    assert_eq!((game.stop_reason(), game.now().as_ms()), (StopReason::BetweenMessages, 30_000));
     game = game.after_skipping_to_timer().unwrap();
-    assert_eq!((game.stop(), game.now().as_ms(), game.held().count()), (Stop::BetweenMessages, 39_000, 1));
+    assert_eq!(
+        (game.stop_reason(), game.now().as_ms(), game.held_messages().count()),
+        (StopReason::BetweenMessages, 39_000, 1)
+    );
     game = game.after_skipping_to_timer().unwrap();
-    assert_eq!((game.stop(), game.moves()), (Stop::Idle, vec![Move::Release(0)]));
+    assert_eq!((game.stop_reason(), game.legal_moves()), (StopReason::Idle, vec![Move::Release(0)]));
 }
 
 #[test]
 fn a_cancelled_search_proves_nothing() {
-    let monitor = std::sync::Arc::new(Monitor::default());
+    let monitor = std::sync::Arc::new(SearchMonitor::default());
     monitor.cancel();
-    let level = levels().last().unwrap().watched_by(monitor);
+    let level = levels().last().unwrap().with_monitor(monitor);
     assert_eq!(level.play_every_game(), GameSearchResult::Incomplete);
     assert_eq!(level.judge_fix_or_claim(&level.initial_run()).grade.score, None);
 }

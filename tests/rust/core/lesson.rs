@@ -15,7 +15,9 @@ use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
 use retryscope_core::internal::lesson::{Bar, bars};
-use retryscope_core::internal::lesson::{answer_note, has_progress_bar, ineffective_marks, setup, steps, stop_of};
+use retryscope_core::internal::lesson::{
+    answer_note, code_steps, has_progress_bar, headline_while_playing, ineffective_marks, stop_of,
+};
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::json;
@@ -66,7 +68,8 @@ fn the_lesson_names_each_strategy_and_fault_before_its_summary() {
         let main = beats.iter().take_while(|beat| beat.chapter < talk.main_chapters).count();
         assert_eq!(beats[main - 1].screen, View::Summary);
         let text = beat_texts(&talk)[..main - 1].join(" ");
-        let strategies = Strategy::presets().map(|strategy| retryscope_core::internal::names::of_strategy(&strategy));
+        let strategies =
+            Strategy::presets().map(|strategy| retryscope_core::internal::names::strategy_title(&strategy));
         let faults = Fault::presets().into_iter().skip(1).map(|fault| fault.name.to_string());
         for term in strategies.into_iter().chain(faults).chain(["idempotency key".to_owned()]) {
             assert!(text.contains(&term), "{term}");
@@ -90,9 +93,9 @@ fn each_page_has_a_headline_and_at_most_two_more_lines() {
 fn each_page_that_plays_has_a_setup_that_names_no_result() {
     let result = Regex::new(r"(?i)duplicate|twice|replay|refuse|harmless|two charges|second charge").unwrap();
     for staging in Talk::built_in().staging.iter().filter(|staging| staging.page.slide.is_none()) {
-        let sentence = setup(&staging.page).unwrap_or_else(|| panic!("{staging:?}"));
+        let sentence = headline_while_playing(&staging.page).unwrap_or_else(|| panic!("{staging:?}"));
         assert!(!result.is_match(sentence), "{sentence}");
-        assert!(stop_of(&staging.page).is_none_or(|stop| !result.is_match(&stop.say)), "{staging:?}");
+        assert!(stop_of(&staging.page).is_none_or(|stop| !result.is_match(&stop.headline)), "{staging:?}");
     }
 }
 
@@ -258,7 +261,7 @@ fn the_study_page_has_the_figures_of_its_source_and_the_guide_has_the_earlier_on
 
     let part = study().into_iter().find(|part| part.measured.contains("keys were offered")).unwrap();
     let (version_1, repository): (Vec<f64>, Vec<f64>) = part.lines.iter().filter_map(|line| line.measured).unzip();
-    let shown: Vec<String> = bars.iter().map(Bar::value).collect();
+    let shown: Vec<String> = bars.iter().map(Bar::value_text).collect();
     assert_eq!(shown, repository.iter().map(|percent| format!("{percent}%")).collect::<Vec<_>>());
     // The page and the guide both give the paper's first figures, and why they changed.
     let said = paragraph(&beat.say);
@@ -285,7 +288,7 @@ fn both_lengths_have_one_page_with_the_recipe() {
     for talk in [Talk::built_in(), Talk::built_in().short()] {
         let main = talk.lesson.beats.iter().zip(&talk.staging).filter(|(beat, _)| beat.chapter < talk.main_chapters);
         let codes = main.filter_map(|(_, staging)| staging.page.code.as_ref());
-        let named_steps = codes.flat_map(steps).filter(|step| step.verb.is_some());
+        let named_steps = codes.flat_map(code_steps).filter(|step| step.verb.is_some());
         let texts: Vec<String> = named_steps.map(|step| step.sentence().to_string()).collect();
         assert_eq!(texts[0], "Name the operation with an ID from your own data: invoice-7.");
         assert_eq!(texts[1..], recipe::STEPS[1..]);

@@ -171,7 +171,7 @@ proptest! {
     fn why_has_the_changes_of_the_file(file in any_wrong_file()) {
         let fix = fix::find(&file).expect("a fix");
         let [mut said, mut expected] =
-            [[fix.needed_changes, fix.further, fix.postponed].concat(), all_steps(&Changes::for_stated_fault(&file))];
+            [[fix.needed_changes, fix.precautionary_changes, fix.postponed_changes].concat(), all_steps(&Changes::for_stated_fault(&file))];
         // Why starts with the changes that this run needs, but the one that has to wait stays last.
         let waits = |steps: &[String]| steps.iter().position(|step| step.starts_with("Only after that"));
         prop_assert!(waits(&said).is_none_or(|index| index + 1 == said.len()), "{said:?}");
@@ -228,8 +228,11 @@ fn the_lifetime_is_the_retention_minus_one_timeout_or_a_24th() {
     ] {
         let strategy = json!({ "key": "per-attempt", "timeout": timeout });
         let file = read(&json!({ "strategy": strategy, "fault": "none", "contract": { "retention": retention } }));
-        let stated =
-            Changes::for_stated_fault(&file).spec_with_client_changes().key().pin().map(|pin| pin.key_lifetime);
+        let stated = Changes::for_stated_fault(&file)
+            .spec_with_client_changes()
+            .key_source()
+            .pin_options()
+            .map(|pin| pin.key_lifetime);
         assert_eq!(stated, lifetime.parse::<SimDuration>().ok(), "{retention}, {timeout}");
     }
 }

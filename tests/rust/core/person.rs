@@ -25,7 +25,7 @@ fn simulate(file: &Value) -> Trace {
 
 /// Each decision, as its second, whether the person found an effect, and whether the record accepted it.
 fn decisions(run: &Trace) -> Vec<(u64, bool, bool)> {
-    let decision = |step: &steps::HarnessStep| match step.what {
+    let decision = |step: &steps::HarnessStep| match step.kind {
         StepKind::PersonDecides { found, is_accepted } => Some((step.at.as_ms() / 1000, found.is_some(), is_accepted)),
         _ => None,
     };

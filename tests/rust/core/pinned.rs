@@ -158,7 +158,7 @@ fn a_search_keeps_the_record_and_so_does_its_counterexample() {
     assert!(failure("0s").is_none());
 
     let failure = failure("23h").expect("a second charge");
-    assert!(failure.spec().key().pin().is_some());
+    assert!(failure.spec().key_source().pin_options().is_some());
     assert_eq!(failure.spec().simulate().unwrap().worst(), failure.counterexample.kind);
 }
 

@@ -45,7 +45,7 @@ fn the_older_name_has_a_record_only_under_a_rewording() {
         let file = |name, what_if: &[&str]| {
             spec(&json!({"strategy": name, "fault": fault.name, "whatIf": what_if, "others": [{"strategy": name}]}))
         };
-        assert_eq!(*file("pinned-intent-key", &["agent-restarts"]).key(), KeySource::PerIntent);
+        assert_eq!(*file("pinned-intent-key", &["agent-restarts"]).key_source(), KeySource::PerIntent);
 
         let older = file("pinned-intent-key", &["model-rewords"]).simulate().unwrap();
         let newer = file("pinned-key", &["model-rewords"]).simulate().unwrap();
@@ -60,7 +60,7 @@ fn the_older_name_has_a_record_from_the_start_of_a_challenge_that_offers_a_rewor
         let rules = json!({"circumstances": [offered]});
         let file = json!({"name": "x", "kind": "break", "ask": "x", "rules": rules, "scenario": scenario});
         let start = ChallengeSpec::from_json(&file.to_string()).unwrap().initial_run();
-        assert_eq!((start.key().pin().is_some(), start.circumstances().len()), (has_record, 0));
+        assert_eq!((start.key_source().pin_options().is_some(), start.circumstances().len()), (has_record, 0));
     }
 }
 

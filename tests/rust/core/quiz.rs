@@ -71,7 +71,7 @@ fn the_topics_are_those_of_released_results() {
 
 /// The option that describes what a pinned key does last in a run.
 fn option_taken(run: &Trace) -> usize {
-    let count = |is_kind: fn(&StepKind) -> bool| steps::all(run).iter().filter(|step| is_kind(&step.what)).count();
+    let count = |is_kind: fn(&StepKind) -> bool| steps::all(run).iter().filter(|step| is_kind(&step.kind)).count();
     let [keys, requests] =
         [count(|step| matches!(step, StepKind::Saves(_))), count(|step| matches!(step, StepKind::Sends(..)))];
     match run.tally().report().expect("a report").1 {
@@ -89,7 +89,7 @@ fn the_right_option_is_what_the_pinned_key_does_and_it_ends_well() {
         let talk = Talk::from_json(text).expect("a quiz");
         for (beat, staging) in talk.lesson.beats.iter().zip(&talk.staging) {
             let spec = internal::lesson::run(staging).expect("a run");
-            let pin = spec.key().pin().expect("a record");
+            let pin = spec.key_source().pin_options().expect("a record");
             assert_eq!(pin.sends_once(), !spec.settings().contract.stores_keys(), "{}", beat.title);
             let run = spec.simulate().expect("a short run");
             assert_eq!(option_taken(&run), question(beat).right, "{}", beat.title);

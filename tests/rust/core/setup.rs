@@ -63,7 +63,8 @@ fn a_service_that_stores_its_key_apart_from_the_effect_meets_a_crash() {
 
 #[test]
 fn the_check_claims_only_what_it_tried() {
-    let tried = |spec: &RunSpec| coverage::tried(&bounds(), spec.exploration(bounds(), Vec::new()).extra_runs());
+    let tried =
+        |spec: &RunSpec| coverage::describe_tested(&bounds(), spec.exploration(bounds(), Vec::new()).extra_runs());
     let usual = spec(json!({ "strategy": { "key": "pinned" } }));
     assert!(
         tried(&usual).ends_with("; an agent crash; every attempt failing; 75 ordinary events"),
@@ -72,12 +73,14 @@ fn the_check_claims_only_what_it_tried() {
     );
 
     let rejected = spec(json!({ "strategy": { "key": "pinned" }, "whatIf": ["rejected"] }));
-    assert!(!tried(&rejected).contains("crash") && rejected.untested(&bounds()).contains(", crashes,"));
+    assert!(!tried(&rejected).contains("crash") && rejected.describe_untested(&bounds()).contains(", crashes,"));
 
     let hashed = spec(json!({ "strategy": { "key": "hashed" } }));
     assert!(tried(&hashed).contains("; a reworded retry; a second operation;"));
     let narrow = Bounds { faults: 0, ..bounds() };
-    assert!(["reworded retries", "a second operation"].iter().all(|name| hashed.untested(&narrow).contains(name)));
+    assert!(
+        ["reworded retries", "a second operation"].iter().all(|name| hashed.describe_untested(&narrow).contains(name))
+    );
 }
 
 #[test]

@@ -155,7 +155,7 @@ fn the_text_shows_a_cause_once_and_the_progress_has_an_estimate() {
     let run = probe(&Service::start(&[Quirk::IgnoresKey]), &[DATA, &["--format", "text"]]);
     assert_eq!(run.stdout.matches("Usual cause").count(), 1, "{}", run.stdout);
     let words = run.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(words.contains(&format!("{} {}", recipe::SUMMARY, recipe::STARTER_HINT)), "{}", run.stdout);
+    assert!(words.contains(&format!("{} {}", recipe::PINNING_SUMMARY, recipe::STARTER_HINT)), "{}", run.stdout);
     assert!(run.stdout.contains("Also fails:  concurrent, ") && run.stdout.lines().count() <= 36, "{}", run.stdout);
     assert!(run.stderr.contains("3 of 8: concurrent, about "), "{}", run.stderr);
 }

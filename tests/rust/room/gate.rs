@@ -9,7 +9,7 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::ballot::{Ballot, Phones, Question};
 use retryscope::tui::lesson::{LessonState, Page, PageKind};
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::{Audience, Broadcast, WorkshopServer, host_workshop, start_motion, timed_key};
+use retryscope_screen::internal::{Audience, Broadcast, WorkshopServer, enable_animation, host_workshop, timed_key};
 
 use super::screen;
 use crate::support::effort;
@@ -67,7 +67,7 @@ struct Host {
 impl Host {
     fn alone() -> Self {
         let mut app = App::with_lesson(built_in_lesson(), Appearance::default()).unwrap();
-        start_motion(&mut app);
+        enable_animation(&mut app);
         Self { app, last_key: String::new() }
     }
 

@@ -13,7 +13,7 @@ use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope::tui::runtime::Runtime;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::{ControlFlow, Program as _};
-use retryscope_screen::internal::{Audience, start_hosting, start_motion, unsaved_quizzes};
+use retryscope_screen::internal::{Audience, enable_animation, start_hosting, unsaved_quizzes};
 use serde_json::{Value, json};
 
 use super::seats::Browser;
@@ -42,7 +42,7 @@ impl Workshop {
         // Exporting the built-in lesson would take seconds.
         offer_lesson(&room, &mut phones, &two_slides()).unwrap();
         open_workshop(&room, phones, &mut app).unwrap();
-        start_motion(&mut app);
+        enable_animation(&mut app);
         Self { app, phone: Phone::joined(room.address()) }
     }
 

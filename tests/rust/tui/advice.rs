@@ -24,7 +24,7 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
     // The last size is that of a phone 360 px wide.
     for size in SIZES.into_iter().chain([(48, 25)]) {
         let shown = flat(&mut app, size);
-        for part in ["Not safe: ", "Example: call 1", "Ledger", recipe::SUMMARY] {
+        for part in ["Not safe: ", "Example: call 1", "Ledger", recipe::PINNING_SUMMARY] {
             assert!(shown.contains(part), "{part}\n{shown}");
         }
         let actions = text(&paint(&app, size)).lines().filter(|line| line.trim_start().starts_with("- ")).count();
@@ -137,8 +137,11 @@ fn a_files_record_and_circumstances_reach_the_advice_and_the_saved_file() {
     let shown = flat(&mut app, (80, 24));
     assert!(shown.contains("Keys expire too soon") && shown.contains("it is 0 s here"), "{shown}");
 
-    let saved = retryscope_screen::internal::advice_to_save(&app).expect("advice").recommended();
-    assert!(saved.key().pin().is_some_and(|pin| pin.key_lifetime.is_zero()) && saved.circumstances().len() >= 2);
+    let saved = retryscope_screen::internal::advice_to_save(&app).expect("advice").recommended_spec();
+    assert!(
+        saved.key_source().pin_options().is_some_and(|pin| pin.key_lifetime.is_zero())
+            && saved.circumstances().len() >= 2
+    );
     press(&mut app, "space");
-    assert!(app.trace().spec().key().pin().is_some() && !app.trace().worst().is_honest());
+    assert!(app.trace().spec().key_source().pin_options().is_some() && !app.trace().worst().is_honest());
 }

@@ -36,7 +36,9 @@ fn a_late_request_is_a_caveat_exactly_if_it_charges_again_within_the_named_horiz
             let run = late_copy(strategy, apart);
             let charges = |horizon| simulate(&Scenario { horizon, ..run.clone() }).expect("a run").tally().charges;
             match caveat_of(&run) {
-                Some(Caveat::LateRequest(late)) => assert_eq!(charges(late.horizon), 2, "{strategy} {apart}"),
+                Some(Caveat::LateRequest(late)) => {
+                    assert_eq!(charges(late.sufficient_horizon), 2, "{strategy} {apart}");
+                }
                 other => {
                     assert_eq!((other, charges("1000h".parse().expect("a time"))), (None, 1), "{strategy} {apart}");
                 }

@@ -30,8 +30,8 @@ fn with_plan(challenge: &Challenge, plan: &str) -> Scenario {
 }
 
 fn with_every_circumstance(challenge: &Challenge) -> RunSpec {
-    let challenge = ChallengeSpec::of(challenge.clone());
-    challenge.initial_run().with(|parts| parts.circumstances = challenge.circumstances())
+    let challenge = ChallengeSpec::from_challenge(challenge.clone());
+    challenge.initial_run().edited(|parts| parts.circumstances = challenge.possible_circumstances())
 }
 
 #[test]
@@ -314,7 +314,7 @@ fn a_fix_that_an_ordinary_event_breaks_shows_that_run_and_gets_the_lesser_mark()
 #[test]
 fn a_changed_setting_plays_the_run_again() {
     let mut app = level(4, "");
-    internal::start_motion(&mut app);
+    internal::enable_animation(&mut app);
     assert!(screen(&app).contains("[hashed key]") && screen(&app).contains("2 charges"), "{}", screen(&app));
     play(&mut app, "→ ↓");
     assert!(app.player.playing && !screen(&app).contains("ch_1"), "{}", screen(&app));
@@ -530,8 +530,10 @@ fn only_a_rewording_breaks_the_hashed_key() {
 }
 
 fn judge_hashed(challenge: &Challenge) -> retryscope::challenge::Grade {
-    let challenge = ChallengeSpec::of(challenge.clone());
-    challenge.judge_fix_or_claim(&challenge.initial_run().with(|parts| parts.set_policy(Policy::hashed()))).grade
+    let challenge = ChallengeSpec::from_challenge(challenge.clone());
+    challenge
+        .judge_fix_or_claim(&challenge.initial_run().edited(|parts| parts.set_policy(Policy::hashed_key_preset())))
+        .grade
 }
 
 #[test]

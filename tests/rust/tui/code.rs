@@ -198,7 +198,7 @@ proptest! {
 
         // A record never lets the last attempt alone decide that the task has failed.
         let lines = app.code().expect("code").lines;
-        for line in lines.iter().filter(|line| spec.key().pin().is_some() && line.text.ends_with("\"failed\"")) {
+        for line in lines.iter().filter(|line| spec.key_source().pin_options().is_some() && line.text.ends_with("\"failed\"")) {
             let is_about_all = ["all attempts", "always", "nothing can"].iter().any(|all| line.text.contains(all));
             prop_assert!(is_about_all, "{}", line.text);
         }

@@ -151,7 +151,7 @@ fn a_result_appears_only_when_the_last_move_has_arrived() {
         ("deliver deliver", "Not this time"),
     ] {
         let mut app = level(1, "");
-        internal::start_motion(&mut app);
+        internal::enable_animation(&mut app);
         play(&mut app, moves);
         assert!(screen(&app).contains("Goal:") && !screen(&app).contains(result), "{}", screen(&app));
         app.advance(Duration::from_secs(1));
@@ -259,13 +259,13 @@ fn every_move_can_be_undone_and_redone() {
         let mut app = level(number, "");
         let mut stops = Vec::new();
         for key in keys.split(' ') {
-            stops.push(format!("{:?}", game(&app).map(|game| (game.now(), game.to_spec(), game.moves()))));
+            stops.push(format!("{:?}", game(&app).map(|game| (game.now(), game.to_spec(), game.legal_moves()))));
             play(&mut app, key);
         }
         let won = screen(&app);
         for stop in stops.iter().rev() {
             play(&mut app, "undo");
-            assert_eq!(format!("{:?}", game(&app).map(|game| (game.now(), game.to_spec(), game.moves()))), *stop);
+            assert_eq!(format!("{:?}", game(&app).map(|game| (game.now(), game.to_spec(), game.legal_moves()))), *stop);
         }
         press_in_vain(&mut app, "u");
         play(&mut app, &"U ".repeat(stops.len()));

@@ -7,7 +7,7 @@ use proptest::sample::{Index, select};
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::{EventKind, Trace};
-use retryscope_screen::internal::{FRAME, Pace, Position, Schedule, Span, Stop};
+use retryscope_screen::internal::{FRAME_INTERVAL, Pace, PlaybackPosition, PlaybackSchedule, Span, SpeakerStop};
 
 use crate::support::generators::{run, sensible, times};
 
@@ -27,24 +27,27 @@ fn preset(strategy: &str, fault: &str) -> Scenario {
     Scenario::new(Strategy::preset(strategy).unwrap(), Fault::preset(fault).unwrap())
 }
 
-fn whole(trace: &Trace, pace: Pace) -> Schedule {
-    Schedule::new(&[trace], pace, Span::between(Time::ZERO, trace.end()))
+fn whole(trace: &Trace, pace: Pace) -> PlaybackSchedule {
+    PlaybackSchedule::new(&[trace], pace, Span::between(Time::ZERO, trace.end()))
 }
 
 /// What a player draws if it wakes only when the schedule tells it to.
-fn drawn(schedule: &Schedule) -> Vec<Position> {
+fn drawn(schedule: &PlaybackSchedule) -> Vec<PlaybackPosition> {
     let times = std::iter::successors(Some(Duration::ZERO), |played| Some(*played + schedule.next_change(*played)?));
     times.map(|played| schedule.position(played)).collect()
 }
 
 /// The positions at which the caption changes, each of which must stay for a second.
-fn readable_captions(schedule: &Schedule) -> Vec<Position> {
+fn readable_captions(schedule: &PlaybackSchedule) -> Vec<PlaybackPosition> {
     let mut changes = drawn(schedule);
-    changes.dedup_by_key(|position| position.caption);
+    changes.dedup_by_key(|position| position.caption_event_time);
     // A run may start with a short pause before its first event.
-    changes.retain(|position| position.caption.is_some() || !position.played.is_zero());
+    changes.retain(|position| position.caption_event_time.is_some() || !position.played.is_zero());
     assert!(changes.is_sorted_by(|one, next| one.played + ms(1_000) <= next.played), "{changes:?}");
-    assert!(changes.iter().all(|position| position.caption <= Some(position.at)), "a caption reveals the future");
+    assert!(
+        changes.iter().all(|position| position.caption_event_time <= Some(position.clock_time)),
+        "a caption reveals the future"
+    );
     changes
 }
 
@@ -59,13 +62,13 @@ proptest! {
         let positions = drawn(&schedule);
 
         prop_assert!(schedule.duration() <= ms(limit_ms));
-        prop_assert!(positions.is_sorted_by_key(|position| (position.at, position.motion)));
-        prop_assert_eq!(schedule.position(Duration::MAX).at, trace.end());
+        prop_assert!(positions.is_sorted_by_key(|position| (position.clock_time, position.exact_time)));
+        prop_assert_eq!(schedule.position(Duration::MAX).clock_time, trace.end());
         for event in trace.events() {
-            prop_assert!(positions.binary_search_by_key(&event.at, |position| position.at).is_ok());
+            prop_assert!(positions.binary_search_by_key(&event.at, |position| position.clock_time).is_ok());
         }
         for pair in positions.windows(2) {
-            prop_assert!(pair[0].motion == pair[1].motion || pair[1].played <= pair[0].played + FRAME);
+            prop_assert!(pair[0].exact_time == pair[1].exact_time || pair[1].played <= pair[0].played + FRAME_INTERVAL);
         }
     }
 
@@ -80,24 +83,24 @@ proptest! {
         let schedule = whole(&trace, Pace::RUN);
         let time = Time::from_ms(trace.end().as_ms() * thousandths / 1_000);
         let played = schedule.playing_time(time);
-        prop_assert!(schedule.position(played).motion >= time);
+        prop_assert!(schedule.position(played).exact_time >= time);
         let earlier = played.checked_sub(Duration::from_nanos(1));
-        prop_assert!(earlier.is_none_or(|earlier| schedule.position(earlier).motion < time));
+        prop_assert!(earlier.is_none_or(|earlier| schedule.position(earlier).exact_time < time));
     }
 
     #[test]
     fn nothing_beyond_a_stop_is_shown_until_it_is_passed(scenario in sensible(), index in any::<Index>()) {
         let trace = run(&scenario);
         let event = index.index(trace.event_count());
-        let stop = Stop { at: trace.events()[event].at, event_limit: Some(event) };
+        let stop = SpeakerStop { at: trace.events()[event].at, event_limit: Some(event) };
         let span = Span { stop: Some(stop), ..Span::between(Time::ZERO, trace.end()) };
-        let schedule = Schedule::new(&[&trace], Pace::PAGE, span);
+        let schedule = PlaybackSchedule::new(&[&trace], Pace::PAGE, span);
         let stop_time = schedule.stop_time().unwrap();
 
         prop_assert!(stop_time < schedule.duration());
-        prop_assert_eq!(schedule.position(stop_time).at, stop.at);
+        prop_assert_eq!(schedule.position(stop_time).clock_time, stop.at);
         for position in drawn(&schedule) {
-            let is_held_back = position.motion < stop.at || position.event_limit == Some(event);
+            let is_held_back = position.exact_time < stop.at || position.event_limit == Some(event);
             prop_assert_eq!(is_held_back, position.played <= stop_time);
         }
     }
@@ -118,7 +121,8 @@ fn each_of_the_sixteen_runs_waits_for_the_captions_of_its_turning_points() {
             matches!(what, EventKind::AttemptStarted { .. } | EventKind::TimedOut { .. } | EventKind::Replayed { .. })
         };
         for event in trace.events().iter().filter(|event| is_turning_point(event.what)) {
-            let is_shown = |shown: &Position| shown.caption == Some(event.at) && shown.motion == event.at;
+            let is_shown =
+                |shown: &PlaybackPosition| shown.caption_event_time == Some(event.at) && shown.exact_time == event.at;
             assert!(captions.iter().any(is_shown), "{}: {event:?}", trace.title());
             let held = schedule.next_change(schedule.playing_time(event.at));
             assert!(held >= Some(ms(1_700)), "{}: {event:?} is held for {held:?}", trace.title());
@@ -143,7 +147,7 @@ fn a_late_request_leaves_and_lands_slowly_and_its_wait_is_eased() {
 fn the_rhythm_does_not_give_away_a_hidden_pane() {
     let until_timeout = |fault, holds_only_at_agent_events| {
         let span = Span { holds_only_at_agent_events, ..Span::between(Time::ZERO, second(30)) };
-        drawn(&Schedule::new(&[&run(&preset("naive-retry", fault))], Pace::PAGE, span))
+        drawn(&PlaybackSchedule::new(&[&run(&preset("naive-retry", fault))], Pace::PAGE, span))
     };
     for fault in ["lost-request", "late-commit"] {
         assert_eq!(until_timeout(fault, true), until_timeout("lost-ack", true));
@@ -167,6 +171,6 @@ fn the_opening_page_and_the_summary_take_their_planned_time() {
     assert!(opening.duration().abs_diff(ms(2_300)) < ms(1), "{:?}", opening.duration());
 
     let runs: Vec<Trace> = Scenario::presets().map(|scenario| run(&scenario)).collect();
-    let summary = Schedule::new(&Vec::from_iter(&runs), Pace::SUMMARY, Span::between(Time::ZERO, second(92)));
+    let summary = PlaybackSchedule::new(&Vec::from_iter(&runs), Pace::SUMMARY, Span::between(Time::ZERO, second(92)));
     assert!(summary.duration().abs_diff(ms(7_500)) < ms(1), "{:?}", summary.duration());
 }

@@ -123,7 +123,7 @@ fn esc_returns_to_every_place_of_a_seat_from_every_entry_of_its_menu() {
     for (round, (keys, exceptions)) in routes.into_iter().enumerate() {
         let mut seat = Seat::new(&template, Theme::Dark, Spawner::new(drop));
         let mut after = |keys: &str| {
-            keys.split_whitespace().for_each(|key| seat.input(&SeatInput::Key(key.to_owned())));
+            keys.split_whitespace().for_each(|key| seat.handle_input(&SeatInput::Key(key.to_owned())));
             seat.advance(std::time::Duration::from_secs(60));
             seat.frame(SIZE.0, SIZE.1).picture.text()
         };

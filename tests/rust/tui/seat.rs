@@ -69,7 +69,7 @@ impl Phone {
     }
 
     fn keys(&mut self, names: &str) {
-        names.split(' ').for_each(|name| self.seat.input(&SeatInput::Key(name.to_owned())));
+        names.split(' ').for_each(|name| self.seat.handle_input(&SeatInput::Key(name.to_owned())));
     }
 
     #[track_caller]
@@ -77,14 +77,14 @@ impl Phone {
         let frame = self.frame();
         let button = frame.buttons.iter().find(|button| button.caption == caption && button.is_enabled);
         let button = button.unwrap_or_else(|| panic!("no button {caption}:\n{}", frame.picture.text()));
-        self.seat.input(&button.input);
+        self.seat.handle_input(&button.input);
     }
 
     /// Taps the first cell of a text.
     #[track_caller]
     fn tap(&mut self, needle: &str) {
         let cell = find(&self.text(), needle);
-        self.seat.input(&SeatInput::Tap(cell.x, cell.y));
+        self.seat.handle_input(&SeatInput::Tap(cell.x, cell.y));
     }
 
     /// Runs the searches that are due, and returns their number.
@@ -409,7 +409,7 @@ fn buttons_lead_to_no_sentence_that_names_a_key_or_a_missing_button() {
 
             phone.search();
             let enabled: Vec<_> = frame.buttons.iter().filter(|button| button.is_enabled).collect();
-            phone.seat.input(&enabled[random.random_range(0..enabled.len())].input);
+            phone.seat.handle_input(&enabled[random.random_range(0..enabled.len())].input);
         }
     }
 }
@@ -434,7 +434,7 @@ proptest! {
     fn no_input_leads_a_seat_beyond_its_screens(inputs in prop::collection::vec(any_input(), 150)) {
         let mut phone = Phone::upright();
         for input in inputs {
-            phone.seat.input(&input);
+            phone.seat.handle_input(&input);
             phone.frame();
             let app = phone.seat.app();
             prop_assert!(app.lesson().is_none() && !app.lesson_state().is_quiz() && !app.notes);

@@ -24,7 +24,9 @@ fn spec() -> RunSpec {
 }
 
 fn is_whole(run: &RunSpec) -> bool {
-    run.key() == spec().key() && run.settings().others.len() == 1 && !run.settings().contract.stores_keys()
+    run.key_source() == spec().key_source()
+        && run.settings().others.len() == 1
+        && !run.settings().contract.stores_keys()
 }
 
 #[test]
@@ -152,7 +154,7 @@ fn a_question_leaves_an_old_drift_as_its_file_states_it() {
     let mut app = open_file(&file.to_string());
     // The ninth question is "we wait longer", which changes nothing in a run without a timeout.
     press(&mut app, "x ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ Enter");
-    assert_eq!(app.trace().spec().setup().circumstances, ["we wait 2 min"]);
+    assert_eq!(app.trace().spec().describe_setup().circumstances, ["we wait 2 min"]);
     assert_eq!(app.trace().ledger().len(), 1);
 }
 

@@ -17,7 +17,7 @@ pub(super) struct ListedFile {
     /// 0 if unknown.
     pub(super) bytes: u64,
     /// Whether the user named this file on the command line, and not only its directory.
-    pub(super) is_argument: bool,
+    pub(super) is_named_by_user: bool,
 }
 
 #[derive(Default)]
@@ -31,14 +31,14 @@ pub(super) struct Listing {
     /// How many files were left out because neither the name nor the content looks like JSON.
     pub(super) non_json_count: usize,
     /// The files in which an agent saved long tool results. They are not read.
-    pub(super) tool_results: Vec<PathBuf>,
+    pub(super) tool_result_files: Vec<PathBuf>,
 }
 
 impl Listing {
     pub(super) fn add_argument(&mut self, path: &Path) {
         if path.as_os_str() == "-" || !path.is_dir() {
             let file = self.add_file(path);
-            file.is_argument = true;
+            file.is_named_by_user = true;
             return;
         }
 
@@ -55,7 +55,7 @@ impl Listing {
         let canonical = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
         let position = *self.positions.entry(canonical).or_insert_with(|| {
             let bytes = fs::metadata(path).map_or(0, |metadata| metadata.len());
-            self.files.push(ListedFile { path: path.to_owned(), bytes, is_argument: false });
+            self.files.push(ListedFile { path: path.to_owned(), bytes, is_named_by_user: false });
             self.files.len() - 1
         });
         &mut self.files[position]
@@ -81,7 +81,7 @@ impl Listing {
             if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 self.add_directory(&path);
             } else if is_tool_result {
-                self.tool_results.push(path);
+                self.tool_result_files.push(path);
             } else if (has_log_name && is_file_or_inaccessible(&path)) || starts_like_json(&path) {
                 self.add_file(&path);
             } else {

@@ -39,14 +39,14 @@ pub fn retention_answer(text: &str) -> Result<Answer, String> {
 
 /// The index of the answer that describes the run, if any.
 pub fn answer_index_in(question: &Question, run: &RunSpec) -> Option<usize> {
-    pinned_or_hashed_answer(question, run).or_else(|| question.given(run.flattened().base_scenario()))
+    pinned_or_hashed_answer(question, run).or_else(|| question.given(run.with_circumstances_inlined().base_scenario()))
 }
 
 /// The text of the answer that describes the run, or the run's own value if none does.
 pub fn answer_text_in(question: &Question, run: &RunSpec) -> String {
     match pinned_or_hashed_answer(question, run) {
         Some(index) => question.answers[index].say.to_string(),
-        None => question.answer_text(run.flattened().base_scenario()),
+        None => question.answer_text(run.with_circumstances_inlined().base_scenario()),
     }
 }
 
@@ -55,7 +55,7 @@ fn pinned_or_hashed_answer(question: &Question, run: &RunSpec) -> Option<usize> 
     if question.id != CLIENT_KEY {
         return None;
     }
-    let key_name = match run.key() {
+    let key_name = match run.key_source() {
         KeySource::Pinned(_) => "pinned",
         KeySource::Hashed => "hashed",
         _ => return None,
@@ -64,9 +64,9 @@ fn pinned_or_hashed_answer(question: &Question, run: &RunSpec) -> Option<usize> 
 }
 
 /// Applies all answers. Fails if they contradict each other or the run.
-pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Errors> {
+pub fn spec_with_answers(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Errors> {
     // Without flattening, a circumstance such as `keys-ignored` would override the answer.
-    let flat = run.flattened();
+    let flat = run.with_circumstances_inlined();
     let mut document = flat.to_expanded_json();
     for answer in answers {
         if let Some(key) = answer.client_key() {
@@ -81,7 +81,7 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
         return Ok(run.clone());
     }
 
-    let is_newly_pinned = changed.key().pin().is_some() && run.key().pin().is_none();
+    let is_newly_pinned = changed.key_source().pin_options().is_some() && run.key_source().pin_options().is_none();
     if is_newly_pinned {
         // The patch says only `"key": "pinned"`. Fill in the key's options as the recipe would.
         changed = changed.with_pinned_key();
@@ -91,8 +91,8 @@ pub fn answered_spec(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json
 
 /// A strategy or a contract that has changed must not keep the name of its old preset.
 fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
-    let is_hashed = *changed.key() == KeySource::Hashed;
-    changed.with(|parts| {
+    let is_hashed = *changed.key_source() == KeySource::Hashed;
+    changed.edited(|parts| {
         let scenario = &mut parts.base_scenario;
         // The base scenario shows hashed and pinned keys as `per-intent`, so either could match the preset
         // `pinned-intent-key`. That name suits a pinned key, but not a hashed one.
@@ -112,7 +112,7 @@ fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
 /// and only the key `pinned` has the options `keyLifetime` and `material`.
 fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
     // Any other drift is the user's own, and stays.
-    if document["strategy"]["drift"] == json!(rewording::drift()) {
+    if document["strategy"]["drift"] == json!(rewording::rewording_drift()) {
         merge(document, &json!({ "strategy": { "drift": null } }));
     }
     if new_key != "pinned" {
@@ -123,7 +123,7 @@ fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
 /// Whether two runs are equal apart from names.
 pub fn is_same_spec(one: &RunSpec, other: &RunSpec) -> bool {
     let unnamed = |run: &RunSpec| {
-        run.with(|parts| {
+        run.edited(|parts| {
             let scenario = &mut parts.base_scenario;
             scenario.name = Text::default();
             scenario.strategy.name = Text::default();

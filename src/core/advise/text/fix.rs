@@ -17,12 +17,12 @@ use crate::advise::recipe::without_rewording;
 use crate::advise::spec::SpecAdvice;
 use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::number::thousands;
-use crate::model::spec::{HasSpec as _, Pin, RunSpec};
+use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
 use crate::recipe::fix::{Changes, FixLine, SendOnceReason};
-use crate::search::assumption::{self, proviso};
+use crate::search::assumption::{self, if_clause_suffix};
 use crate::search::coverage::{self, FileFault};
 use crate::search::fix::SweepResult;
-use crate::search::safety::assumed::harm_of;
+use crate::search::safety::assumed::describe_harm;
 use crate::search::safety::{ExtraRuns, sweep};
 
 const REDELIVERY_REMAINS: &str =
@@ -46,7 +46,7 @@ impl SpecAdvice {
 
         lines.extend(changes.service_lines());
         if self.results().found_no_remedy() {
-            let warning = if changes.service().is_empty() {
+            let warning = if changes.service_changes().is_empty() {
                 // "That" is the remaining harm from part 2.
                 "No change to the service's handling of keys helps with that."
             } else {
@@ -59,10 +59,10 @@ impl SpecAdvice {
 
     /// Part 2: how the changed client fares against today's service.
     fn describe_fixed_client(&self, changes: &Changes) -> Vec<String> {
-        let fixed_client = self.recommended();
+        let fixed_client = self.recommended_spec();
         let outcomes = self.results().recommended_results();
         let passed_check = outcomes.passes();
-        if passed_check && changes.service().is_empty() {
+        if passed_check && changes.service_changes().is_empty() {
             return vec![describe_safe_fix(&fixed_client, outcomes), self.not_tested_after_fix(changes, &fixed_client)];
         }
 
@@ -79,7 +79,7 @@ impl SpecAdvice {
     fn not_tested_after_fix(&self, changes: &Changes, fixed_client: &RunSpec) -> String {
         // The check has tried every plan within these bounds, and a few extra runs, such as an agent crash.
         let bounds = bounds(fixed_client.settings());
-        let extra_runs = ExtraRuns::of(fixed_client, &bounds);
+        let extra_runs = ExtraRuns::of_spec(fixed_client, &bounds);
 
         // The user's scenario file can state a fault that the check skips, such as an outage. Simulate that fault now.
         let file_fault = if changes.fixed_client_survives(self.spec()) {
@@ -87,7 +87,7 @@ impl SpecAdvice {
             FileFault::Tested
         } else {
             // The list must not suggest that the fix covers this outage, so list all outages.
-            FileFault::Ignored
+            FileFault::NotTested
         };
 
         let client_with_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
@@ -110,7 +110,7 @@ fn describe_safe_fix(fixed_client: &RunSpec, outcomes: &SweepResult) -> String {
     let runs = thousands(outcomes.plans);
     let also_tried = if fixed_client.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
     // This is empty, or starts with its own comma: ", if …".
-    let if_clauses = proviso(&assumption::of(fixed_client));
+    let if_clauses = if_clause_suffix(&assumption::of(fixed_client));
     let caveats = general_caveats(fixed_client.settings(), outcomes);
     format!("With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{caveats}")
 }
@@ -124,12 +124,13 @@ pub(in crate::advise) fn reproduce_and_describe_harm(run: &RunSpec, outcomes: &S
     // work, so this case has its own wording.
     let is_redelivery =
         matches!(failure.counterexample.plan.calls[..], [CallFault { request: RequestDelivery::Copied { .. }, .. }]);
-    let sends_once = run.key().pin().is_some_and(Pin::sends_once) || run.settings().strategy.max_attempts.get() == 1;
+    let sends_once = run.key_source().pin_options().is_some_and(PinOptions::sends_once)
+        || run.settings().strategy.max_attempts.get() == 1;
     if is_redelivery && !run.settings().contract.stores_keys() && sends_once {
         return Some(REDELIVERY_REMAINS.to_owned());
     }
 
-    let sentences = format!("It can still {}. Example: {}.", harm_of(&failure), failure.describe());
+    let sentences = format!("It can still {}. Example: {}.", describe_harm(&failure), failure.describe());
     // If the task is not a payment, replace words such as "charge".
     Some(run.settings().task.effect().substitute_nouns(&sentences))
 }

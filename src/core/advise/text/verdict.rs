@@ -13,9 +13,9 @@ use super::general_caveats;
 use crate::advise::spec::SpecAdvice;
 use crate::model::kind::words;
 use crate::model::spec::HasSpec as _;
-use crate::search::assumption::proviso;
+use crate::search::assumption::if_clause_suffix;
 use crate::search::coverage::{self, FileFault};
-use crate::search::safety::assumed::harm_of;
+use crate::search::safety::assumed::describe_harm;
 
 impl SpecAdvice {
     /// The verdict, followed by its details.
@@ -25,16 +25,16 @@ impl SpecAdvice {
 
     fn lines_if_safe(&self) -> Vec<String> {
         let assumptions = self.assumptions();
-        let if_clauses = proviso(&assumptions.relied_on);
+        let if_clauses = if_clause_suffix(&assumptions.relied_on);
         let mut lines = vec![format!("Safe{if_clauses}."), self.meaning_of_safe()];
-        let advice_to_pin_key = assumptions.alternative();
+        let advice_to_pin_key = assumptions.pinned_key_recommendation();
         lines.extend(advice_to_pin_key);
-        lines.extend([self.not_tested(), self.describe_bounds_briefly()]);
+        lines.extend([self.untested_sentence(), self.describe_bounds_briefly()]);
         lines
     }
 
     fn lines_if_unsafe_or_unknown(&self) -> Vec<String> {
-        let failure = self.failure();
+        let failure = self.smallest_failure();
         let mut lines = vec![self.negative_verdict()];
         lines.extend(failure.iter().map(|failure| format!("Example: {}.", failure.describe())));
         lines.extend(self.assumptions().describe_failed());
@@ -56,15 +56,15 @@ impl SpecAdvice {
         if let Some(problem_without_faults) = current_policy_results.baseline_problem() {
             return format!("Not safe. {problem_without_faults}");
         }
-        let Some((_plan, wrong_outcome)) = current_policy_results.shown_failure() else {
+        let Some((_plan, wrong_outcome)) = current_policy_results.example_failure() else {
             // No run went wrong, yet the policy did not pass. So the check must be incomplete.
             return "Unknown: some runs have too many events to simulate.".to_owned();
         };
         // `failure()` simulates the failing run again, because a whole run shows the harm better than its outcome does.
-        let harm = match self.failure() {
-            Some(failure) => harm_of(&failure),
+        let harm = match self.smallest_failure() {
+            Some(failure) => describe_harm(&failure),
             // The run could not be reproduced.
-            None => words::of_outcome(*wrong_outcome).verb_phrase,
+            None => words::outcome_words(*wrong_outcome).verb_phrase,
         };
         // `harm` speaks of a charge, but the task may have another effect, such as an email.
         format!("Not safe: it can {}.", self.spec().settings().task.effect().substitute_nouns(harm))
@@ -78,7 +78,7 @@ impl SpecAdvice {
     }
 
     /// A sentence that names what the check has left out.
-    pub fn not_tested(&self) -> String {
+    pub fn untested_sentence(&self) -> String {
         // The user's scenario file can state a fault of its own, such as an outage. The search leaves that fault out,
         // but `SpecAdvice::judge` simulates it separately, so it counts as tested.
         let fault_in_file = self.spec().base_scenario().fault.clone();

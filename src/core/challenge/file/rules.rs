@@ -64,7 +64,7 @@ impl RulesFile {
     pub(super) fn resolve(self, challenge: &Challenge, spec: &RunSpec) -> Result<ChallengeRules, Errors> {
         self.check_fields(challenge.kind)?;
         self.check_tricks(challenge.kind, spec)?;
-        let circumstances = self.offered_circumstances(challenge.kind, spec)?;
+        let offered_circumstances = self.offered_circumstances(challenge.kind, spec)?;
 
         let Self { goal, moves, tricks, par, mut forbidden_faults, discouraged_faults, mut key_lifetimes, .. } = self;
         let lists_tricks_but_no_fault = !tricks.is_empty() && !tricks.iter().any(|trick| trick.is_fault());
@@ -78,7 +78,7 @@ impl RulesFile {
             goal,
             tricks,
             par,
-            circumstances,
+            offered_circumstances,
             forbidden_faults,
             discouraged_faults,
             key_lifetimes,
@@ -88,7 +88,7 @@ impl RulesFile {
         // Each circumstance can be used once. With `"faults": 1` and `"tricks": ["lose", "crash"]`, the player has two
         // moves: one fault and one circumstance.
         let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
-        let available_moves = faults + u32::try_from(rules.circumstances.len()).unwrap_or(0);
+        let available_moves = faults + u32::try_from(rules.offered_circumstances.len()).unwrap_or(0);
         if available_moves == 0 {
             let message = "without faults, the player has no move; add rules.circumstances";
             return Err(Error::at_path("without", message).into());
@@ -222,11 +222,11 @@ fn check_offer(
     let offered = in_scenario.cloned().unwrap_or(entry);
 
     // The player may combine circumstances, so they must be valid together.
-    let combined = spec.with(|parts| {
+    let combined = spec.edited(|parts| {
         for circumstance in earlier {
-            parts.add(circumstance.clone());
+            parts.add_circumstance(circumstance.clone());
         }
-        parts.add(offered.clone());
+        parts.add_circumstance(offered.clone());
     });
     match combined.check() {
         Ok(()) => Ok(offered),

@@ -29,12 +29,12 @@ pub enum DeadlineKind {
     /// The agent stops waiting for another attempt with its key.
     WaitEnds(AgentId),
     /// A person checks the ledger, after a report of "unknown".
-    PersonLooks,
+    PersonChecksLedger,
     Start(AgentId),
     Crash(AgentId),
     Restart(AgentId),
     /// The service finishes processing a request.
-    WorkEnds,
+    ProcessingEnds,
     /// The service unlocks a key although its request is still running.
     LockExpires,
     KeyExpires,
@@ -96,9 +96,11 @@ pub fn deadlines_at(trace: &Trace, now: Time) -> Vec<Deadline> {
     // An agent can also wait for another attempt, or for a person. Only the steps of its harness record those waits.
     for agent in trace.agents() {
         let last_step = steps::all(trace).iter().rfind(|step| step.agent == agent && step.at <= now);
-        match last_step.map(|step| step.what) {
+        match last_step.map(|step| step.kind) {
             Some(StepKind::Waits(at)) => deadlines.push(Deadline { at, kind: DeadlineKind::WaitEnds(agent) }),
-            Some(StepKind::WaitsForPerson(at)) => deadlines.push(Deadline { at, kind: DeadlineKind::PersonLooks }),
+            Some(StepKind::WaitsForPerson(at)) => {
+                deadlines.push(Deadline { at, kind: DeadlineKind::PersonChecksLedger });
+            }
             _ => {}
         }
     }
@@ -159,7 +161,7 @@ fn service_deadlines(trace: &Trace, past: &[Event]) -> Vec<Deadline> {
     for event in past {
         match event.what {
             EventKind::Began { request, until: work_end } => {
-                deadlines.push(Deadline { at: work_end, kind: DeadlineKind::WorkEnds });
+                deadlines.push(Deadline { at: work_end, kind: DeadlineKind::ProcessingEnds });
                 if let Some(expiry) = lock_expiry(trace, request, event.at)
                     && expiry < work_end
                 {

@@ -8,11 +8,11 @@
 //!
 //! | Move | Effect |
 //! |---|---|
-//! | `Trick(Hold)` at 00:01 | `fates` maps `Slot::Request(1)` to `Held`. Hand 0 now holds it. |
+//! | `Trick(Hold)` at 00:01 | `fates` maps `PlanSlot::Request(1)` to `Held`. Hand 0 now holds it. |
 //! | `Release(0)` at 00:36 | The hand is free again. The request needs 1 s more, so its fate is a delay of 37 s. |
 
-use super::slot::{Fate, Slot};
-use super::{Game, HANDS, LATENCY_MIN, Move, PlayedMove, Stop};
+use super::slot::{MessageFate, PlanSlot};
+use super::{Game, HANDS, LATENCY_MIN, Move, PlayedMove, StopReason};
 use crate::challenge::buttons::held_messages_max;
 use crate::challenge::exclusion::Exclusion;
 use crate::challenge::trick::Trick;
@@ -23,16 +23,16 @@ use crate::trace::{EventKind, Message, steps};
 
 impl Game {
     /// The moves at this stop. [`Move::Proceed`] comes first, if it is allowed.
-    pub fn moves(&self) -> Vec<Move> {
-        let mut moves = match self.stop {
-            Stop::End => return Vec::new(),
+    pub fn legal_moves(&self) -> Vec<Move> {
+        let mut moves = match self.stop_reason {
+            StopReason::End => return Vec::new(),
             // Before the run, the player can switch circumstances on or off.
-            Stop::Opening => return [Move::Proceed].into_iter().chain(self.switches()).collect(),
+            StopReason::Opening => return [Move::Proceed].into_iter().chain(self.switches()).collect(),
             // The model is about to write its retry.
-            Stop::Call(_) => return vec![Move::Proceed, Move::Trick(Trick::Reword)],
+            StopReason::BeforeSecondCall(_) => return vec![Move::Proceed, Move::Trick(Trick::Reword)],
             // Nothing else happens until a held message is released, so the player cannot just proceed.
-            Stop::Idle => Vec::new(),
-            Stop::Message(_) | Stop::BetweenMessages => vec![Move::Proceed],
+            StopReason::Idle => Vec::new(),
+            StopReason::MessageInFlight(_) | StopReason::BetweenMessages => vec![Move::Proceed],
         };
         moves.extend(self.possible_tricks(&[Trick::Lose, Trick::Hold]));
         moves.extend((0..HANDS).filter(|hand| self.may_release(*hand)).map(Move::Release));
@@ -41,21 +41,21 @@ impl Game {
     }
 
     /// The game at its next stop, after the player has made one of [`Game::moves`].
-    pub fn after(&self, made: Move) -> Result<Self, TooManyEvents> {
+    pub fn after_move(&self, player_move: Move) -> Result<Self, TooManyEvents> {
         let mut game = Self { previous_stop_at: self.now, ..self.clone() };
-        match made {
+        match player_move {
             Move::Proceed => game.record_proceed(),
             Move::Trick(trick) => game.make_trick(trick),
             Move::Release(hand) => {
-                game.played.push(PlayedMove { at: game.now, made, slot: game.hands[hand] });
+                game.played_moves.push(PlayedMove { at: game.now, player_move, slot: game.hands[hand] });
                 game.release(hand);
             }
-            Move::Switch(index) => game.toggle_circumstance(index),
+            Move::ToggleCircumstance(index) => game.toggle_circumstance(index),
         }
         game.update_trace()?;
 
         // After a switch, the game stays at the opening, so that the player can switch other circumstances too.
-        if !matches!(made, Move::Switch(_)) {
+        if !matches!(player_move, Move::ToggleCircumstance(_)) {
             game.advance_to_next_choice()?;
         }
         Ok(game)
@@ -64,8 +64,8 @@ impl Game {
     /// Proceeds until a timer has fired or an agent has reported.
     pub fn after_skipping_to_timer(&self) -> Result<Self, TooManyEvents> {
         let mut game = self.clone();
-        while game.moves().first() == Some(&Move::Proceed) {
-            game = game.after(Move::Proceed)?;
+        while game.legal_moves().first() == Some(&Move::Proceed) {
+            game = game.after_move(Move::Proceed)?;
             // The player has not seen the stops in between.
             game.previous_stop_at = self.now;
             if game.state_change_times().any(|at| self.now < at && at <= game.now) {
@@ -79,7 +79,9 @@ impl Game {
     fn switches(&self) -> impl Iterator<Item = Move> {
         let rules = self.challenge.rules();
         let can_turn_on = self.trick_count() < rules.move_limit as usize;
-        (0..rules.circumstances.len()).map(Move::Switch).filter(move |switch| can_turn_on || self.has_played(*switch))
+        (0..rules.offered_circumstances.len())
+            .map(Move::ToggleCircumstance)
+            .filter(move |switch| can_turn_on || self.has_played(*switch))
     }
 
     /// Whether the rules offer a trick, and the player has one left.
@@ -98,7 +100,10 @@ impl Game {
         }
 
         let fault_limit = self.challenge.fault_limit() as usize;
-        let faults = self.played.iter().filter(|played| matches!(played.made, Move::Trick(made) if made.is_fault()));
+        let faults = self
+            .played_moves
+            .iter()
+            .filter(|played| matches!(played.player_move, Move::Trick(made) if made.is_fault()));
         faults.count() < fault_limit
     }
 
@@ -113,7 +118,7 @@ impl Game {
         match trick {
             Trick::Lose => slot.is_some(),
             Trick::Hold => self.free_hand().is_some() && slot.is_some_and(|slot| self.may_hold(slot)),
-            Trick::Copy => self.free_hand().is_some() && matches!(slot, Some(Slot::Request(_))),
+            Trick::Copy => self.free_hand().is_some() && matches!(slot, Some(PlanSlot::Request(_))),
             Trick::Crash => !self.has_reported(first_agent),
             Trick::SecondWorker => {
                 let is_any_agent_busy = self.trace.agents().any(|agent| !self.has_reported(agent));
@@ -122,26 +127,26 @@ impl Game {
                 let would_renumber_agents = self.has_played(Move::Trick(Trick::SecondOperation));
                 is_any_agent_busy && !would_renumber_agents
             }
-            Trick::Reword => matches!(self.stop, Stop::Call(_)),
-            Trick::SecondOperation => self.stop != Stop::Idle,
+            Trick::Reword => matches!(self.stop_reason, StopReason::BeforeSecondCall(_)),
+            Trick::SecondOperation => self.stop_reason != StopReason::Idle,
         }
     }
 
     /// Holding a request makes it late, which a level can forbid.
-    fn may_hold(&self, slot: Slot) -> bool {
+    fn may_hold(&self, slot: PlanSlot) -> bool {
         match slot {
-            Slot::Request(_) => !self.challenge.rules().forbidden_faults.contains(&Exclusion::LateRequests),
+            PlanSlot::Request(_) => !self.challenge.rules().forbidden_faults.contains(&Exclusion::LateRequests),
             // A fault plan has one delay for the responses to a request and to its copy, so the player could not
             // release them separately.
-            Slot::Response(call) => !self.fates.contains_key(&Slot::Copy(call)),
-            Slot::Copy(_) | Slot::Lookup(_) | Slot::LookupResult(_) => true,
+            PlanSlot::Response(call) => !self.fates.contains_key(&PlanSlot::Copy(call)),
+            PlanSlot::Copy(_) | PlanSlot::Lookup(_) | PlanSlot::LookupResult(_) => true,
         }
     }
 
     fn may_release(&self, hand: usize) -> bool {
-        let Some(held) = self.held_in(hand) else { return false };
+        let Some(held) = self.message_in_hand(hand) else { return false };
         // Without a release, an idle game could not go on.
-        if self.stop == Stop::Idle {
+        if self.stop_reason == StopReason::Idle {
             return true;
         }
         // Some time must pass before a release. Otherwise the message would arrive on time, as if it was never held.
@@ -172,12 +177,12 @@ impl Game {
 
     /// Whether the player has nothing more to decide about a message.
     pub(super) fn has_player_decided_on(&self, message: &Message) -> bool {
-        Slot::of(message, &self.trace).is_none_or(|slot| self.fates.contains_key(&slot))
+        PlanSlot::of_message(message, &self.trace).is_none_or(|slot| self.fates.contains_key(&slot))
     }
 
-    fn slot_at_stop(&self) -> Option<Slot> {
-        let Stop::Message(id) = self.stop else { return None };
-        Slot::of(self.trace.message(id), &self.trace)
+    fn slot_at_stop(&self) -> Option<PlanSlot> {
+        let StopReason::MessageInFlight(id) = self.stop_reason else { return None };
+        PlanSlot::of_message(self.trace.message(id), &self.trace)
     }
 
     fn free_hand(&self) -> Option<usize> {
@@ -187,16 +192,16 @@ impl Game {
 
     /// Records that the player makes no trick at this stop, so that the game does not ask again. The clock stays put.
     pub(super) fn record_proceed(&mut self) {
-        match self.stop {
-            Stop::Message(_) => self.deliver_stopped_message(),
-            Stop::Call(_) => self.has_decided_rewording = true,
-            Stop::Opening | Stop::BetweenMessages | Stop::Idle | Stop::End => {}
+        match self.stop_reason {
+            StopReason::MessageInFlight(_) => self.deliver_stopped_message(),
+            StopReason::BeforeSecondCall(_) => self.has_decided_rewording = true,
+            StopReason::Opening | StopReason::BetweenMessages | StopReason::Idle | StopReason::End => {}
         }
     }
 
     pub(super) fn deliver_stopped_message(&mut self) {
         if let Some(slot) = self.slot_at_stop() {
-            self.fates.insert(slot, Fate::Delivered);
+            self.fates.insert(slot, MessageFate::Delivered);
         }
     }
 
@@ -204,17 +209,17 @@ impl Game {
         let slot = if trick.is_fault() { self.slot_at_stop() } else { None };
         match (trick, slot) {
             (Trick::Lose, Some(slot)) => {
-                self.fates.insert(slot, Fate::Lost);
+                self.fates.insert(slot, MessageFate::Lost);
             }
             (Trick::Hold, Some(slot)) => self.hold(slot),
-            (Trick::Copy, Some(Slot::Request(call))) => {
-                self.fates.insert(Slot::Request(call), Fate::Delivered);
-                self.hold(Slot::Copy(call));
+            (Trick::Copy, Some(PlanSlot::Request(call))) => {
+                self.fates.insert(PlanSlot::Request(call), MessageFate::Delivered);
+                self.hold(PlanSlot::Copy(call));
             }
             _ => self.circumstances.extend(self.circumstance_starting_now(trick)),
         }
         self.has_decided_rewording |= trick == Trick::Reword;
-        self.played.push(PlayedMove { at: self.now, made: Move::Trick(trick), slot });
+        self.played_moves.push(PlayedMove { at: self.now, player_move: Move::Trick(trick), slot });
     }
 
     /// The circumstance of a trick, as early as it can happen without changing what the player has seen.
@@ -252,18 +257,18 @@ impl Game {
         !self.has_decided_rewording && self.has_trick_left(Trick::Reword)
     }
 
-    fn hold(&mut self, slot: Slot) {
+    fn hold(&mut self, slot: PlanSlot) {
         if let Some(hand) = self.free_hand() {
             self.hands[hand] = Some(slot);
-            self.fates.insert(slot, Fate::Held);
+            self.fates.insert(slot, MessageFate::Held);
         }
     }
 
     fn release(&mut self, hand: usize) {
-        let Some(sent_at) = self.held_in(hand).map(|held| held.sent_at) else { return };
+        let Some(sent_at) = self.message_in_hand(hand).map(|held| held.sent_at) else { return };
         let delay = (self.now + self.time_from_halfway()).since(sent_at);
         if let Some(slot) = self.hands[hand].take() {
-            self.fates.insert(slot, Fate::Released(delay));
+            self.fates.insert(slot, MessageFate::Released(delay));
         }
     }
 
@@ -274,13 +279,13 @@ impl Game {
     }
 
     fn toggle_circumstance(&mut self, index: usize) {
-        let made = Move::Switch(index);
-        let circumstance = self.challenge.rules().circumstances[index].clone();
-        if self.has_played(made) {
-            self.played.retain(|played| played.made != made);
+        let player_move = Move::ToggleCircumstance(index);
+        let circumstance = self.challenge.rules().offered_circumstances[index].clone();
+        if self.has_played(player_move) {
+            self.played_moves.retain(|played| played.player_move != player_move);
             self.circumstances.retain(|other| *other != circumstance);
         } else {
-            self.played.push(PlayedMove { at: self.now, made, slot: None });
+            self.played_moves.push(PlayedMove { at: self.now, player_move, slot: None });
             self.circumstances.push(circumstance);
         }
     }

@@ -12,9 +12,9 @@ const GAMES_MAX: u64 = 200_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GameSearchResult {
     /// The fewest tricks that win.
-    Won { tricks: usize },
+    Winnable { tricks: usize },
     /// None of this many games wins.
-    Lost { games: u64 },
+    Unwinnable { games: u64 },
     /// There were too many games or events, or the search was cancelled.
     Incomplete,
 }
@@ -27,11 +27,11 @@ impl ChallengeSpec {
         let most_tricks = self.rules.move_limit as usize;
         for trick_limit in 0..most_tricks {
             let result = self.play_within_limit(&start, trick_limit);
-            if !matches!(result, GameSearchResult::Lost { .. }) {
+            if !matches!(result, GameSearchResult::Unwinnable { .. }) {
                 return result;
             }
         }
-        // At the highest limit, the result is final even if it is `Lost`.
+        // At the highest limit, the result is final even if it is `Unwinnable`.
         self.play_within_limit(&start, most_tricks)
     }
 
@@ -48,19 +48,19 @@ impl ChallengeSpec {
                 }
                 // A game with fewer tricks has already lost under a lower limit.
                 if game.trick_count() == trick_limit && self.is_win(&game) {
-                    return GameSearchResult::Won { tricks: trick_limit };
+                    return GameSearchResult::Winnable { tricks: trick_limit };
                 }
                 continue;
             }
 
-            for next_move in game.moves() {
+            for next_move in game.legal_moves() {
                 if is_worth_trying(&game, next_move, trick_limit) {
-                    let Ok(next_position) = game.after(next_move) else { return GameSearchResult::Incomplete };
+                    let Ok(next_position) = game.after_move(next_move) else { return GameSearchResult::Incomplete };
                     positions.push(next_position);
                 }
             }
         }
-        GameSearchResult::Lost { games: finished_games }
+        GameSearchResult::Unwinnable { games: finished_games }
     }
 
     /// Whether a finished game meets the goal and every side condition, such as "without late requests".
@@ -78,9 +78,11 @@ fn is_worth_trying(game: &Game, next_move: Move, trick_limit: usize) -> bool {
         Move::Trick(_) => game.trick_count() < trick_limit,
         // A switch turns a circumstance on before the run, and counts as a trick. Switching 0 and then 1 gives the same
         // game as 1 and then 0, so only ascending order is tried.
-        Move::Switch(index) => {
-            let is_ascending =
-                game.played().iter().all(|played| matches!(played.made, Move::Switch(earlier) if earlier < index));
+        Move::ToggleCircumstance(index) => {
+            let is_ascending = game
+                .played_moves()
+                .iter()
+                .all(|played| matches!(played.player_move, Move::ToggleCircumstance(earlier) if earlier < index));
             game.trick_count() < trick_limit && is_ascending
         }
     }

@@ -11,7 +11,7 @@ const HELD_DELAY: SimDuration = SimDuration::MAX;
 
 /// The place of a message in a fault plan, with the number of its call or lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Slot {
+pub(super) enum PlanSlot {
     Request(u32),
     /// A second delivery of the request.
     Copy(u32),
@@ -22,7 +22,7 @@ pub(super) enum Slot {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum MessageFate {
     Delivered,
     Lost,
     Held,
@@ -30,9 +30,9 @@ pub(super) enum Fate {
     Released(SimDuration),
 }
 
-impl Slot {
+impl PlanSlot {
     /// `None` for a notification, which only a real client gets.
-    pub(super) fn of(message: &Message, trace: &Trace) -> Option<Self> {
+    pub(super) fn of_message(message: &Message, trace: &Trace) -> Option<Self> {
         Some(match message.payload {
             Payload::Request { call, copy_of: None, .. } => Self::Request(call),
             Payload::Request { call, copy_of: Some(_), .. } => Self::Copy(call),
@@ -46,22 +46,22 @@ impl Slot {
     }
 
     pub(super) fn message_in(self, trace: &Trace) -> Option<&Message> {
-        trace.messages().find(|message| Self::of(message, trace) == Some(self))
+        trace.messages().find(|message| Self::of_message(message, trace) == Some(self))
     }
 
     /// Adds the fault that gives this message its fate. `latency` is the time that a message takes without a fault.
-    pub(super) fn write_fate(self, fate: Fate, latency: SimDuration, plan: &mut FaultPlan) {
+    pub(super) fn write_fate(self, fate: MessageFate, latency: SimDuration, plan: &mut FaultPlan) {
         let delivery = match fate {
-            Fate::Delivered => return,
-            Fate::Lost => MessageDelivery::Lost,
-            Fate::Held => MessageDelivery::Delayed(HELD_DELAY),
-            Fate::Released(delay) => MessageDelivery::Delayed(delay),
+            MessageFate::Delivered => return,
+            MessageFate::Lost => MessageDelivery::Lost,
+            MessageFate::Held => MessageDelivery::Delayed(HELD_DELAY),
+            MessageFate::Released(delay) => MessageDelivery::Delayed(delay),
         };
         match self {
             Self::Request(call) => plan.call_mut(Call::new(call)).request = RequestDelivery::Once(delivery),
             Self::Copy(call) => {
                 // The player holds a copy from the moment of making it, so a copy is either held or released.
-                let delay = if let Fate::Released(delay) = fate { delay } else { HELD_DELAY };
+                let delay = if let MessageFate::Released(delay) = fate { delay } else { HELD_DELAY };
                 // A plan states how long after the original a copy arrives, and the original takes the latency.
                 let apart = SimDuration::ms(delay.as_ms().saturating_sub(latency.as_ms()));
                 plan.call_mut(Call::new(call)).request = RequestDelivery::Copied { copies: Copies::new(2), apart };

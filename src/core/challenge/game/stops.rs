@@ -8,14 +8,14 @@
 //! |---|---|---|
 //! | 00:01 | `Message` | Request 1 is halfway. The player holds it. |
 //! | 00:30 | `BetweenMessages` | The agent has timed out, so the player may want to release the request. |
-//! | Before the retry | `Call` | The player can let the model reword its call, if the challenge has that trick. |
+//! | Before the retry | `BeforeSecondCall` | The player can let the model reword its call, if the challenge has that trick. |
 //! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
 //!
 //! A held message waits halfway, so it arrives `time_from_halfway()` after its release. If request 1 is released at
 //! 00:30, it arrives at 00:31.
 
-use super::slot::Slot;
-use super::{Game, Stop};
+use super::slot::PlanSlot;
+use super::{Game, StopReason};
 use crate::challenge::Kind;
 use crate::challenge::rules::Goal;
 use crate::model::Time;
@@ -28,7 +28,7 @@ use crate::trace::{Event, EventKind, Message};
 #[derive(Clone, Copy)]
 struct TimedStop {
     at: Time,
-    stop: Stop,
+    stop: StopReason,
 }
 
 impl Game {
@@ -45,7 +45,7 @@ impl Game {
             let Some(TimedStop { at, stop }) = next else { return self.idle_or_finish() };
 
             self.now = self.now.max(at);
-            self.stop = stop;
+            self.stop_reason = stop;
             if self.is_stopped_at_abandoned_response() {
                 // The agent no longer waits for this response, so deliver it without asking the player.
                 self.deliver_stopped_message();
@@ -53,10 +53,10 @@ impl Game {
                     continue;
                 }
                 // The player holds another message, and may want to release it now. So stop here after all.
-                self.stop = Stop::BetweenMessages;
+                self.stop_reason = StopReason::BetweenMessages;
             }
 
-            let has_choice = self.moves().len() > 1;
+            let has_choice = self.legal_moves().len() > 1;
             if has_choice {
                 return Ok(());
             }
@@ -67,7 +67,7 @@ impl Game {
 
     /// Whether the stopped message is a response for which its agent no longer waits, as after a timeout.
     fn is_stopped_at_abandoned_response(&self) -> bool {
-        let Stop::Message(id) = self.stop else { return false };
+        let StopReason::MessageInFlight(id) = self.stop_reason else { return false };
         let message = self.trace.message(id);
         let Some(request) = message.answers() else { return false };
 
@@ -83,7 +83,7 @@ impl Game {
     /// Whether the game needs an extra stop now, so that the player can release a held message. No extra stop is needed
     /// if another message is halfway now, because the player can make the release at that message's stop.
     fn needs_stop_for_release(&self) -> bool {
-        let is_holding = self.held().next().is_some();
+        let is_holding = self.held_messages().next().is_some();
         let stops_now_anyway = self.next_message_stop().is_some_and(|next| next.at <= self.now);
         is_holding && !stops_now_anyway
     }
@@ -92,8 +92,8 @@ impl Game {
     fn idle_or_finish(&mut self) -> Result<(), TooManyEvents> {
         let last_event = self.trace.events().iter().rfind(|event| !matches!(event.what, EventKind::Ended { .. }));
         self.now = self.now.max(last_event.map_or(Time::ZERO, |event| event.at));
-        if self.held().any(Message::is_outbound) {
-            self.stop = Stop::Idle;
+        if self.held_messages().any(Message::is_outbound) {
+            self.stop_reason = StopReason::Idle;
             return Ok(());
         }
         self.finish()
@@ -104,7 +104,7 @@ impl Game {
         self.release_all();
         self.update_trace()?;
         self.now = self.trace.end();
-        self.stop = Stop::End;
+        self.stop_reason = StopReason::End;
         Ok(())
     }
 
@@ -131,13 +131,13 @@ impl Game {
             .trace
             .messages()
             .find(|message| !self.has_player_decided_on(message) && message.arrives_at().is_some())?;
-        Some(TimedStop { at: message.sent_at + self.time_to_halfway(), stop: Stop::Message(message.id) })
+        Some(TimedStop { at: message.sent_at + self.time_to_halfway(), stop: StopReason::MessageInFlight(message.id) })
     }
 
     fn next_stop_between_messages(&self) -> Option<TimedStop> {
-        let release_times = self.held().filter_map(|held| self.release_time_matching_target(held));
+        let release_times = self.held_messages().filter_map(|held| self.release_time_matching_target(held));
         let at = self.state_change_times().chain(release_times).filter(|at| *at > self.now).min()?;
-        Some(TimedStop { at, stop: Stop::BetweenMessages })
+        Some(TimedStop { at, stop: StopReason::BetweenMessages })
     }
 
     /// The stop shortly before an operation's second call, if the player can still reword that call.
@@ -153,13 +153,13 @@ impl Game {
         // Stop a little earlier instead.
         let half_latency = self.time_from_halfway();
         let at = call.at.back(half_latency).max(self.now);
-        Some(TimedStop { at, stop: Stop::Call(call.agent) })
+        Some(TimedStop { at, stop: StopReason::BeforeSecondCall(call.agent) })
     }
 
     /// The first tool call for an operation that some agent has called before.
     fn first_repeated_call(&self) -> Option<&HarnessStep> {
         let mut called_tasks = Vec::new();
-        for call in steps::all(&self.trace).iter().filter(|step| matches!(step.what, StepKind::Called(_))) {
+        for call in steps::all(&self.trace).iter().filter(|step| matches!(step.kind, StepKind::Called(_))) {
             let task = self.trace.task_id_of(call.agent);
             if called_tasks.contains(&task) {
                 return Some(call);
@@ -188,7 +188,7 @@ impl Game {
             return None;
         }
         let target_plan = &self.challenge.spec().base_scenario().fault.plan;
-        let place_in_plan = Slot::of(held, &self.trace)?;
+        let place_in_plan = PlanSlot::of_message(held, &self.trace)?;
         let target_arrival = held.sent_at + place_in_plan.delay_in(target_plan, self.latency())?;
         Some(target_arrival.back(self.time_from_halfway()))
     }

@@ -14,7 +14,7 @@ use crate::challenge::game::search::GameSearchResult;
 use crate::challenge::search::MoveSearch;
 use crate::challenge::spec::ChallengeSpec;
 use crate::model::number::{counted, thousands};
-use crate::model::spec::{KeySource, Pin, RunSpec};
+use crate::model::spec::{KeySource, PinOptions, RunSpec};
 
 impl ChallengeSpec {
     pub(super) fn judge_claim(&self, spec: &RunSpec) -> Grade {
@@ -25,7 +25,7 @@ impl ChallengeSpec {
 
         let by_games = self.play_every_game();
         // If both searches break the strategy, the feedback comes from the game.
-        if let GameSearchResult::Won { tricks } = by_games {
+        if let GameSearchResult::Winnable { tricks } = by_games {
             return Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")));
         }
         // No game was won, but the search by plans may have broken the strategy, or failed to finish.
@@ -33,7 +33,7 @@ impl ChallengeSpec {
         if !claim_holds_by_plans {
             return by_plans;
         }
-        let GameSearchResult::Lost { games } = by_games else {
+        let GameSearchResult::Unwinnable { games } = by_games else {
             return Grade::unsolved("Unknown: there are too many games to try them all.".to_owned());
         };
 
@@ -56,7 +56,7 @@ impl ChallengeSpec {
         let scenario = spec.settings();
         // Tell the player how far the search went. `search_bounds` describes only faults, so it is used only if the
         // challenge offers no circumstances.
-        let bounds = if self.rules.circumstances.is_empty() {
+        let bounds = if self.rules.offered_circumstances.is_empty() {
             self.search_bounds().brief(scenario)
         } else {
             format!("at most {}", self.moves_text(self.rules.move_limit as usize))
@@ -80,14 +80,14 @@ impl ChallengeSpec {
 /// Explains why a strategy has survived the search, if the reason is a pinned key.
 fn why_unbreakable(spec: &RunSpec) -> Option<&'static str> {
     let scenario = spec.settings();
-    if spec.key().pin().is_some_and(Pin::sends_once) {
+    if spec.key_source().pin_options().is_some_and(PinOptions::sends_once) {
         return Some("The harness saves the call, and sends it only once.");
     }
 
     // A `PerIntent` key acts like a pinned key as long as every retry has the same arguments. A strategy with a `drift`
     // changes the arguments of its retries.
-    let derives_same_key = *spec.key() == KeySource::PerIntent && scenario.strategy.drift.is_none();
-    let has_one_key = spec.key().pin().is_some() || derives_same_key;
+    let derives_same_key = *spec.key_source() == KeySource::PerIntent && scenario.strategy.drift.is_none();
+    let has_one_key = spec.key_source().pin_options().is_some() || derives_same_key;
     let retries = scenario.strategy.max_attempts.get() > 1;
     if has_one_key && retries && scenario.contract.stores_keys() {
         return Some("The key is pinned: every attempt resends it with the first arguments.");

@@ -141,7 +141,7 @@ impl ChallengeSpec {
     fn lacks_margin_by_choice(&self, policy: &RunSpec) -> bool {
         let Some(longest_safe) = lifetime::longest_safe_resend_period(policy) else { return false };
         let offers_safe_lifetime = self.rules.key_lifetimes.iter().any(|offered| *offered <= longest_safe);
-        offers_safe_lifetime && lifetime::lacks_margin(policy)
+        offers_safe_lifetime && lifetime::key_lifetime_lacks_margin(policy)
     }
 
     /// Simulates runs in which an agent crashes, and then runs in which every attempt fails (*exhaustion*).
@@ -216,11 +216,11 @@ impl ChallengeSpec {
     }
 
     /// The hazards that the grading of a fix leaves out, as a list in a sentence.
-    pub fn untested(&self, fix: &RunSpec) -> String {
+    pub fn describe_untested(&self, fix: &RunSpec) -> String {
         let mut hazards: Vec<String> =
             self.rules.forbidden_faults.iter().map(|excluded| excluded.name_in_untested_list().to_owned()).collect();
         let bounds = self.search_bounds();
-        let under_every_move = self.in_circumstances(fix, &self.rules.circumstances);
+        let under_every_move = self.in_circumstances(fix, &self.rules.offered_circumstances);
         hazards.push(coverage::untested_in_brief(&under_every_move, &bounds, &ExtraRuns::for_challenge(fix, &bounds)));
         hazards.join(", ")
     }
@@ -240,7 +240,8 @@ fn ends_by_asking_person(strategy: &Strategy) -> bool {
 /// The feedback on a fix that guesses the outcome after its last attempt.
 fn why_ask_a_person(fix: &RunSpec) -> &'static str {
     // A pinned key's record shows that an attempt may have taken effect, so the harness turns "failed" into unknown.
-    let is_overruled = fix.key().pin().is_some() && fix.settings().strategy.on_exhausted == OnExhausted::Failed;
+    let is_overruled =
+        fix.key_source().pin_options().is_some() && fix.settings().strategy.on_exhausted == OnExhausted::Failed;
     if is_overruled {
         "If every attempt times out, \"failed\" may be false, so the harness overrules it. Choose to ask a person."
     } else {

@@ -9,7 +9,7 @@ use crate::challenge::spec::ChallengeSpec;
 use crate::model::SimDuration;
 use crate::model::spec::{KeySource, Policy, RunSpec};
 use crate::search::bounds::{Bounds, Delays};
-use crate::search::fix::{Until, candidates};
+use crate::search::fix::{SweepUntil, candidates};
 
 impl ChallengeSpec {
     /// Simulates a policy under every allowed combination of circumstances and faults, and counts the runs in which it
@@ -20,7 +20,7 @@ impl ChallengeSpec {
             let run = self.in_circumstances(policy, &added);
             let bounds =
                 Bounds { delays: self.scoring_delays(), ..self.bounds_for(&run, &added, self.rules.move_limit) };
-            let result = self.simulate_plans(&run, &bounds, Until::End);
+            let result = self.simulate_plans(&run, &bounds, SweepUntil::LastPlan);
             score.escalations += result.escalations;
             if added.is_empty() {
                 let most_calls_in_a_run = result.calls;
@@ -37,7 +37,7 @@ impl ChallengeSpec {
     fn scoring_delays(&self) -> Delays {
         let uses_newer_rules = self.rules.offers_circumstances_or_lifetimes();
         if uses_newer_rules {
-            let three_timeouts = self.spec.base_scenario().strategy.timeout.times_fraction(3, 1);
+            let three_timeouts = self.spec.base_scenario().strategy.timeout.scaled_and_rounded(3, 1);
             Delays::Listed(vec![three_timeouts])
         } else {
             // The challenge may come from an earlier release, and then its grades must not change.
@@ -56,7 +56,7 @@ impl ChallengeSpec {
 
         let mut policies = Vec::new();
         for strategy in candidates(initial_run.base_scenario()) {
-            let variant = initial_run.with(|parts| parts.set_policy(Policy::of(strategy)));
+            let variant = initial_run.edited(|parts| parts.set_policy(Policy::from_strategy(strategy)));
             let policy = if pins_keys { variant.with_pinned_key() } else { variant };
             policies.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&policy, *lifetime)));
             policies.push(policy);
@@ -67,7 +67,7 @@ impl ChallengeSpec {
 
 /// `None` if the policy does not pin its key.
 fn with_lifetime(policy: &RunSpec, key_lifetime: SimDuration) -> Option<RunSpec> {
-    let mut pin = policy.key().pin()?.clone();
+    let mut pin = policy.key_source().pin_options()?.clone();
     pin.key_lifetime = key_lifetime;
-    Some(policy.with(|parts| parts.set_key(KeySource::Pinned(pin))))
+    Some(policy.edited(|parts| parts.set_key_source(KeySource::Pinned(pin))))
 }

@@ -29,7 +29,7 @@ impl Resolver {
 
     fn check_marked_strategy(&mut self, path: String, name: &str, run: RunIndex) {
         let [naive, verifying, per_attempt, _older_pinned_key] = Strategy::presets();
-        let pinned_key = &Policy::recipe().strategy;
+        let pinned_key = &Policy::pinned_key_preset().strategy;
         let beat_strategy = &self.runs[run].spec.base_scenario().strategy;
         let shown = [&naive, &verifying, &per_attempt, pinned_key, beat_strategy];
         if shown.iter().any(|strategy| Policy::name_selects_column(name, strategy)) {

@@ -13,7 +13,7 @@ use crate::model::Time;
 use crate::model::number::counted;
 use crate::model::spec::RunSpec;
 
-const OPTIONS: std::ops::RangeInclusive<usize> = 2..=4;
+const OPTION_COUNT_RANGE: std::ops::RangeInclusive<usize> = 2..=4;
 
 impl Resolver {
     /// The checks that do not need the question's run.
@@ -29,7 +29,7 @@ impl Resolver {
     }
 
     fn check_options(&mut self, path: &str, options: &[Choice]) {
-        if !OPTIONS.contains(&options.len()) {
+        if !OPTION_COUNT_RANGE.contains(&options.len()) {
             self.error(path, format!("found {}, allowed: 2 to 4 options", counted(options.len(), "option")));
         }
         match options.iter().filter(|option| option.right).count() {
@@ -38,7 +38,7 @@ impl Resolver {
             n => self.error(path, format!("found {n} right answers, allowed: one")),
         }
 
-        for (n, option) in options.iter().enumerate().take(*OPTIONS.end()) {
+        for (n, option) in options.iter().enumerate().take(*OPTION_COUNT_RANGE.end()) {
             self.check_text(format!("{path}[{n}].text"), &option.text, limits::OPTION);
             self.check_text(format!("{path}[{n}].why"), &option.why, limits::WHY);
             if let Some(first) =

@@ -195,7 +195,7 @@ impl Resolver {
                     return None;
                 };
                 for (name, text) in roles.each() {
-                    self.check_text(format!("{path}.roles.{}", name.to_lowercase()), text, limits::ROLE);
+                    self.check_text(format!("{path}.roles.{}", name.to_lowercase()), text, limits::DIAGRAM_ROLE);
                 }
                 Some(Slide::Diagram(roles.clone()))
             }

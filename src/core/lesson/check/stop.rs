@@ -38,7 +38,7 @@ impl Resolver {
             _ => return None,
         };
         match point {
-            Ok(point) => Some(PageStop { point, say: stop.say.clone() }),
+            Ok(point) => Some(PageStop { point, headline: stop.say.clone() }),
             Err(error) => {
                 self.errors.push(error);
                 None

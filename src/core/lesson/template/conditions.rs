@@ -11,7 +11,7 @@
 //!
 //! The field and both braces need lines of their own, because the template is edited as text to keep its layout.
 
-use super::subject::Subject;
+use super::subject::TalkSubject;
 
 #[derive(Clone, Copy)]
 enum Condition {
@@ -31,17 +31,17 @@ impl Condition {
         }
     }
 
-    fn holds(self, subject: &Subject<'_>) -> bool {
+    fn holds(self, subject: &TalkSubject<'_>) -> bool {
         match self {
             Self::OperationsLookAlike => subject.operations_have_same_arguments(),
-            Self::HasMaterialArgument => !subject.material_names().is_empty(),
+            Self::HasMaterialArgument => !subject.material_argument_names().is_empty(),
             Self::CanRollBack => subject.can_roll_back(),
         }
     }
 }
 
 /// The template with only the pages that apply to `subject`.
-pub(super) fn pages_about(template: &str, subject: &Subject<'_>) -> String {
+pub(super) fn pages_about(template: &str, subject: &TalkSubject<'_>) -> String {
     let mut kept: Vec<&str> = Vec::new();
     let mut lines = template.lines();
     while let Some(line) = lines.next() {

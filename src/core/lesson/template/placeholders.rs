@@ -4,14 +4,14 @@
 //! lesson file has placeholders. For example, the entry `("noun", words("charge"))` turns every `{{noun}}` into
 //! `charge`. A speaker's words can have any length, so `fit` cuts them to size.
 //!
-//! The values come from the lesson's [`Subject`]: the speaker's task or the default payment, and variations on it.
+//! The values come from the lesson's [`TalkSubject`]: the speaker's task or the default payment, and variations on it.
 
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
-use super::subject::{Subject, operation_id, payer};
-use crate::model::effect::argument::Argument;
+use super::subject::{TalkSubject, operation_id, payer};
+use crate::model::effect::argument::DisplayedArgument;
 use crate::model::spec::Policy;
 use crate::model::task::{Args, Name};
 use crate::model::text::{capital, fit, width};
@@ -41,7 +41,7 @@ const CODE_COLUMNS: usize = 28;
 /// What a placeholder stands for.
 #[derive(Serialize)]
 #[serde(untagged)]
-pub(super) enum Filling {
+pub(super) enum PlaceholderValue {
     /// A part of a string.
     Words(String),
     Task(#[serde(serialize_with = "task_as_written")] Task),
@@ -49,9 +49,9 @@ pub(super) enum Filling {
     Json(Value),
 }
 
-pub(super) type Placeholders = Vec<(&'static str, Filling)>;
+pub(super) type Placeholders = Vec<(&'static str, PlaceholderValue)>;
 
-pub(super) fn placeholders(subject: &Subject<'_>) -> Placeholders {
+pub(super) fn placeholders(subject: &TalkSubject<'_>) -> Placeholders {
     let groups = [
         vocabulary(subject.task),
         match payer(subject.task) {
@@ -74,8 +74,8 @@ fn short_word(words: &str) -> String {
 }
 
 /// A text as part of a sentence. Backticks are replaced, because a lesson uses them for highlighting.
-fn words(text: &str) -> Filling {
-    Filling::Words(Text::new(text).replace('`', "'"))
+fn words(text: &str) -> PlaceholderValue {
+    PlaceholderValue::Words(Text::new(text).replace('`', "'"))
 }
 
 fn vocabulary(task: &Task) -> Placeholders {
@@ -87,9 +87,9 @@ fn vocabulary(task: &Task) -> Placeholders {
     let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
     vec![
         // The task of the opening run. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
-        ("task", Filling::Task(Task { id: operation_id(task), ..task.clone() })),
+        ("task", PlaceholderValue::Task(Task { id: operation_id(task), ..task.clone() })),
         // A look-alike effect that is in the ledger before the run.
-        ("earlier entry", Filling::Args(task.args.clone())),
+        ("earlier entry", PlaceholderValue::Args(task.args.clone())),
         ("noun", words(&short_word(&effect.noun))),
         ("nouns", words(&short_word(&effect.plural))),
         ("a noun", words(&effect.noun_with_article())),
@@ -112,7 +112,7 @@ fn vocabulary(task: &Task) -> Placeholders {
 fn payment_story(task: &Task, customer: &str) -> Placeholders {
     let id = short_id(&operation_id(task));
     let customer = fit(customer, NAME_COLUMNS, "…");
-    let arguments = fit(&Argument::texts(task.effect(), &task.args).join(" "), SENTENCE_COLUMNS, "…");
+    let arguments = fit(&DisplayedArgument::texts(task.effect(), &task.args).join(" "), SENTENCE_COLUMNS, "…");
     vec![
         ("request", words(&format!("Please charge {arguments} for {id}."))),
         ("reply", words(&format!("Done! I've charged {arguments}."))),
@@ -129,7 +129,7 @@ fn general_story(task: &Task) -> Placeholders {
     let effect = task.effect();
     let [noun, plural, made] = [&*effect.noun, &*effect.plural, effect.made()].map(short_word);
     let id = short_id(&operation_id(task));
-    let arguments = Argument::texts(effect, &task.args);
+    let arguments = DisplayedArgument::texts(effect, &task.args);
 
     let opening = format!("Please {} {} for {id}", effect.infinitive(), effect.noun_with_article());
     let request = if arguments.is_empty() {
@@ -174,7 +174,7 @@ fn examples(task: &Task) -> Placeholders {
 ///
 /// An e-mail cannot be rolled back, so it cannot be part of a transaction. The sentence then becomes "The service
 /// claims the key before it acts."
-fn service(subject: &Subject<'_>) -> Placeholders {
+fn service(subject: &TalkSubject<'_>) -> Placeholders {
     if subject.can_roll_back() {
         vec![
             ("keeps the key", words("saves key and charge together")),
@@ -191,8 +191,8 @@ fn service(subject: &Subject<'_>) -> Placeholders {
 }
 
 /// The task in two wordings, for the pages on which the model retries.
-fn rewording(subject: &Subject<'_>) -> Placeholders {
-    let Subject { task, rewording, task_with_free_text, .. } = subject;
+fn rewording(subject: &TalkSubject<'_>) -> Placeholders {
+    let TalkSubject { task, rewording, task_with_free_text, .. } = subject;
     // `Args::new` checks the customer and the amount, and the model rewords neither.
     let reworded_args = Args::new(rewording.retry_arguments()).expect("free text is neither customer nor amount");
     let name = fit(&rewording.name, NAME_COLUMNS, "…");
@@ -211,9 +211,9 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
     };
     vec![
         // Like `{{task}}`, but it includes any added argument.
-        ("task with free text", Filling::Task(task_with_free_text.clone())),
+        ("task with free text", PlaceholderValue::Task(task_with_free_text.clone())),
         ("call", words(&tool_call(task, &rewording.name, format!("{name}: {first}")))),
-        ("reworded args", Filling::Args(reworded_args)),
+        ("reworded args", PlaceholderValue::Args(reworded_args)),
         ("what it rewords", words(&what_it_rewords)),
         ("first argument", words(&format!("{name}: {first}"))),
         ("reworded argument", words(&format!("{name}: {retry}"))),
@@ -225,15 +225,15 @@ fn rewording(subject: &Subject<'_>) -> Placeholders {
 /// rewords comes last, and is written as `last_argument`.
 fn tool_call(task: &Task, reworded_name: &str, last_argument: String) -> String {
     let effect = task.effect();
-    let shown = Argument::names_and_texts(effect, &task.args);
+    let shown = DisplayedArgument::names_and_texts(effect, &task.args);
     let others = shown.filter(|(name, _)| *name != reworded_name).map(|(_, text)| text);
     format!("{}({})", task.tool, others.chain([last_argument]).collect::<Vec<_>>().join(", "))
 }
 
 /// The recipe's policy, and the names in its code.
-fn pinned_key(subject: &Subject<'_>) -> Placeholders {
-    let material = subject.material_names();
-    let preset = &Policy::recipe().strategy;
+fn pinned_key(subject: &TalkSubject<'_>) -> Placeholders {
+    let material = subject.material_argument_names();
+    let preset = &Policy::pinned_key_preset().strategy;
 
     // The pinned key must accept the talk's reworded call as a retry. The preset lets a retry reword one argument: the
     // task's longest free text, such as an e-mail's body. It treats every other argument as material.
@@ -248,8 +248,8 @@ fn pinned_key(subject: &Subject<'_>) -> Placeholders {
         })
     };
     vec![
-        ("pinned key", Filling::Json(strategy)),
-        ("material", Filling::Json(json!(material))),
+        ("pinned key", PlaceholderValue::Json(strategy)),
+        ("material", PlaceholderValue::Json(json!(material))),
         ("function", words(&function_name(subject.task))),
         // Completes this line of the talk's Python code, which compares a call's material arguments with the record:
         // `if terms(args) != terms(op.args):  # {{terms}}`
@@ -289,8 +289,8 @@ fn short_id(id: &Name) -> String {
 ///
 /// Both charges have the same arguments. But if a speaker's task has its ID in an argument, as in
 /// `"order": "order-7"`, the arguments of its two operations differ. Two sentences depend on which case applies.
-fn operations(subject: &Subject<'_>) -> Placeholders {
-    let Subject { task_with_free_text: first_task, second_task, .. } = subject;
+fn operations(subject: &TalkSubject<'_>) -> Placeholders {
+    let TalkSubject { task_with_free_text: first_task, second_task, .. } = subject;
     let job = if *subject.task == Task::default() { "invoice" } else { "operation" };
 
     // The talk shows that a reworded retry changes a hashed key. `why_not_hash_less` is the presenter's answer to the
@@ -312,15 +312,15 @@ fn operations(subject: &Subject<'_>) -> Placeholders {
         ("why not hash less", words(why_not_hash_less)),
         ("operation ID", words(&short_id(&first_task.id))),
         ("second ID", words(&short_id(&second_task.id))),
-        ("operation", Filling::Task(first_task.clone())),
-        ("second operation", Filling::Task(second_task.clone())),
+        ("operation", PlaceholderValue::Task(first_task.clone())),
+        ("second operation", PlaceholderValue::Task(second_task.clone())),
     ]
 }
 
 /// The words and arguments for a retry that changes a material argument, such as the amount.
 ///
 /// The words complete sentences such as "If the {{material field}} changes, ask a person."
-fn material_change(subject: &Subject<'_>) -> Placeholders {
+fn material_change(subject: &TalkSubject<'_>) -> Placeholders {
     let Some((name, value)) = subject.material_change() else {
         // The task has no material argument. The page that uses "changed args" is then left out.
         return vec![
@@ -339,7 +339,7 @@ fn material_change(subject: &Subject<'_>) -> Placeholders {
         ("material field", words(&field)),
         ("material fields", words(&fields)),
         ("a material change", words(&format!("a changed {field}"))),
-        ("changed args", Filling::Args(change)),
+        ("changed args", PlaceholderValue::Args(change)),
     ]
 }
 
@@ -368,7 +368,7 @@ pub(super) fn of_earlier_releases() -> Placeholders {
         ("step 4", words(recipe::STEPS[3])),
         ("reworded field", words("\"description\"")),
         // A moment in a run: the harness skips the call for invoice-8, because invoice-7 had the same arguments.
-        ("second call", Filling::Json(json!({ "event": "call-skipped" }))),
+        ("second call", PlaceholderValue::Json(json!({ "event": "call-skipped" }))),
         ("why not skip", words("Because a second invoice can have exactly the same arguments.")),
         ("result of skipping", words("Here invoice-8 is reported as completed, and never sent.")),
     ]

@@ -9,14 +9,14 @@
 use serde_json::Value;
 
 use crate::model::Task;
-use crate::model::task::{Args, Name, successor};
+use crate::model::task::{Args, Name, next_numbered_name};
 use crate::model::wording::Wordings;
 
 /// The amount by which a material change differs from the first call.
 const AMOUNT_CHANGE_CENTS: u64 = 5_000;
 
 /// What a talk is about.
-pub(super) struct Subject<'a> {
+pub(super) struct TalkSubject<'a> {
     /// The task as its author wrote it.
     pub(super) task: &'a Task,
     pub(super) rewording: Wordings,
@@ -27,12 +27,12 @@ pub(super) struct Subject<'a> {
     pub(super) second_task: Task,
 }
 
-impl<'a> Subject<'a> {
+impl<'a> TalkSubject<'a> {
     /// If the author gives no rewording, one is generated.
     pub(super) fn new(task: &'a Task, authors_rewording: Option<Wordings>) -> Self {
         let rewording = authors_rewording.unwrap_or_else(|| {
             let is_payment = payer(task).is_some();
-            Wordings::of(task, is_payment)
+            Wordings::for_task(task, is_payment)
         });
         let free_text = rewording.first_arguments();
         let args = task.args.patched(&free_text).expect("free text is neither customer nor amount");
@@ -54,7 +54,7 @@ impl<'a> Subject<'a> {
     }
 
     /// The names of all arguments except for the one that the model rewords.
-    pub(super) fn material_names(&self) -> Vec<&str> {
+    pub(super) fn material_argument_names(&self) -> Vec<&str> {
         self.task.args.names().filter(|name| *name != self.rewording.name).collect()
     }
 
@@ -68,7 +68,7 @@ impl<'a> Subject<'a> {
         }
 
         let args = self.task.args.map();
-        let name = self.material_names().into_iter().min_by_key(|name| {
+        let name = self.material_argument_names().into_iter().min_by_key(|name| {
             // An argument differs in the second operation only if it contains the ID.
             let contains_id = self.second_task.args.map().get(*name) != args.get(*name);
             // `false` sorts first.
@@ -114,7 +114,7 @@ fn other_value(value: &Value) -> Value {
 
 /// Changes the last digit, so that a phone number or an address keeps its form. A text without digits gets a number.
 fn other_text(text: &str) -> String {
-    let Some(index) = text.rfind(|c: char| c.is_ascii_digit()) else { return successor(text) };
+    let Some(index) = text.rfind(|c: char| c.is_ascii_digit()) else { return next_numbered_name(text) };
     let digit = text.as_bytes()[index];
     let other = if digit == b'9' { b'8' } else { digit + 1 };
     format!("{}{}{}", &text[..index], char::from(other), &text[index + 1..])

@@ -76,24 +76,27 @@ impl CircumstanceKind {
     pub fn with_default_options(self, scenario: &Scenario) -> Circumstance {
         let timeout = scenario.strategy.timeout;
         // Some times below are multiples of the latency. If that is zero, use 1/15 of the timeout instead.
-        let latency =
-            if scenario.network.latency.is_zero() { timeout.times_fraction(1, 15) } else { scenario.network.latency };
+        let latency = if scenario.network.latency.is_zero() {
+            timeout.scaled_and_rounded(1, 15)
+        } else {
+            scenario.network.latency
+        };
 
         match self {
             Self::Restart => {
                 // At 3 s, the first request has arrived and its response has not. The agent is back 5 s later.
-                let at = latency.times_fraction(3, 2);
-                let resume_after = latency.times_fraction(5, 2);
+                let at = latency.scaled_and_rounded(3, 2);
+                let resume_after = latency.scaled_and_rounded(5, 2);
                 let crash = Crash { at, resume_after, key: Survival::Lost, progress: Survival::Lost };
                 Circumstance::Restart { crash, all_agents: false }
             }
-            Self::SlowService => Circumstance::SlowService(timeout.times_fraction(3, 2)), // 45 s
-            Self::KeyExpiry => Circumstance::KeyExpiry(timeout.times_fraction(2, 3)),     // 20 s
-            Self::PersonDecides => Circumstance::PersonDecides(timeout.times_fraction(1, 3)), // 10 s
-            Self::SecondWorker => Circumstance::SecondWorker(latency.times_fraction(1, 2)), // 1 s
-            Self::SecondOperation => Circumstance::SecondOperation(timeout.times_fraction(4, 1)), // 2 min
-            Self::LongerTimeout => Circumstance::LongerTimeout(timeout.times_fraction(4, 1)), // 2 min
-            Self::TurnRepeats => Circumstance::TurnRepeats(timeout.times_fraction(4, 1)), // 2 min
+            Self::SlowService => Circumstance::SlowService(timeout.scaled_and_rounded(3, 2)), // 45 s
+            Self::KeyExpiry => Circumstance::KeyExpiry(timeout.scaled_and_rounded(2, 3)),     // 20 s
+            Self::PersonDecides => Circumstance::PersonDecides(timeout.scaled_and_rounded(1, 3)), // 10 s
+            Self::SecondWorker => Circumstance::SecondWorker(latency.scaled_and_rounded(1, 2)), // 1 s
+            Self::SecondOperation => Circumstance::SecondOperation(timeout.scaled_and_rounded(4, 1)), // 2 min
+            Self::LongerTimeout => Circumstance::LongerTimeout(timeout.scaled_and_rounded(4, 1)), // 2 min
+            Self::TurnRepeats => Circumstance::TurnRepeats(timeout.scaled_and_rounded(4, 1)), // 2 min
             Self::Rewording => Circumstance::Rewording(Rewording::default_for(&scenario.task)),
             Self::IgnoredKeys => Circumstance::IgnoredKeys,
             Self::ErrorAfterEffect => Circumstance::ErrorAfterEffect,
@@ -107,7 +110,7 @@ impl CircumstanceKind {
 impl SimDuration {
     /// This duration times `numerator / denominator`, kept between 1 ms and [`Self::MAX`]. A result of 3 s or more is
     /// rounded down to whole seconds.
-    pub(crate) fn times_fraction(self, numerator: u64, denominator: u64) -> Self {
+    pub(crate) fn scaled_and_rounded(self, numerator: u64, denominator: u64) -> Self {
         let ms = self.as_ms() * numerator / denominator;
         let ms = if ms >= 3_000 { ms - ms % 1_000 } else { ms };
         Self::ms(ms.max(1)).min(Self::MAX)

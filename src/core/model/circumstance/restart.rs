@@ -75,19 +75,19 @@ impl Circumstance {
 
 impl Crash {
     /// When the agent is back, from the start of the run.
-    pub(crate) fn ends_at(&self) -> SimDuration {
+    pub(crate) fn restarts_at(&self) -> SimDuration {
         self.at + self.resume_after
     }
 
     /// Whether one crash comes while the agent is down from the other, or just as it resumes.
     pub(crate) fn overlaps(&self, other: &Self) -> bool {
-        self.at <= other.ends_at() && other.at <= self.ends_at()
+        self.at <= other.restarts_at() && other.at <= self.restarts_at()
     }
 
     /// Two overlapping crashes as one. The key and the progress are lost if either crash loses them.
     fn merged(&self, other: &Self) -> Self {
         let at = self.at.min(other.at);
-        let ends_at = self.ends_at().max(other.ends_at());
+        let ends_at = self.restarts_at().max(other.restarts_at());
         let downtime = SimDuration::ms(ends_at.as_ms() - at.as_ms());
         Self {
             at,

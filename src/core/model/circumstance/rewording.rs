@@ -21,7 +21,7 @@ impl Rewording {
     /// Rewords the task's free text. A task without any gets a description.
     pub fn default_for(task: &Task) -> Self {
         let is_payment = task.effect().is_charge() && task.args.customer().is_some();
-        let words = Wordings::of(task, is_payment);
+        let words = Wordings::for_task(task, is_payment);
         let mut rewording = Self::with_retry_args(task, words.retry_arguments());
 
         // A task without a free-text argument needs generated words for its first call too. Any other task keeps its

@@ -15,23 +15,23 @@ const SHORT_CODE_COLUMNS: usize = 2;
 
 /// A displayed argument.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Argument {
+pub struct DisplayedArgument {
     /// `None` if the value can stand alone.
     pub name: Option<String>,
     /// Shortened, and safe to print.
     pub value: String,
 }
 
-impl Argument {
+impl DisplayedArgument {
     /// The arguments that the effect shows. If several values contain spaces, they get quotes to keep them
     /// apart: `"Ann Lee", "March invoice"`.
-    pub fn all(effect: &Effect, args: &Args) -> Vec<Self> {
+    pub fn all_for(effect: &Effect, args: &Args) -> Vec<Self> {
         Self::all_truncated_to(effect, args, SHOWN_COLUMNS)
     }
 
-    /// Like [`Self::all`], with at most `columns` for each value.
+    /// Like [`Self::all_for`], with at most `columns` for each value.
     pub fn all_truncated_to(effect: &Effect, args: &Args, columns: usize) -> Vec<Self> {
-        let names = effect.shown_names(args);
+        let names = effect.displayed_argument_names(args);
         let has_several_phrases = names.iter().filter(|name| is_phrase(name, args)).count() > 1;
 
         let mut arguments = Vec::with_capacity(names.len());
@@ -44,18 +44,18 @@ impl Argument {
         arguments
     }
 
-    /// Like [`Self::all`], as texts.
+    /// Like [`Self::all_for`], as texts.
     pub fn texts(effect: &Effect, args: &Args) -> Vec<String> {
-        Self::all(effect, args).iter().map(Self::to_string).collect()
+        Self::all_for(effect, args).iter().map(Self::to_string).collect()
     }
 
     /// Like [`Self::texts`], with the name of each argument: `("amountCents", "$49.00")`.
     pub(crate) fn names_and_texts<'a>(effect: &'a Effect, args: &'a Args) -> impl Iterator<Item = (&'a str, String)> {
-        effect.shown_names(args).into_iter().zip(Self::texts(effect, args))
+        effect.displayed_argument_names(args).into_iter().zip(Self::texts(effect, args))
     }
 
     /// Whether the value is worth showing if there is no room for its name: `5521` is, but `1` and `true` are not.
-    pub fn is_recognisable(&self) -> bool {
+    pub fn is_useful_without_name(&self) -> bool {
         if self.name.is_none() {
             return true;
         }
@@ -80,7 +80,7 @@ fn needs_name(name: &str, args: &Args) -> bool {
     }
 }
 
-impl fmt::Display for Argument {
+impl fmt::Display for DisplayedArgument {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.name {
             Some(name) => write!(f, "{name} {}", self.value),

@@ -8,7 +8,7 @@ use crate::model::text::{Text, width};
 
 /// A string's text, or any other value's JSON, sanitised. A long value breaks off well beyond `columns`, so that the
 /// caller sees that it does not fit, cuts it to size and adds "...".
-pub(super) fn start(value: &Value, columns: usize) -> String {
+pub(super) fn leading_text(value: &Value, columns: usize) -> String {
     // A character has up to 4 bytes. Sanitising drops some characters, so the limit doubles until it is enough.
     let mut limit = 4 * columns.max(1);
     loop {

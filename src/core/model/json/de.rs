@@ -13,7 +13,7 @@ use serde::forward_to_deserialize_any;
 use serde_json::{Map, Value};
 
 use super::error::{Error, one_of, quote};
-use super::order::Order;
+use super::order::FieldOrder;
 
 /// Marks an enum whose variant is chosen by which field is present. For example, `{"call": 1, "response": "lose"}` is
 /// read as the variant `Call`, because it has the field `"call"`.
@@ -24,22 +24,22 @@ const VARIANT_BY_FIELD: &str = "by member";
 
 /// The deserializer of one value.
 #[derive(Clone, Copy)]
-pub(super) struct Strict<'de> {
+pub(super) struct StrictDeserializer<'de> {
     pub(super) value: &'de Value,
     /// The order of the fields in the file, which a `Value` forgets. Fields are visited in this order, so that a task's
     /// arguments can be shown as their author listed them.
-    pub(super) order: &'de Order,
+    pub(super) order: &'de FieldOrder,
 }
 
-impl<'de> Strict<'de> {
+impl<'de> StrictDeserializer<'de> {
     /// A deserializer that does not know the file's order. It visits fields as `serde_json` stores them: sorted by
     /// name.
     pub(super) const fn with_sorted_fields(value: &'de Value) -> Self {
-        Self { value, order: &Order::Unrecorded }
+        Self { value, order: &FieldOrder::Unrecorded }
     }
 }
 
-impl<'de> Deserializer<'de> for Strict<'de> {
+impl<'de> Deserializer<'de> for StrictDeserializer<'de> {
     type Error = Error;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
@@ -58,7 +58,9 @@ impl<'de> Deserializer<'de> for Strict<'de> {
                 // Fixed-size arrays must not have leftover items.
                 match access.remaining.next() {
                     None => Ok(value),
-                    Some((taken, _)) => Err(Error::found(format!("{} items", items.len()), format!("{taken} items"))),
+                    Some((taken, _)) => {
+                        Err(Error::unexpected_value(format!("{} items", items.len()), format!("{taken} items")))
+                    }
                 }
             }
             Value::Object(map) => visitor.visit_map(Fields::new(map, self.order)),
@@ -110,7 +112,7 @@ impl<'de> Deserializer<'de> for Strict<'de> {
 }
 
 fn not_an_object(found: &Value) -> Error {
-    Error::found(described(found), "an object")
+    Error::unexpected_value(described(found), "an object")
 }
 
 /// Describes a value for an error message: a scalar as written, a container by its type.
@@ -126,7 +128,7 @@ pub fn described(value: &Value) -> String {
 /// Iterates over an array, adding the index to error paths.
 struct Items<'de> {
     remaining: Enumerate<slice::Iter<'de, Value>>,
-    order: &'de Order,
+    order: &'de FieldOrder,
 }
 
 impl<'de> SeqAccess<'de> for Items<'de> {
@@ -134,25 +136,25 @@ impl<'de> SeqAccess<'de> for Items<'de> {
 
     fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Error> {
         let Some((index, item)) = self.remaining.next() else { return Ok(None) };
-        let item = Strict { value: item, order: self.order.of_item(index) };
-        seed.deserialize(item).map(Some).map_err(|error| error.under(&format!("[{index}]")))
+        let item = StrictDeserializer { value: item, order: self.order.of_item(index) };
+        seed.deserialize(item).map(Some).map_err(|error| error.prefixed_with_path(&format!("[{index}]")))
     }
 }
 
 /// Iterates over an object, adding the field name to error paths.
 struct Fields<'de> {
-    remaining: vec::IntoIter<(&'de str, &'de Value, &'de Order)>,
+    remaining: vec::IntoIter<(&'de str, &'de Value, &'de FieldOrder)>,
     /// Serde asks for a field's name and its value in two calls. The first call sets these two for the second.
     current_name: &'de str,
-    current_value: Strict<'de>,
+    current_value: StrictDeserializer<'de>,
 }
 
 impl<'de> Fields<'de> {
-    fn new(map: &'de Map<String, Value>, order: &'de Order) -> Self {
+    fn new(map: &'de Map<String, Value>, order: &'de FieldOrder) -> Self {
         Self {
             remaining: order.fields(map).into_iter(),
             current_name: "",
-            current_value: Strict::with_sorted_fields(&Value::Null),
+            current_value: StrictDeserializer::with_sorted_fields(&Value::Null),
         }
     }
 }
@@ -163,14 +165,14 @@ impl<'de> MapAccess<'de> for Fields<'de> {
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Error> {
         let Some((name, value, order)) = self.remaining.next() else { return Ok(None) };
         self.current_name = name;
-        self.current_value = Strict { value, order };
+        self.current_value = StrictDeserializer { value, order };
         seed.deserialize(BorrowedStrDeserializer::new(name)).map(Some)
     }
 
     // Keeps the binary small: one copy per type instead of one per field.
     #[inline(never)]
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
-        seed.deserialize(self.current_value).map_err(|error| error.under_field(self.current_name))
+        seed.deserialize(self.current_value).map_err(|error| error.prefixed_with_field(self.current_name))
     }
 }
 
@@ -203,7 +205,7 @@ impl<'de> Variant<'de> {
         {
             return Ok(Self { name, data: VariantData::Nested(data) });
         }
-        Err(Error::found(described(value), one_of(variants)))
+        Err(Error::unexpected_value(described(value), one_of(variants)))
     }
 
     /// Accepts an object in which exactly one field names a variant, as `call` does in `{"call": 1, "request": …}`.
@@ -215,7 +217,10 @@ impl<'de> Variant<'de> {
             (None, _) => "none",
             (Some(_), Some(_)) => "several",
         };
-        Err(Error::found(format_args!("{how_many} of these fields"), format_args!("one of {}", one_of(variants))))
+        Err(Error::unexpected_value(
+            format_args!("{how_many} of these fields"),
+            format_args!("one of {}", one_of(variants)),
+        ))
     }
 }
 
@@ -232,9 +237,9 @@ impl<'de> MapAccess<'de> for Variant<'de> {
             VariantData::Absent => &Value::Null,
             VariantData::Nested(data) | VariantData::Inline(data) => data,
         };
-        seed.deserialize(Strict::with_sorted_fields(data)).map_err(|error| match self.data {
-            VariantData::Absent => Error::found("a plain string", "an object"),
-            VariantData::Nested(_) => error.under_field(self.name),
+        seed.deserialize(StrictDeserializer::with_sorted_fields(data)).map_err(|error| match self.data {
+            VariantData::Absent => Error::unexpected_value("a plain string", "an object"),
+            VariantData::Nested(_) => error.prefixed_with_field(self.name),
             VariantData::Inline(_) => error,
         })
     }

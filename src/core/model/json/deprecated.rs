@@ -7,7 +7,7 @@ use serde::de::{Deserializer, Visitor};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::de::{Strict, described};
+use super::de::{StrictDeserializer, described};
 use super::document::Document;
 use super::{Error, WHOLE_MAX};
 use super::{source, syntax};
@@ -105,16 +105,16 @@ impl<'a> Node<'a> {
 
     /// An error that rejects this value. `allowed` describes what was expected instead.
     pub fn refused(&self, allowed: impl Display) -> Error {
-        Error::found(described(&self.value), allowed).or_position(|| self.place())
+        Error::unexpected_value(described(&self.value), allowed).with_position_if_missing(|| self.place())
     }
 }
 
 macro_rules! forward_to_strict {
     ($($method:ident($($argument:ident: $type:ty),*);)+) => {
         $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, Error> {
-            Strict::with_sorted_fields(&self.value)
+            StrictDeserializer::with_sorted_fields(&self.value)
                 .$method($($argument,)* visitor)
-                .map_err(|error| error.or_position(|| self.place()))
+                .map_err(|error| error.with_position_if_missing(|| self.place()))
         })+
     };
 }

@@ -4,11 +4,11 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::de::Strict;
+use super::de::StrictDeserializer;
 use super::error::{Error, Errors};
-use super::order::Order;
+use super::order::FieldOrder;
 use super::path;
-use super::source::{FieldPart, Source};
+use super::source::{FieldPart, SourceText};
 use super::syntax::{self, line_and_column};
 
 /// The maximum nesting depth.
@@ -26,7 +26,7 @@ pub struct Document<'a> {
     text: &'a str,
     value: Value,
     /// The order of the fields in `text`, which `value` does not keep.
-    order: Order,
+    order: FieldOrder,
 }
 
 impl<'a> Document<'a> {
@@ -38,12 +38,15 @@ impl<'a> Document<'a> {
     /// lone surrogates (2.1), and integers that double precision would round (2.2).
     pub fn parse(text: &'a str) -> Result<Self, Error> {
         if text.len() > BYTES_MAX {
-            return Err(Error::found(format_args!("{} bytes", text.len()), format_args!("at most {BYTES_MAX} bytes")));
+            return Err(Error::unexpected_value(
+                format_args!("{} bytes", text.len()),
+                format_args!("at most {BYTES_MAX} bytes"),
+            ));
         }
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         // Validate the whole text first, so that syntax errors have absolute positions.
         let raw: &RawValue = serde_json::from_str(text).map_err(|error| syntax::explain(text, &error))?;
-        let (value, order) = Source { text }.parse_root(raw)?;
+        let (value, order) = SourceText { text }.parse_root(raw)?;
         Ok(Self { text, value, order })
     }
 
@@ -90,7 +93,7 @@ impl<'a> Document<'a> {
     /// missing value, the position of its parent.
     pub fn place(&self, path: &str, of_name: bool) -> (usize, usize) {
         let part = if of_name { FieldPart::Name } else { FieldPart::Value };
-        let source = Source { text: self.text };
+        let source = SourceText { text: self.text };
         let offset = serde_json::from_str(self.text).map(|root| source.offset_of_path(root, path, part));
         line_and_column(self.text, offset.unwrap_or_default())
     }
@@ -107,10 +110,11 @@ impl<'a> Document<'a> {
 }
 
 /// Deserializes the value at `path`, or null if there is none. The error's path starts at `root`.
-fn deserialize<T: DeserializeOwned>(root: &Value, order: &Order, path: &str) -> Result<T, Error> {
+fn deserialize<T: DeserializeOwned>(root: &Value, order: &FieldOrder, path: &str) -> Result<T, Error> {
     let value = path::find(root, path).unwrap_or(&Value::Null);
-    // Unlike `serde_json`, `Strict` gives each error a path, and does not accept an array for a struct.
-    T::deserialize(Strict { value, order: order.at(path) }).map_err(|error| error.under(path))
+    // Unlike `serde_json`, `StrictDeserializer` gives each error a path, and does not accept an array for a struct.
+    T::deserialize(StrictDeserializer { value, order: order.at_path(path) })
+        .map_err(|error| error.prefixed_with_path(path))
 }
 
 /// The state of the search for further errors in [`Document::read_at`].

@@ -62,7 +62,7 @@ impl Error {
     }
 
     /// For example, `found a plain string, allowed: an object`.
-    pub(super) fn found(found: impl Display, allowed: impl Display) -> Self {
+    pub(super) fn unexpected_value(found: impl Display, allowed: impl Display) -> Self {
         Self::new(format!("found {found}, allowed: {allowed}"))
     }
 
@@ -73,7 +73,7 @@ impl Error {
     }
 
     /// Whether a required field is missing.
-    pub fn is_missing(&self) -> bool {
+    pub fn is_missing_field(&self) -> bool {
         self.kind == ErrorKind::MissingField
     }
 
@@ -82,7 +82,7 @@ impl Error {
     }
 
     /// Prefixes the error's path with `path`. Under `fault`, `name` becomes `fault.name` and `[0]` becomes `fault[0]`.
-    pub(super) fn under(mut self, path: &str) -> Self {
+    pub(super) fn prefixed_with_path(mut self, path: &str) -> Self {
         let needs_dot = !path.is_empty() && !self.path.is_empty() && !self.path.starts_with('[');
         let separator = if needs_dot { "." } else { "" };
         self.path = format!("{path}{separator}{}", self.path);
@@ -91,8 +91,8 @@ impl Error {
 
     /// Prefixes the error's path with a field name.
     #[cold]
-    pub(super) fn under_field(self, name: &str) -> Self {
-        self.under(&field_segment(name))
+    pub(super) fn prefixed_with_field(self, name: &str) -> Self {
+        self.prefixed_with_path(&field_segment(name))
     }
 
     /// Whether this error reports a misspelling of the field at `path`, such as `strategy.kye` for `strategy.key`.
@@ -107,7 +107,7 @@ impl Error {
     }
 
     /// Sets the position, unless the error already has one.
-    pub(super) fn or_position(mut self, position: impl FnOnce() -> (usize, usize)) -> Self {
+    pub(super) fn with_position_if_missing(mut self, position: impl FnOnce() -> (usize, usize)) -> Self {
         self.at = self.at.or_else(|| Some(position()));
         self
     }
@@ -146,7 +146,7 @@ impl Errors {
 
     /// Prefixes each error's path with `path`.
     pub fn under(self, path: &str) -> Self {
-        self.map(|error| error.under(path))
+        self.map(|error| error.prefixed_with_path(path))
     }
 
     /// Removes the positions, for generated text that the user never sees.
@@ -198,7 +198,7 @@ impl de::Error for Error {
     fn invalid_type(found: Unexpected<'_>, allowed: &dyn Expected) -> Self {
         let found = describe_found(&found);
         let allowed = allowed.to_string();
-        let error = Self::found(&found, describe_expected(&allowed));
+        let error = Self::unexpected_value(&found, describe_expected(&allowed));
         if allowed == SERDE_ARRAY { Self { kind: ErrorKind::NotAnArray { found }, ..error } } else { error }
     }
 
@@ -207,7 +207,7 @@ impl de::Error for Error {
     }
 
     fn invalid_length(length: usize, allowed: &dyn Expected) -> Self {
-        Self::found(format_args!("{length} items"), allowed)
+        Self::unexpected_value(format_args!("{length} items"), allowed)
     }
 
     fn unknown_variant(variant: &str, allowed: &'static [&'static str]) -> Self {
@@ -232,7 +232,7 @@ impl de::Error for Error {
 pub fn with_schema_hints(mut error: Error, valid_values: Option<&str>, proper_place: Option<&str>) -> Error {
     error.message = match (&error.kind, valid_values, proper_place) {
         (ErrorKind::MissingField, Some(allowed), _) => format!("{}, allowed: {allowed}", error.message),
-        (ErrorKind::NotAnArray { found }, Some(allowed), _) => Error::found(found, allowed).message,
+        (ErrorKind::NotAnArray { found }, Some(allowed), _) => Error::unexpected_value(found, allowed).message,
         // The field is misplaced: it resembles no field here, and the schema has it only elsewhere.
         (ErrorKind::UnknownField { suggestion: None, allowed: fields }, None, Some(proper_place)) => {
             format!("unknown field here, it belongs {proper_place}; allowed: {}", field_list(fields))

@@ -30,7 +30,7 @@ pub fn text<'de, D: Deserializer<'de>, T>(
 }
 
 fn invalid_value<E: serde::de::Error>(found: &Value, allowed: impl Display) -> E {
-    E::custom(Error::found(described(found), allowed).message)
+    E::custom(Error::unexpected_value(described(found), allowed).message)
 }
 
 /// Reads a `T` from a preset's name, such as `"naive-retry"`, or from an object, which is read as an `F` first.

@@ -8,18 +8,18 @@ use super::path;
 
 /// The order within one value and everything in it.
 #[derive(Clone, Debug)]
-pub(super) enum Order {
+pub(super) enum FieldOrder {
     /// No order was recorded, because the value is a scalar or its text is not available. Any fields stay sorted.
     Unrecorded,
     /// An object's field names as written, each with the order within its value.
-    Fields(Vec<(String, Order)>),
+    Fields(Vec<(String, FieldOrder)>),
     /// The order within each item of an array.
-    Items(Vec<Order>),
+    Items(Vec<FieldOrder>),
 }
 
-impl Order {
+impl FieldOrder {
     /// The order within the value at `path`, such as `b[0]`.
-    pub(super) fn at(&self, path: &str) -> &Self {
+    pub(super) fn at_path(&self, path: &str) -> &Self {
         if path.is_empty() {
             return self;
         }
@@ -27,11 +27,11 @@ impl Order {
             Self::Unrecorded => None,
             Self::Fields(fields) => fields.iter().find_map(|(name, field)| {
                 let inner_path = path::strip_field(path, name)?;
-                Some(field.at(inner_path))
+                Some(field.at_path(inner_path))
             }),
             Self::Items(items) => items.iter().enumerate().find_map(|(index, item)| {
                 let inner_path = path::strip_index(path, index)?;
-                Some(item.at(inner_path))
+                Some(item.at_path(inner_path))
             }),
         };
         inner.unwrap_or(&Self::Unrecorded)

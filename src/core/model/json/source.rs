@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 
 use super::document::{DEPTH_MAX, WHOLE_MAX};
 use super::error::Error;
-use super::order::Order;
+use super::order::FieldOrder;
 use super::path;
 use super::syntax::line_and_column;
 
@@ -20,7 +20,7 @@ const RESERVED: &str = "$serde_json::private::";
 
 /// The source text. Raw values are slices of it, so their addresses give their positions.
 #[derive(Clone, Copy)]
-pub(super) struct Source<'a> {
+pub(super) struct SourceText<'a> {
     pub(super) text: &'a str,
 }
 
@@ -31,9 +31,9 @@ pub(super) enum FieldPart {
     Value,
 }
 
-impl<'a> Source<'a> {
+impl<'a> SourceText<'a> {
     /// Returns the document's value, and the order in which the text lists its fields.
-    pub(super) fn parse_root(self, root: &'a RawValue) -> Result<(Value, Order), Error> {
+    pub(super) fn parse_root(self, root: &'a RawValue) -> Result<(Value, FieldOrder), Error> {
         self.parse_value(root, 0)
     }
 
@@ -44,12 +44,12 @@ impl<'a> Source<'a> {
 
     /// Gives an error the position of `raw`, unless it has a more exact one.
     fn locate(self, error: Error, raw: &RawValue) -> Error {
-        error.or_position(|| line_and_column(self.text, self.offset(raw)))
+        error.with_position_if_missing(|| line_and_column(self.text, self.offset(raw)))
     }
 
     /// `depth` is the number of arrays and objects around `raw`.
-    fn parse_value(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
-        let scalar = |value| (value, Order::Unrecorded);
+    fn parse_value(self, raw: &'a RawValue, depth: usize) -> Result<(Value, FieldOrder), Error> {
+        let scalar = |value| (value, FieldOrder::Unrecorded);
         let written = raw.get();
         let parsed = match written.as_bytes()[0] {
             b'{' | b'[' if depth == DEPTH_MAX => {
@@ -64,20 +64,23 @@ impl<'a> Source<'a> {
         parsed.map_err(|error| self.locate(error, raw))
     }
 
-    fn parse_array(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
-        let item = |(index, raw)| self.parse_value(raw, depth).map_err(|error| error.under(&format!("[{index}]")));
+    fn parse_array(self, raw: &'a RawValue, depth: usize) -> Result<(Value, FieldOrder), Error> {
+        let item = |(index, raw)| {
+            self.parse_value(raw, depth).map_err(|error| error.prefixed_with_path(&format!("[{index}]")))
+        };
         let (values, orders) = raw_items(raw).into_iter().enumerate().map(item).collect::<Result<_, _>>()?;
-        Ok((Value::Array(values), Order::Items(orders)))
+        Ok((Value::Array(values), FieldOrder::Items(orders)))
     }
 
-    fn parse_object(self, raw: &'a RawValue, depth: usize) -> Result<(Value, Order), Error> {
+    fn parse_object(self, raw: &'a RawValue, depth: usize) -> Result<(Value, FieldOrder), Error> {
         let mut map = Map::new();
         let mut fields = Vec::new();
         for (raw_name, raw_value) in raw_fields(raw) {
             let name = parse_string(raw_name).map_err(|error| self.locate(error, raw_name))?;
-            let (value, order) = self.parse_value(raw_value, depth).map_err(|error| error.under_field(&name))?;
+            let (value, order) =
+                self.parse_value(raw_value, depth).map_err(|error| error.prefixed_with_field(&name))?;
 
-            let error_in_name = |problem: &str| self.locate(Error::new(problem).under_field(&name), raw_name);
+            let error_in_name = |problem: &str| self.locate(Error::new(problem).prefixed_with_field(&name), raw_name);
             if map.contains_key(&name) {
                 return Err(error_in_name("duplicate field, allowed: each field once"));
             }
@@ -88,7 +91,7 @@ impl<'a> Source<'a> {
             fields.push((name.clone(), order));
             map.insert(name, value);
         }
-        Ok((Value::Object(map), Order::Fields(fields)))
+        Ok((Value::Object(map), FieldOrder::Fields(fields)))
     }
 
     /// The byte offset of the value at `path` or of its name. For a missing value, the offset of its parent.
@@ -138,12 +141,12 @@ pub(super) fn raw_fields(raw: &RawValue) -> Vec<(&RawValue, &RawValue)> {
 
 fn parse_string(raw: &RawValue) -> Result<String, Error> {
     serde_json::from_str(raw.get())
-        .map_err(|_| Error::found("half of a surrogate pair in a \\u escape", "whole characters"))
+        .map_err(|_| Error::unexpected_value("half of a surrogate pair in a \\u escape", "whole characters"))
 }
 
 /// Rejects integers such as 2^53 + 1. Canonical JSON would round it to 2^53, giving different arguments the same key.
 fn parse_number(written: &str) -> Result<Value, Error> {
-    let refused = |allowed: &str| Err(Error::found(crate::model::text::fit(written, 60, "…"), allowed));
+    let refused = |allowed: &str| Err(Error::unexpected_value(crate::model::text::fit(written, 60, "…"), allowed));
     let Ok(double) = serde_json::from_str::<f64>(written) else {
         return refused("a number up to 1.7976931348623157e308");
     };

@@ -17,7 +17,8 @@ const HINTS: [(&str, &str); 6] = [
 pub fn utf8(bytes: Vec<u8>) -> Result<String, Error> {
     String::from_utf8(bytes).map_err(|error| {
         let valid = String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]);
-        Error::found("invalid UTF-8", "text in UTF-8").or_position(|| line_and_column(&valid, valid.len()))
+        Error::unexpected_value("invalid UTF-8", "text in UTF-8")
+            .with_position_if_missing(|| line_and_column(&valid, valid.len()))
     })
 }
 
@@ -63,5 +64,5 @@ pub(super) fn explain(text: &str, error: &serde_json::Error) -> Error {
     } else {
         format!("invalid JSON: {serde_message}")
     };
-    Error::new(message).or_position(|| line_and_column(text, offset))
+    Error::new(message).with_position_if_missing(|| line_and_column(text, offset))
 }

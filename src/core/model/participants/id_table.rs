@@ -21,7 +21,7 @@ pub(in crate::model) struct IdTable<'a> {
 }
 
 impl<'a> IdTable<'a> {
-    pub(in crate::model) fn of(scenario: &'a Scenario) -> Self {
+    pub(in crate::model) fn from_scenario(scenario: &'a Scenario) -> Self {
         let mut table = Self { tasks: Vec::new(), args: Vec::new(), agents: Vec::new() };
         for (task, strategy, starts_at) in scenario.all_agent_settings().take(Scenario::AGENTS_MAX) {
             // Agents with the same operation ID share a `TaskId`.

@@ -6,7 +6,7 @@
 use super::attempt_args::AttemptArgs;
 use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{KeySource, Parts};
+use crate::model::spec::{KeySource, SpecParts};
 use crate::model::strategy::Crash;
 use crate::model::task::Args;
 use crate::model::{Scenario, SimDuration, Time};
@@ -25,19 +25,19 @@ pub(crate) struct RunRules<'a> {
     /// Every response is lost.
     pub(crate) loses_responses: bool,
     /// The first request that takes effect gets HTTP 500.
-    pub(crate) fails_first_effect: bool,
+    pub(crate) errors_after_first_effect: bool,
     /// Every request gets HTTP 402, and nothing takes effect.
     pub(crate) rejects_requests: bool,
     /// Under the circumstance `turn-repeats`, the first agent finishes its operation and then runs it again. The second
     /// *turn* starts no earlier than this time.
     pub(crate) turn_repeats_at: Option<Time>,
     /// How long after a report of unknown a person looks in the ledger. `None` if no person takes part.
-    pub(crate) person_waits: Option<SimDuration>,
+    pub(crate) person_wait_time: Option<SimDuration>,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgentRules<'a> {
-    pub(crate) key: &'a KeySource,
+    pub(crate) key_source: &'a KeySource,
     /// A strategy has room for only one crash. If the circumstance `agent-restarts` adds a second, it is stored here.
     pub(crate) additional_restart: Option<&'a Crash>,
     args: AttemptArgs,
@@ -46,7 +46,7 @@ pub(crate) struct AgentRules<'a> {
 impl<'a> RunRules<'a> {
     /// `parts` has the user's keys and circumstances, and `settings` is the scenario with the circumstances applied.
     /// `table` numbers the run's tasks and arguments, and gains the reworded arguments.
-    pub(super) fn new(parts: &'a Parts, settings: &Scenario, table: &mut IdTable<'_>) -> Self {
+    pub(super) fn new(parts: &'a SpecParts, settings: &Scenario, table: &mut IdTable<'_>) -> Self {
         let agent_specs = table.agents.clone();
         let agents: Vec<AgentRules<'a>> = agent_specs
             .iter()
@@ -55,14 +55,14 @@ impl<'a> RunRules<'a> {
             .collect();
 
         let mut rules = Self {
-            has_unpinned_intent_key: agents.iter().any(|agent| agent.key.is_unpinned_intent_key()),
+            has_unpinned_intent_key: agents.iter().any(|agent| agent.key_source.is_unpinned_intent_key()),
             agents,
             args: table.args.clone(),
             loses_responses: false,
-            fails_first_effect: false,
+            errors_after_first_effect: false,
             rejects_requests: false,
             turn_repeats_at: None,
-            person_waits: None,
+            person_wait_time: None,
         };
         for circumstance in &parts.circumstances {
             rules.add(circumstance);
@@ -73,10 +73,10 @@ impl<'a> RunRules<'a> {
     fn add(&mut self, circumstance: &Circumstance) {
         match circumstance {
             Circumstance::NoResponses => self.loses_responses = true,
-            Circumstance::ErrorAfterEffect => self.fails_first_effect = true,
+            Circumstance::ErrorAfterEffect => self.errors_after_first_effect = true,
             Circumstance::Rejected => self.rejects_requests = true,
             Circumstance::TurnRepeats(since_start) => self.turn_repeats_at = Some(Time::ZERO + *since_start),
-            Circumstance::PersonDecides(wait) => self.person_waits = Some(*wait),
+            Circumstance::PersonDecides(wait) => self.person_wait_time = Some(*wait),
             // These need no rule for the whole run. They change fields of the scenario, or `AgentRules::new` handles
             // them for each agent.
             Circumstance::LongerTimeout(_)
@@ -94,7 +94,7 @@ impl<'a> RunRules<'a> {
     /// Whether a person can settle a report of unknown. The decision is saved in the operation's record, and only an
     /// agent with a pinned key keeps a record.
     pub(super) fn can_person_decide(&self) -> bool {
-        self.person_waits.is_some() && self.agents.iter().any(|agent| agent.key.pin().is_some())
+        self.person_wait_time.is_some() && self.agents.iter().any(|agent| agent.key_source.pin_options().is_some())
     }
 
     pub(crate) fn for_agent(&self, agent: AgentId) -> AgentRules<'a> {
@@ -109,26 +109,26 @@ impl<'a> RunRules<'a> {
 
 impl<'a> AgentRules<'a> {
     fn new(
-        parts: &'a Parts,
+        parts: &'a SpecParts,
         settings: &Scenario,
         index: usize,
         agent: &AgentSpec<'_>,
         table: &mut IdTable<'_>,
     ) -> Self {
-        let key = parts.key_of(index);
+        let key_source = parts.key_source_of(index);
         let additional_restart =
             parts.circumstances.iter().find_map(|circumstance| circumstance.additional_restart_of(index, settings));
 
         // To simulate a reworded retry, we must know which key it carries. A pinned key stays, and a hashed key
         // changes. A custom strategy that says only `"key": "per-intent"` could mean either, so it is never reworded.
-        let is_key_known_after_rewording = key.defines_reworded_retry(agent.strategy);
+        let is_key_known_after_rewording = key_source.is_known_after_rewording(agent.strategy);
         let rewording = if is_key_known_after_rewording { parts.rewording() } else { None };
-        Self { key, additional_restart, args: AttemptArgs::new(agent, rewording, table) }
+        Self { key_source, additional_restart, args: AttemptArgs::new(agent, rewording, table) }
     }
 
     /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent
     /// has called this operation before, because only such a repeat is reworded.
     pub(crate) fn args_for_attempt(self, nth: u32, is_repeat: bool) -> ArgsId {
-        self.args.get(nth, is_repeat)
+        self.args.for_attempt(nth, is_repeat)
     }
 }

@@ -1,10 +1,10 @@
 //! The errors and warnings of a `RunSpec`.
 //!
-//! A spec's [`Parts`] hold what the user wrote: the *base scenario*, the circumstances, and any pinned or hashed keys.
+//! A spec's [`SpecParts`] hold what the user wrote: the *base scenario*, the circumstances, and any pinned or hashed keys.
 //! If the user wrote only a scenario, `parts()` is `None`. `settings()` is the scenario with the circumstances applied.
 
 use super::file::short_strategy_json;
-use super::{KeySource, Parts, Pin, RunSpec};
+use super::{KeySource, PinOptions, RunSpec, SpecParts};
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::json::{Error, Errors, one_of, quote};
 use crate::model::scenario::agent_path;
@@ -41,10 +41,10 @@ impl RunSpec {
     pub fn warnings(&self) -> Vec<String> {
         let Some(parts) = self.parts() else { return self.settings().warnings() };
         let mut warnings = parts.scenario_without_unsent_keys().warnings();
-        let unsimulated_circumstances = self.setup().left_out;
+        let unsimulated_circumstances = self.describe_setup().left_out;
         warnings.extend(unsimulated_circumstances.iter().map(|clause| capital(clause) + "."));
 
-        let asks_for_person = self.person_waits().is_some();
+        let asks_for_person = self.person_wait_time().is_some();
         if asks_for_person && !self.participants().can_person_decide() {
             warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
         }
@@ -63,7 +63,7 @@ fn allow_unlisted_added_agents(settings: &mut Scenario, base_scenario: &Scenario
     }
 }
 
-impl Parts {
+impl SpecParts {
     /// The scenario from which to take the warnings.
     ///
     /// A harness with a pinned key can be configured to send each call only once. If the service stores no keys, such
@@ -73,7 +73,7 @@ impl Parts {
         let mut parts = self.clone();
         if !parts.base_scenario.contract.stores_keys() {
             parts.change_policies(|strategy, key| {
-                if key.pin().is_some_and(Pin::sends_once) {
+                if key.pin_options().is_some_and(PinOptions::sends_once) {
                     *key = KeySource::None;
                     // A strategy that is named after a preset gets a warning if it differs from that preset. Removing
                     // the key must not cause that warning, so clear the name.
@@ -116,12 +116,12 @@ impl Parts {
         // The key `per-intent` is ambiguous: the harness could resend its first key, or compute one from the new words.
         for agent in 0..=self.base_scenario.others.len() {
             let strategy = self.strategy_of(agent);
-            if !self.key_of(agent).defines_reworded_retry(strategy) {
+            if !self.key_source_of(agent).is_known_after_rewording(strategy) {
                 return Some(format!(
                     "with the key per-intent of the strategy {}, which does not say what becomes of new words; \
                      allowed: a strategy with the key \"pinned\" or \"hashed\". To pin its key, write \"strategy\": {}",
                     quote(&strategy.name),
-                    short_strategy_json(strategy, Pin::for_run(self)),
+                    short_strategy_json(strategy, PinOptions::recommended_for(self)),
                 ));
             }
         }
@@ -139,7 +139,9 @@ impl Parts {
 
         let mut errors = Vec::new();
         for agent in self.agents_with_own_policy() {
-            let Some(Pin { material: Some(material), .. }) = self.key_of(agent).pin() else { continue };
+            let Some(PinOptions { material: Some(material), .. }) = self.key_source_of(agent).pin_options() else {
+                continue;
+            };
             let Some(unknown) = material.iter().find(|name| names.binary_search(&name.as_str()).is_err()) else {
                 continue;
             };

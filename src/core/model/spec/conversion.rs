@@ -17,7 +17,7 @@
 
 use serde_json::Value;
 
-use super::{KeySource, Pin, RunSpec};
+use super::{KeySource, PinOptions, RunSpec};
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::fault::{Call, MessageDelivery};
 use crate::model::number::WholeNumber;
@@ -72,17 +72,17 @@ impl RunSpec {
     pub fn to_scenario(&self) -> Scenario {
         // The settings already include each circumstance that only sets a field, such as a restart.
         let mut scenario = Scenario::clone(self.settings());
-        imitate_hash_and_rewording(&mut scenario.strategy, self.key(), self.rewording());
-        for (agent, other) in self.agents().skip(1).zip(&mut scenario.others) {
+        imitate_hash_and_rewording(&mut scenario.strategy, self.key_source(), self.rewording());
+        for (agent, other) in self.agent_ids().skip(1).zip(&mut scenario.others) {
             // An agent without a strategy inherits the first agent's.
             if let Some(strategy) = &mut other.strategy {
-                imitate_hash_and_rewording(strategy, self.key_of(agent), self.rewording());
+                imitate_hash_and_rewording(strategy, self.key_source_of(agent), self.rewording());
             }
         }
 
         // A harness that does not trust the service to keep keys sends its call only once. After a timeout, it reports
         // unknown. This is imitated for the first agent only.
-        if self.key().pin().is_some_and(Pin::sends_once) {
+        if self.key_source().pin_options().is_some_and(PinOptions::sends_once) {
             scenario.strategy.max_attempts = Attempts::new(1);
             scenario.strategy.on_exhausted = OnExhausted::Escalate;
             // Such a harness sends no key to a service that would not store it.
@@ -111,7 +111,7 @@ fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewordin
     }
     // A bare `"key": "per-intent"` could be pinned or hashed, so the key of a reworded retry is unknown. The simulator
     // then ignores the rewording, which leaves nothing to imitate.
-    if !key.defines_reworded_retry(strategy) {
+    if !key.is_known_after_rewording(strategy) {
         return;
     }
 

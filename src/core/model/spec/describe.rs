@@ -2,14 +2,14 @@
 
 use serde::Serialize;
 
-use super::{KeySource, Pin, RunSpec};
+use super::{KeySource, PinOptions, RunSpec};
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::{KeyRecording, Keys};
 use crate::model::strategy::habit::Habit;
 use crate::model::text::truncated_name;
 use crate::model::{AgentId, Contract, Scenario, Strategy, Text};
 
-/// A run's key, service and circumstances. Every report and screen takes these words from [`RunSpec::setup`].
+/// A run's key, service and circumstances. Every report and screen takes these words from [`RunSpec::describe_setup`].
 ///
 /// It displays as one list, without `left_out`: `pinned key; the service keeps keys for 24 h; the agent restarts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -38,17 +38,17 @@ impl std::fmt::Display for Setup {
 
 impl RunSpec {
     /// The run's key, service and circumstances.
-    pub fn setup(&self) -> Setup {
+    pub fn describe_setup(&self) -> Setup {
         let settings = self.settings();
-        let agents_with_other_keys = self.agents().filter(|agent| self.key_of(*agent) != self.key());
+        let agents_with_other_keys = self.agent_ids().filter(|agent| self.key_source_of(*agent) != self.key_source());
         let other_keys: Vec<String> = agents_with_other_keys
-            .map(|agent| format!(", {agent}: {}", self.key_of(agent).phrase_with_lifetime()))
+            .map(|agent| format!(", {agent}: {}", self.key_source_of(agent).phrase_with_lifetime()))
             .collect();
 
         let left_out = self.unsimulated_circumstances();
         let simulated = self.circumstances().iter().filter(|circumstance| !left_out.contains(circumstance));
         Setup {
-            key: self.key().phrase_with_lifetime() + &other_keys.concat(),
+            key: self.key_source().phrase_with_lifetime() + &other_keys.concat(),
             service: describe_service(&settings.contract),
             circumstances: simulated.map(|circumstance| circumstance.describe_in(settings)).collect(),
             left_out: left_out.iter().copied().map(describe_left_out).collect(),
@@ -57,7 +57,7 @@ impl RunSpec {
 
     /// A clause for each circumstance that is simulated, such as "we wait 2 min".
     pub(crate) fn describe_circumstances(&self) -> Vec<String> {
-        self.setup().circumstances
+        self.describe_setup().circumstances
     }
 
     /// An agent's strategy in its circumstances, in sentences.
@@ -73,7 +73,7 @@ impl RunSpec {
     fn describe_habits(&self, agent: AgentId, habits_of: fn(&Strategy) -> Vec<Habit>) -> String {
         let (_, strategy, _) = self.settings().agent_settings(agent.index());
         let mut strategy = strategy.clone();
-        let key = self.key_of(agent);
+        let key = self.key_source_of(agent);
 
         // A strategy's `drift` changes the arguments of a retry. One sentence of the description says whether the key
         // changes too, and takes that fact from `key_follows`. Make the field agree with the agent's real key.
@@ -88,7 +88,7 @@ impl RunSpec {
         let sentence = |habit: Habit| match habit {
             // The strategy's own `key` field cannot say that the key is pinned or hashed.
             Habit::Key(_) => key.describe(),
-            _ if key.pin().is_some() => habit.sentence_with_record(),
+            _ if key.pin_options().is_some() => habit.sentence_with_record(),
             _ => habit.sentence(),
         };
         habits_of(&strategy).into_iter().map(sentence).collect::<Vec<_>>().join(" ")
@@ -128,9 +128,9 @@ impl KeySource {
     }
 
     fn phrase_with_lifetime(&self) -> String {
-        match self.pin() {
+        match self.pin_options() {
             Some(pin) if pin.sends_once() => format!("{}, sent once", self.phrase()),
-            Some(pin) if pin.key_lifetime != Pin::KEY_LIFETIME => {
+            Some(pin) if pin.key_lifetime != PinOptions::DEFAULT_KEY_LIFETIME => {
                 format!("{}, resent for up to {}", self.phrase(), pin.key_lifetime.human())
             }
             _ => self.phrase().to_owned(),
@@ -151,7 +151,7 @@ impl KeySource {
     }
 }
 
-impl Pin {
+impl PinOptions {
     fn describe(&self) -> String {
         let lifetime = if self.sends_once() {
             "The harness saves the call under its operation ID, and sends it only once.".to_owned()

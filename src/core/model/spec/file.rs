@@ -5,7 +5,7 @@
 //! { "strategy": { "key": "pinned", "material": ["amountCents"] }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
 //! ```
 //!
-//! [`SpecFile::resolve`] collects the spec's [`Parts`] in three steps:
+//! [`SpecFile::resolve`] collects the spec's [`SpecParts`] in three steps:
 //!
 //! 1. The *base scenario*, which is all that a `Scenario` can hold: here, the fault and the retry settings.
 //! 2. The circumstances in `whatIf`: here, the restart.
@@ -27,7 +27,7 @@ use policy::ParsedPolicy;
 pub(super) use policy::built_in_policy;
 pub(crate) use write::short_strategy_json;
 
-use super::{Parts, RunSpec};
+use super::{RunSpec, SpecParts};
 use crate::model::by_name::{self, present};
 use crate::model::circumstance::WhatIfEntry;
 use crate::model::json::{self, Error, Errors};
@@ -92,7 +92,7 @@ impl SpecFile {
     /// Builds the spec, with `default_task` if the file has no task. Returns it even if it is invalid, together with
     /// the result of its validation.
     pub(crate) fn resolve(&self, default_task: &Task) -> (RunSpec, Result<(), Errors>) {
-        let mut parts = Parts::of(self.base_scenario(default_task));
+        let mut parts = SpecParts::from_scenario(self.base_scenario(default_task));
 
         // A file with too many agents or entries is refused anyway, and resolving all of it could take long.
         if self.others.len() < Scenario::AGENTS_MAX {
@@ -102,10 +102,10 @@ impl SpecFile {
 
         // The keys come last, because a preset's pinned key depends on the circumstances. If `model-rewords` gives a
         // retry another `description`, that argument is left out of `material`, the arguments that must not change.
-        parts.set_key_of(0, self.strategy.key_in(&parts));
+        parts.set_key_of(0, self.strategy.key_source_in(&parts));
         for (agent, other) in (1..Scenario::AGENTS_MAX).zip(&self.others) {
             if let Some(strategy) = &other.strategy {
-                parts.set_key_of(agent, strategy.key_in(&parts));
+                parts.set_key_of(agent, strategy.key_source_in(&parts));
             }
         }
 

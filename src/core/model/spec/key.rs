@@ -14,7 +14,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Pin;
+use super::PinOptions;
 use crate::model::Strategy;
 
 /// How an agent makes its key. A file names it in its strategy, as in `"key": "per-attempt"`.
@@ -34,7 +34,7 @@ pub enum KeySource {
     /// A hash of the tool and the arguments of each call, without the operation ID.
     Hashed,
     /// A key that is saved in a record with the first arguments. Every retry resends both.
-    Pinned(#[serde(skip)] Pin),
+    Pinned(#[serde(skip)] PinOptions),
     /// The intent key, computed again from the arguments of each call.
     ///
     /// A file selects this variant with `"key": "per-intent"` and a `drift` that sets `keyFollows`. A strategy's
@@ -45,7 +45,7 @@ pub enum KeySource {
 
 impl KeySource {
     /// The options of a pinned key.
-    pub const fn pin(&self) -> Option<&Pin> {
+    pub const fn pin_options(&self) -> Option<&PinOptions> {
         if let Self::Pinned(pin) = self { Some(pin) } else { None }
     }
 
@@ -61,7 +61,7 @@ impl KeySource {
 
     /// Whether it is known which key the harness sends after the model rewords its call. If not, a rewording cannot be
     /// simulated.
-    pub fn defines_reworded_retry(&self, strategy: &Strategy) -> bool {
+    pub fn is_known_after_rewording(&self, strategy: &Strategy) -> bool {
         match self {
             // A harness can repeat its key by remembering it, or by hashing the same arguments again. `per-intent`
             // alone does not say which. A `drift` without `keyFollows` says that the harness remembers the key.

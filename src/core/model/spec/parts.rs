@@ -1,7 +1,7 @@
 //! The editable form of a run's input: a scenario, its circumstances, and its pinned or hashed keys.
 //!
 //! A *policy* is a [`Strategy`] with a [`KeySource`]. The strategy's own `key` field cannot express a pinned or a
-//! hashed key, and says `per-intent` for both. [`Parts`] therefore stores those two sources beside the scenario.
+//! hashed key, and says `per-intent` for both. [`SpecParts`] therefore stores those two sources beside the scenario.
 //!
 //! An agent *owns* its policy if it is the first, or has a strategy of its own. Every other agent shares the first
 //! one's strategy and key. With `"others": [{}, {"strategy": "naive-retry"}]`, agents 0 and 2 own their policies, and
@@ -15,9 +15,9 @@ use crate::model::{Scenario, Strategy};
 
 /// The user's choices for a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Parts {
-    /// The scenario without the circumstances. To replace a pinned or hashed key, call [`Parts::set_key`] or
-    /// [`Parts::set_policy`]. Editing `strategy.key` here is not enough.
+pub struct SpecParts {
+    /// The scenario without the circumstances. To replace a pinned or hashed key, call [`SpecParts::set_key_source`] or
+    /// [`SpecParts::set_policy`]. Editing `strategy.key` here is not enough.
     pub base_scenario: Scenario,
     /// In the order in which they were added, which does not affect the run.
     pub circumstances: Vec<Circumstance>,
@@ -25,50 +25,50 @@ pub struct Parts {
     hashed_or_pinned_keys: BTreeMap<usize, KeySource>,
 }
 
-/// The result of [`Parts::apply_circumstances`].
+/// The result of [`SpecParts::apply_circumstances`].
 pub(super) struct AppliedCircumstances<'a> {
     pub(super) scenario: Scenario,
     /// The circumstances that would have added an agent beyond [`Scenario::AGENTS_MAX`].
-    pub(super) left_out: Vec<&'a Circumstance>,
+    pub(super) unsimulated: Vec<&'a Circumstance>,
 }
 
-impl Parts {
-    pub(super) const fn of(base_scenario: Scenario) -> Self {
+impl SpecParts {
+    pub(super) const fn from_scenario(base_scenario: Scenario) -> Self {
         Self { base_scenario, circumstances: Vec::new(), hashed_or_pinned_keys: BTreeMap::new() }
     }
 
     /// Where the first agent gets its key.
-    pub fn key(&self) -> &KeySource {
-        self.key_of(0)
+    pub fn key_source(&self) -> &KeySource {
+        self.key_source_of(0)
     }
 
     /// Replaces the first agent's key.
-    pub fn set_key(&mut self, key: KeySource) {
+    pub fn set_key_source(&mut self, key: KeySource) {
         self.set_key_of(0, key);
     }
 
     /// Replaces the first agent's strategy and its key.
     pub fn set_policy(&mut self, policy: Policy) {
         self.base_scenario.strategy = policy.strategy;
-        self.set_key(policy.key);
+        self.set_key_source(policy.key);
     }
 
     /// Adds a circumstance, which replaces an earlier one of its kind.
-    pub fn add(&mut self, added: Circumstance) {
+    pub fn add_circumstance(&mut self, added: Circumstance) {
         self.circumstances.retain(|other| other.kind() != added.kind());
         self.circumstances.push(added);
     }
 
     /// The strategy and the key of each agent that owns a policy.
     pub(crate) fn policies(&self) -> impl Iterator<Item = (&Strategy, &KeySource)> {
-        self.agents_with_own_policy().into_iter().map(|agent| (self.strategy_of(agent), self.key_of(agent)))
+        self.agents_with_own_policy().into_iter().map(|agent| (self.strategy_of(agent), self.key_source_of(agent)))
     }
 
     /// Calls `change` on the strategy and the key source of each agent that owns a policy. If `change` edits the
     /// [`KeySource`], `strategy.key` is then updated to match.
     pub(crate) fn change_policies(&mut self, mut change: impl FnMut(&mut Strategy, &mut KeySource)) {
         for agent in self.agents_with_own_policy() {
-            let before = self.key_of(agent).clone();
+            let before = self.key_source_of(agent).clone();
             let mut key = before.clone();
             change(self.ensure_own_strategy(agent), &mut key);
             // `set_key_of` overwrites `strategy.key`. Call it only for a new key source, so that `change` can also edit
@@ -85,7 +85,7 @@ impl Parts {
     /// not affect the first agent.
     pub(crate) fn ensure_own_strategy(&mut self, agent: usize) -> &mut Strategy {
         if !self.owns_policy(agent) {
-            self.store_key_if_hashed_or_pinned(agent, self.key().clone());
+            self.store_key_if_hashed_or_pinned(agent, self.key_source().clone());
         }
         let Scenario { strategy: first, others, .. } = &mut self.base_scenario;
         if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }
@@ -105,7 +105,7 @@ impl Parts {
         if self.owns_policy(agent) { agent } else { 0 }
     }
 
-    pub(crate) fn key_of(&self, agent: usize) -> &KeySource {
+    pub(crate) fn key_source_of(&self, agent: usize) -> &KeySource {
         self.hashed_or_pinned_keys
             .get(&self.policy_owner_of(agent))
             .unwrap_or_else(|| KeySource::of_strategy(self.strategy_of(agent)))
@@ -119,7 +119,7 @@ impl Parts {
     }
 
     fn store_key_if_hashed_or_pinned(&mut self, agent: usize, key: KeySource) {
-        if key.fits_in_strategy() {
+        if key.is_expressible_in_strategy() {
             self.hashed_or_pinned_keys.remove(&agent);
         } else {
             self.hashed_or_pinned_keys.insert(agent, key);
@@ -161,12 +161,12 @@ impl Parts {
         in_order.sort_by_key(|circumstance| circumstance.kind());
 
         let mut scenario = self.base_scenario.clone();
-        let mut left_out = Vec::new();
+        let mut unsimulated = Vec::new();
         for circumstance in in_order {
             if circumstance.apply_settings(&mut scenario, &self.base_scenario).is_err() {
-                left_out.push(circumstance);
+                unsimulated.push(circumstance);
             }
         }
-        AppliedCircumstances { scenario, left_out }
+        AppliedCircumstances { scenario, unsimulated }
     }
 }

@@ -1,13 +1,13 @@
 //! The options of a pinned key: how long the harness may resend it, and which arguments are material.
 //!
-//! `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
+//! `SpecParts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 //!
 //! A run can have several agents. The scenario's `task` and `strategy` belong to the first agent, and `others` lists
 //! the remaining agents.
 
 use std::collections::BTreeSet;
 
-use super::{KeySource, Parts, RunSpec};
+use super::{KeySource, RunSpec, SpecParts};
 use crate::model::SimDuration;
 use crate::model::strategy::KeyPolicy;
 use crate::model::task::Args;
@@ -15,28 +15,28 @@ use crate::model::wording::{self, Wordings};
 
 /// The options of a pinned key. The library `once` has the same options and defaults.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pin {
+pub struct PinOptions {
     /// How long the harness assumes that the service keeps a key. Zero means that the service takes no keys.
     pub key_lifetime: SimDuration,
     /// The names of the arguments that must not change. `None` means all of them.
     pub material: Option<BTreeSet<String>>,
 }
 
-impl Default for Pin {
+impl Default for PinOptions {
     fn default() -> Self {
-        Self { key_lifetime: Self::KEY_LIFETIME, material: None }
+        Self { key_lifetime: Self::DEFAULT_KEY_LIFETIME, material: None }
     }
 }
 
-impl Pin {
-    /// The default [`Pin::key_lifetime`]. If a service keeps keys for 24 h, the last resend has an hour to arrive.
-    pub const KEY_LIFETIME: SimDuration = SimDuration::hours(23);
+impl PinOptions {
+    /// The default [`PinOptions::key_lifetime`]. If a service keeps keys for 24 h, the last resend has an hour to arrive.
+    pub const DEFAULT_KEY_LIFETIME: SimDuration = SimDuration::hours(23);
 
     /// The options that the recipe gives this run. Every argument is material, except for the task's free text and any
     /// other text that a retry only rewords.
     ///
     /// For example, of `customer`, `amountCents` and `description: "March invoice"`, the first two are material.
-    pub fn for_run(parts: &Parts) -> Self {
+    pub fn recommended_for(parts: &SpecParts) -> Self {
         let task = &parts.base_scenario.task;
         let free_text_name = Wordings::free_text_argument(task);
         let names = task.args.map().keys().filter(|name| *name != free_text_name && !parts.is_reworded_on_retry(name));
@@ -62,7 +62,7 @@ impl Pin {
     }
 
     /// The first material argument in which two calls differ.
-    pub fn changed_argument<'a>(&self, saved: &'a Args, called: &'a Args) -> Option<&'a str> {
+    pub fn changed_material_argument<'a>(&self, saved: &'a Args, called: &'a Args) -> Option<&'a str> {
         let mut names = saved.map().keys().chain(called.map().keys()).map(String::as_str);
         names.find(|name| self.is_material(name) && saved.map().get(*name) != called.map().get(*name))
     }
@@ -72,17 +72,17 @@ impl RunSpec {
     /// A copy in which the first agent pins its key as the recipe says, if that key is `per-intent`, hashed or already
     /// pinned. With any other key, such as `per-attempt`, the copy is unchanged.
     pub fn with_pinned_key(&self) -> Self {
-        if self.key().to_key_policy() != KeyPolicy::PerIntent {
+        if self.key_source().to_key_policy() != KeyPolicy::PerIntent {
             return self.clone();
         }
-        self.with(Parts::pin_key)
+        self.edited(SpecParts::pin_key)
     }
 }
 
-impl Parts {
+impl SpecParts {
     /// Makes the first agent pin its key as the recipe says.
     pub fn pin_key(&mut self) {
-        self.set_key(KeySource::Pinned(Pin::for_run(self)));
+        self.set_key_source(KeySource::Pinned(PinOptions::recommended_for(self)));
     }
 
     /// Whether a retry gives this argument of the first agent's task other words with the same meaning.

@@ -26,7 +26,7 @@ pub struct Policy {
 
 impl Policy {
     /// The policy whose key is given by the strategy's own fields.
-    pub fn of(strategy: Strategy) -> Self {
+    pub fn from_strategy(strategy: Strategy) -> Self {
         Self { key: KeySource::of_strategy(&strategy).clone(), strategy }
     }
 }
@@ -70,7 +70,7 @@ impl KeySource {
     }
 
     /// Whether the fields of a [`Strategy`] can describe this source exactly.
-    pub(super) const fn fits_in_strategy(&self) -> bool {
+    pub(super) const fn is_expressible_in_strategy(&self) -> bool {
         !matches!(self, Self::Hashed | Self::Pinned(_))
     }
 

@@ -9,13 +9,13 @@
 //! 2. The command line keeps only the strategy of that policy, whose `key` field says `PerIntent`.
 //! 3. When the run is built, the strategy is found among the presets again, and gets `Hashed` back.
 //!
-//! `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
+//! `SpecParts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 
 mod pinned_intent_key;
 
 use std::sync::LazyLock;
 
-use super::{KeySource, Parts, Pin, Policy, RunSpec, file};
+use super::{KeySource, PinOptions, Policy, RunSpec, SpecParts, file};
 use crate::model::by_name::Preset;
 use crate::model::{Scenario, Strategy};
 
@@ -31,7 +31,7 @@ const PINNED_INTENT_KEY_INDEX: usize = 3;
 /// Every preset, in display order. `Strategy::all()` lists only those of `strategies.json`, whose keys a `Strategy` can
 /// describe. The two policies above are inserted into that list, before `pinned-intent-key`.
 static PRESETS: LazyLock<Vec<Policy>> = LazyLock::new(|| {
-    let mut all: Vec<Policy> = Strategy::all().into_iter().map(Policy::of).collect();
+    let mut all: Vec<Policy> = Strategy::all().into_iter().map(Policy::from_strategy).collect();
     let insert_at = PINNED_INTENT_KEY_INDEX;
     all.insert(insert_at, PINNED_KEY.clone());
     all.insert(insert_at + 1, HASHED_KEY.clone());
@@ -56,13 +56,13 @@ impl Preset for Policy {
 }
 
 impl Policy {
-    /// The preset `pinned-key`. Its material arguments depend on the run: see [`Pin::for_run`].
-    pub fn recipe() -> &'static Self {
+    /// The preset `pinned-key`. Its material arguments depend on the run: see [`PinOptions::recommended_for`].
+    pub fn pinned_key_preset() -> &'static Self {
         &PINNED_KEY
     }
 
     /// The preset `hashed-key`. It retries like `pinned-key`, but hashes the arguments of each call and saves nothing.
-    pub fn hashed() -> Self {
+    pub fn hashed_key_preset() -> Self {
         HASHED_KEY.clone()
     }
 
@@ -71,7 +71,7 @@ impl Policy {
         match find_preset(strategy) {
             Some(preset) => preset.clone(),
             // The user wrote or edited this strategy, so its own fields give its key.
-            None => Self::of(strategy.clone()),
+            None => Self::from_strategy(strategy.clone()),
         }
     }
 }
@@ -80,25 +80,25 @@ impl RunSpec {
     /// The run of a scenario that was put together from the command line.
     pub fn from_command_line(scenario: Scenario) -> Self {
         let policy = Policy::restored_from(&scenario.strategy);
-        Self::from_scenario(scenario).with(|parts| parts.set_key(parts.key_for_this_run(&policy)))
+        Self::from_scenario(scenario).edited(|parts| parts.set_key_source(parts.key_for_this_run(&policy)))
     }
 
     /// The same run with another strategy, and with the restored key of that strategy.
     pub fn with_strategy_and_its_key(&self, strategy: &Strategy) -> Self {
         let policy = Policy::restored_from(strategy);
-        self.with(|parts| {
+        self.edited(|parts| {
             parts.base_scenario.strategy = strategy.clone();
-            parts.set_key(parts.key_for_this_run(&policy));
+            parts.set_key_source(parts.key_for_this_run(&policy));
         })
     }
 }
 
-impl Parts {
+impl SpecParts {
     /// A preset's key, ready for use. A pinned key lists its material arguments, such as `amountCents`. A preset cannot
     /// know their names, so they are taken from this run's tasks.
     pub(super) fn key_for_this_run(&self, preset: &Policy) -> KeySource {
         match &preset.key {
-            KeySource::Pinned(_) => KeySource::Pinned(Pin::for_run(self)),
+            KeySource::Pinned(_) => KeySource::Pinned(PinOptions::recommended_for(self)),
             key => key.clone(),
         }
     }
@@ -106,7 +106,7 @@ impl Parts {
     /// The name that a saved file can use for an agent's strategy and key, if both are exactly those of a preset.
     pub(super) fn preset_name_of(&self, agent: usize) -> Option<&'static str> {
         let preset = find_preset(self.strategy_of(agent))?;
-        let has_same_key = self.key_for_this_run(preset) == *self.key_of(agent);
+        let has_same_key = self.key_for_this_run(preset) == *self.key_source_of(agent);
         if has_same_key { Some(preset.name()) } else { None }
     }
 }

@@ -7,7 +7,7 @@
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};
 
-use super::{Pin, Policy};
+use super::{PinOptions, Policy};
 use crate::model::by_name::Preset as _;
 use crate::model::circumstance::WhatIfEntry;
 use crate::model::{Scenario, SimDuration};
@@ -40,7 +40,7 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
     let strategy = &mut root["$defs"]["Strategy"]["properties"];
     strategy["keyLifetime"] = json!({
         "$ref": duration.get("$ref"),
-        "default": Pin::KEY_LIFETIME,
+        "default": PinOptions::DEFAULT_KEY_LIFETIME,
         "description": "For a pinned key: how long the harness assumes that the service keeps it. After that, it \
             reports unknown instead of resending. `0s` means that the service takes no keys, so it sends once.",
     });

@@ -26,7 +26,7 @@ pub(crate) enum Habit {
     CachesByTask,
     CachesByArguments,
     /// An SDK or HTTP client below the agent resends requests by itself.
-    Transport {
+    TransportResends {
         retries: u32,
         timeout: SimDuration,
         backoff: Backoff,
@@ -36,7 +36,7 @@ pub(crate) enum Habit {
     /// The key is hashed from the arguments, but no retry changes them.
     KeyWouldFollowArguments,
     /// A retry has other arguments. With `key_follows`, it also has another key.
-    Drifts {
+    ChangesArguments {
         from_attempt: u32,
         key_follows: bool,
     },
@@ -121,7 +121,7 @@ impl Strategy {
         }
 
         if let Some(transport) = &self.transport {
-            habits.push(Habit::Transport {
+            habits.push(Habit::TransportResends {
                 retries: transport.retries.get(),
                 timeout: transport.timeout,
                 backoff: transport.backoff,
@@ -135,7 +135,7 @@ impl Strategy {
             habits.push(if drift.args.is_empty() && drift.key_follows {
                 Habit::KeyWouldFollowArguments
             } else {
-                Habit::Drifts { from_attempt: drift.from_attempt.get(), key_follows: drift.key_follows }
+                Habit::ChangesArguments { from_attempt: drift.from_attempt.get(), key_follows: drift.key_follows }
             });
         }
         if let Some(crash) = &self.crash {
@@ -195,7 +195,7 @@ impl Habit {
             Self::WaitsOutReadLag => "It waits for the read lag to pass before it verifies.".to_owned(),
             Self::CachesByTask => "The client caches successes by task.".to_owned(),
             Self::CachesByArguments => "The client caches successes by arguments.".to_owned(),
-            Self::Transport { retries, timeout, backoff, repeats_key } => {
+            Self::TransportResends { retries, timeout, backoff, repeats_key } => {
                 let key = if repeats_key { "the same key" } else { "no key" };
                 let times = if retries == 1 { "once".to_owned() } else { format!("up to {retries} times") };
                 let timeout = timeout.human();
@@ -208,7 +208,7 @@ impl Habit {
                 format!("It only retries on: {triggers}.")
             }
             Self::KeyWouldFollowArguments => "The key would change if the arguments did.".to_owned(),
-            Self::Drifts { from_attempt, key_follows } => {
+            Self::ChangesArguments { from_attempt, key_follows } => {
                 let key = if key_follows { "the key changes with them" } else { "the key stays the same" };
                 format!("The arguments change from attempt {from_attempt} on; {key}.")
             }

@@ -26,7 +26,8 @@ impl Task {
     /// The operation after this one. It has the next ID, also in each argument that is the ID or its tail.
     pub(crate) fn next_operation(&self) -> Self {
         // The successor may be too long for a name.
-        let id = Name::new(&successor(&self.id)).or_else(|_| Name::new("next-operation")).expect("a short name");
+        let id =
+            Name::new(&next_numbered_name(&self.id)).or_else(|_| Name::new("next-operation")).expect("a short name");
         Self { id, args: with_each_value(&self.args, |value| self.advance_if_id(value)), ..self.clone() }
     }
 
@@ -52,7 +53,7 @@ impl Task {
         if let Value::String(text) = value
             && self.is_id_or_tail(text)
         {
-            *text = successor(text);
+            *text = next_numbered_name(text);
         } else if let Some(number) = value.as_u64()
             && self.is_id_or_tail(&number.to_string())
         {
@@ -65,7 +66,7 @@ impl Task {
         if let Value::String(text) = value
             && let Some(mention) = self.mention_in(text)
         {
-            let next = successor(&text[mention.clone()]);
+            let next = next_numbered_name(&text[mention.clone()]);
             text.replace_range(mention, &next);
         }
     }
@@ -84,7 +85,7 @@ impl Task {
                     text[..start].ends_with(char::is_alphanumeric) || text[end..].starts_with(char::is_alphanumeric);
                 // If the whole text was the ID `q3-report`, `next_operation` has already changed it to `q3-report-2`.
                 // The new text still contains the old ID, but must not advance a second time.
-                if !is_inside_word && text != successor(part) {
+                if !is_inside_word && text != next_numbered_name(part) {
                     return Some(start..end);
                 }
             }
@@ -120,7 +121,7 @@ fn with_each_value(args: &Args, change: impl Fn(&mut Value)) -> Args {
 }
 
 /// The name after this one: `invoice-008` after `invoice-007`, and `renewal-2` after `renewal`.
-pub(crate) fn successor(name: &str) -> String {
+pub(crate) fn next_numbered_name(name: &str) -> String {
     let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
     let digits = &name[stem.len()..];
     match digits.parse::<u64>() {

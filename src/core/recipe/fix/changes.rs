@@ -17,7 +17,7 @@ use super::service::{self, ServiceChange};
 use super::trial::{FixChange, is_corrected_by, with_fix, without};
 use crate::model::number::counted;
 use crate::model::spec::file::short_strategy_json;
-use crate::model::spec::{Pin, RunSpec};
+use crate::model::spec::{PinOptions, RunSpec};
 use crate::model::text::truncated_name;
 use crate::model::{SimDuration, Text};
 use crate::recipe::lifetime;
@@ -93,7 +93,7 @@ impl Changes {
         names.retain(|name| before[name] != after[name]);
 
         // The user pastes this strategy, so leave out its name and the fields that have their default.
-        if let Some(pin) = fixed.key().pin() {
+        if let Some(pin) = fixed.key_source().pin_options() {
             after["strategy"] = short_strategy_json(&fixed.base_scenario().strategy, pin.clone());
         }
         names.into_iter().map(|name| (name, after[name].take())).collect()
@@ -105,7 +105,7 @@ impl Changes {
             return None;
         }
         let fixed_client = self.spec_with_client_changes();
-        let pin = fixed_client.key().pin()?;
+        let pin = fixed_client.key_source().pin_options()?;
         // A pin without a list treats every argument as material, so there is nothing to name.
         let names = Vec::from_iter(pin.material.clone()?);
         if names.is_empty() {
@@ -171,11 +171,11 @@ impl Changes {
         }
     }
 
-    pub(crate) fn client(&self) -> &[ClientChange] {
+    pub(crate) fn client_changes(&self) -> &[ClientChange] {
         &self.client
     }
 
-    pub(crate) fn service(&self) -> &[ServiceChange] {
+    pub(crate) fn service_changes(&self) -> &[ServiceChange] {
         &self.service
     }
 
@@ -200,14 +200,14 @@ impl Changes {
 
         let service = self.service.iter().copied().map(FixChange::Service);
         let changed = with_fix(&self.run, &self.immediate_changes().chain(service).collect::<Vec<_>>());
-        // Resend for as long as is safe, but at most for the default period, `KEY_LIFETIME`.
+        // Resend for as long as is safe, but at most for the default period, `DEFAULT_KEY_LIFETIME`.
         let resend_period = match lifetime::longest_safe_resend_period(&changed) {
             Some(SimDuration::ZERO) => return None,
-            Some(safe_period) => safe_period.min(Pin::KEY_LIFETIME),
+            Some(safe_period) => safe_period.min(PinOptions::DEFAULT_KEY_LIFETIME),
             // The service's keys never expire.
-            None => Pin::KEY_LIFETIME,
+            None => PinOptions::DEFAULT_KEY_LIFETIME,
         };
-        Some(FixChange::Client(ClientChange::Resend(resend_period)))
+        Some(FixChange::Client(ClientChange::AllowResendsFor(resend_period)))
     }
 
     fn all(&self) -> impl Iterator<Item = FixChange> {

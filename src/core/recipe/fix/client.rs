@@ -42,7 +42,7 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
 
     // A person who settles an "unknown" must wait for the changed client's slowest request. Otherwise the person may
     // find nothing in the ledger while that request is in flight, and have the operation run again.
-    let person_checks_ledger = spec.person_waits().is_some();
+    let person_checks_ledger = spec.person_wait_time().is_some();
     if person_checks_ledger {
         let changed_spec = with_changes(spec, &changes);
         changes.extend(person::wait_for_this_run(&changed_spec).map(ClientChange::LetPersonWait));
@@ -93,10 +93,11 @@ fn needed_timeout(spec: &RunSpec) -> Option<SimDuration> {
 /// The recipe for a service that keeps keys long enough for a resend. `lifetime` is `None` if they never expire.
 fn recipe_for_resending(spec: &RunSpec, lifetime: Option<SimDuration>) -> Vec<ClientChange> {
     use ClientChange::{
-        EscalateAtEnd, PinKey, RepeatKeyInSdk, ShortenLifetime, StopRetryingRefusal, TreatRewordingAsRetry,
+        EscalateAfterLastAttempt, PinKey, RepeatKeyInSdk, ShortenKeyLifetime, StopRetryingRefusal,
+        TreatRewordingAsRetry,
     };
     let mut candidates = vec![PinKey];
-    candidates.extend(lifetime.map(ShortenLifetime));
+    candidates.extend(lifetime.map(ShortenKeyLifetime));
     candidates.extend([TreatRewordingAsRetry, RepeatKeyInSdk]);
 
     let pinned_spec = with_changes(spec, &candidates);
@@ -107,23 +108,23 @@ fn recipe_for_resending(spec: &RunSpec, lifetime: Option<SimDuration>) -> Vec<Cl
     if !sends_stable_keys(spec) {
         candidates.push(StopRetryingRefusal);
     }
-    candidates.push(EscalateAtEnd);
+    candidates.push(EscalateAfterLastAttempt);
     without_no_ops(spec, candidates)
 }
 
 /// The recipe for a service that takes no keys, or forgets them too soon.
 pub(super) fn recipe_for_sending_once(spec: &RunSpec) -> Vec<ClientChange> {
-    use ClientChange::{DropLookupByKey, EscalateAtEnd, SendOnce, TurnOffSdkRetries};
+    use ClientChange::{DropLookupByKey, EscalateAfterLastAttempt, SendOnce, TurnOffSdkRetries};
     // `SendOnce` restrains only the harness. An SDK would still resend, and a lookup cannot rely on stored keys.
     let mut candidates = vec![SendOnce, TurnOffSdkRetries, DropLookupByKey];
     // `SendOnce` also pins the key, with a lifetime of zero.
     let pinned_spec = with_changes(spec, &[SendOnce]);
     candidates.extend(changes_for_honest_reports(&pinned_spec));
-    candidates.push(EscalateAtEnd);
+    candidates.push(EscalateAfterLastAttempt);
     without_no_ops(spec, candidates)
 }
 
-/// The changes that prevent false reports. The report after the last attempt has its own change, `EscalateAtEnd`.
+/// The changes that prevent false reports. The report after the last attempt has its own change, `EscalateAfterLastAttempt`.
 fn changes_for_honest_reports(pinned_spec: &RunSpec) -> Vec<ClientChange> {
     // A cache or a lookup that compares arguments mistakes a second, equal order for the first. The client then reports
     // "completed" for an order that never took effect.
@@ -140,7 +141,7 @@ fn changes_for_honest_reports(pinned_spec: &RunSpec) -> Vec<ClientChange> {
 fn without_no_ops(spec: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
     let mut changed_spec = spec.clone();
     changes.retain(|change| {
-        let next = changed_spec.with(|parts| change.apply(parts));
+        let next = changed_spec.edited(|parts| change.apply(parts));
         let alters_spec = next != changed_spec;
         changed_spec = next;
         alters_spec
@@ -150,7 +151,7 @@ fn without_no_ops(spec: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientC
 
 /// A copy of the spec with these changes, made in order.
 fn with_changes(spec: &RunSpec, changes: &[ClientChange]) -> RunSpec {
-    spec.with(|parts| {
+    spec.edited(|parts| {
         for change in changes {
             change.apply(parts);
         }
@@ -163,5 +164,5 @@ fn strategies(spec: &RunSpec) -> impl Iterator<Item = &Strategy> {
 
 /// Whether each agent sends the same key with every attempt, with or without a record.
 pub(crate) fn sends_stable_keys(spec: &RunSpec) -> bool {
-    spec.agents().all(|agent| matches!(spec.key_of(agent), KeySource::PerIntent | KeySource::Pinned(_)))
+    spec.agent_ids().all(|agent| matches!(spec.key_source_of(agent), KeySource::PerIntent | KeySource::Pinned(_)))
 }

@@ -58,7 +58,7 @@ impl UnclearEvent {
     /// Retry if that can succeed for every agent, and otherwise report unknown.
     fn honest_reaction(self, pinned_run: &RunSpec) -> Reaction {
         let can_succeed = pinned_run
-            .agents()
+            .agent_ids()
             .all(|agent| self.can_send_retry(pinned_run, agent) && self.can_retry_reveal_outcome(pinned_run, agent));
         if can_succeed { Reaction::Retry } else { Reaction::Escalate }
     }
@@ -73,7 +73,8 @@ impl UnclearEvent {
         // The closure picks a length from the range that jitter allows.
         let shortest_backoff = strategy.backoff.pause(earlier_pauses, |shortest, _longest| shortest);
         let earliest_retry = shortest_attempt + shortest_backoff;
-        let is_in_time = pinned_run.key_of(agent).pin().is_none_or(|pin| earliest_retry < pin.key_lifetime);
+        let is_in_time =
+            pinned_run.key_source_of(agent).pin_options().is_none_or(|pin| earliest_retry < pin.key_lifetime);
         is_in_time && strategy.max_attempts.get() > 1
     }
 

@@ -5,21 +5,21 @@
 
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{Parts, RunSpec};
-use crate::search::extra::ordinary::{slow_processing, usual_delay};
+use crate::model::spec::{RunSpec, SpecParts};
+use crate::search::extra::ordinary::{late_message_delay, slow_processing_time};
 use crate::trace::steps::{self, StepKind};
 use crate::trace::{Message, Payload, Trace};
 
 /// The wait that this run needs, which is the time that its slowest request takes. `None` if the person already waits
 /// that long, or if nobody has the operation run again.
 pub(super) fn wait_for_this_run(run: &RunSpec) -> Option<SimDuration> {
-    let current_wait = run.person_waits()?;
+    let current_wait = run.person_wait_time()?;
     let trace = run.simulate().ok()?;
     // The operation runs again only if its record accepts the person's decision. For example, the record refuses while
     // the harness is still waiting for a response.
     let person_finds_no_effect = steps::all(&trace)
         .iter()
-        .any(|step| matches!(step.what, StepKind::PersonDecides { found: None, is_accepted: true }));
+        .any(|step| matches!(step.kind, StepKind::PersonDecides { found: None, is_accepted: true }));
     if !person_finds_no_effect {
         return None;
     }
@@ -47,12 +47,12 @@ pub(super) fn wait_for_all_faults(run: &RunSpec) -> Option<SimDuration> {
     // - A request that is delayed by the `horizon`, which is the longest delay that `explore` tries.
     // - A late request to a slow service. The delay usually lasts 3 timeouts, and the work lasts 1.5 timeouts.
     let most_delayed = settings.horizon + settings.contract.processing;
-    let late_request_to_slow_service = usual_delay(settings) + slow_processing(settings);
+    let late_request_to_slow_service = late_message_delay(settings) + slow_processing_time(settings);
     let longest = most_delayed.max(late_request_to_slow_service).min(SimDuration::MAX);
-    (longest > run.person_waits()?).then_some(longest)
+    (longest > run.person_wait_time()?).then_some(longest)
 }
 
-pub(super) fn lengthen_wait(parts: &mut Parts, minimum: SimDuration) {
+pub(super) fn lengthen_wait(parts: &mut SpecParts, minimum: SimDuration) {
     for circumstance in &mut parts.circumstances {
         if let Circumstance::PersonDecides(wait) = circumstance {
             *wait = minimum.max(*wait);

@@ -1,16 +1,16 @@
 //! The changes that make a service deduplicate reliably. Each sets one field of the service's contract, and has a
 //! sentence of advice for the user.
 //!
-//! Not every missing guarantee is worth advice. For example, a service that forgets keys after 24 h lacks `KeepKeys`.
+//! Not every missing guarantee is worth advice. For example, a service that forgets keys after 24 h lacks `KeepKeysForever`.
 //! But if every request arrives within minutes, that change removes no risk, so it is left out of the fix.
 
 use super::client::ClientChange;
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention, UnfinishedKey};
-use crate::model::spec::{Parts, Pin, RunSpec};
+use crate::model::spec::{PinOptions, RunSpec, SpecParts};
 use crate::model::strategy::{Jitter, Reaction};
 use crate::model::{Contract, FaultPlan, SimDuration, Time};
-use crate::search::extra::ordinary::slow_processing;
+use crate::search::extra::ordinary::slow_processing_time;
 use crate::trace::OutcomeKind;
 
 /// The least processing time that is assumed for a service without a lock. Otherwise two requests could never overlap.
@@ -20,7 +20,7 @@ pub(crate) const UNLOCKED_PROCESSING_MIN: SimDuration = SimDuration::secs(2);
 pub(crate) enum ServiceChange {
     HonourKeys,
     /// Keys never expire.
-    KeepKeys,
+    KeepKeysForever,
     /// A request locks its key, so that a second request with that key cannot run at the same time.
     LockKey,
     /// The lock on a key never expires while its request runs.
@@ -33,14 +33,14 @@ pub(crate) enum ServiceChange {
 
 /// The guarantees that the run's service lacks.
 pub(crate) fn missing_guarantees(run: &RunSpec) -> impl Iterator<Item = ServiceChange> {
-    use ServiceChange::{HoldLock, HonourKeys, KeepKeys, LockKey, ReplayResponse, SaveAtomically};
-    let changes = [HonourKeys, KeepKeys, LockKey, HoldLock, SaveAtomically, ReplayResponse].into_iter();
+    use ServiceChange::{HoldLock, HonourKeys, KeepKeysForever, LockKey, ReplayResponse, SaveAtomically};
+    let changes = [HonourKeys, KeepKeysForever, LockKey, HoldLock, SaveAtomically, ReplayResponse].into_iter();
     changes.filter(|change| !change.is_already_made_in(run))
 }
 
 impl ServiceChange {
     fn is_already_made_in(self, run: &RunSpec) -> bool {
-        let changed = run.with(|parts| self.apply(parts));
+        let changed = run.edited(|parts| self.apply(parts));
         changed == *run
     }
 
@@ -49,7 +49,7 @@ impl ServiceChange {
         let contract = &run_with_fixed_client.settings().contract;
         match self {
             Self::HonourKeys | Self::LockKey => true,
-            Self::KeepKeys => contract
+            Self::KeepKeysForever => contract
                 .retention
                 .limit()
                 .is_some_and(|retention| can_outlast_retention(run_with_fixed_client, retention)),
@@ -68,16 +68,16 @@ impl ServiceChange {
             Self::ReplayResponse => {
                 let completes = |run: &RunSpec| run.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right);
                 let faultless = without_faults(run_with_fixed_client);
-                !completes(&faultless) && completes(&faultless.with(|parts| self.apply(parts)))
+                !completes(&faultless) && completes(&faultless.edited(|parts| self.apply(parts)))
             }
         }
     }
 
     /// The field of a contract that it sets.
-    pub(crate) const fn field(self) -> &'static str {
+    pub(crate) const fn contract_field(self) -> &'static str {
         match self {
             Self::HonourKeys => "keys",
-            Self::KeepKeys => "retention",
+            Self::KeepKeysForever => "retention",
             Self::LockKey => "inProgress",
             Self::HoldLock => "lock",
             Self::SaveAtomically => "recorded",
@@ -89,7 +89,7 @@ impl ServiceChange {
     const fn remedy_for(circumstance: &Circumstance) -> Option<Self> {
         match circumstance {
             Circumstance::IgnoredKeys => Some(Self::HonourKeys),
-            Circumstance::KeyExpiry(_) => Some(Self::KeepKeys),
+            Circumstance::KeyExpiry(_) => Some(Self::KeepKeysForever),
             Circumstance::LongerTimeout(_)
             | Circumstance::NoRetry
             | Circumstance::Rewording(_)
@@ -106,13 +106,13 @@ impl ServiceChange {
     }
 
     /// Changes the contract, and ends a circumstance that would undo the change.
-    pub(crate) fn apply(self, parts: &mut Parts) {
+    pub(crate) fn apply(self, parts: &mut SpecParts) {
         parts.circumstances.retain(|circumstance| Self::remedy_for(circumstance) != Some(self));
 
         let contract = &mut parts.base_scenario.contract;
         match self {
             Self::HonourKeys if !contract.stores_keys() => contract.keys = Keys::Stored,
-            Self::KeepKeys => contract.retention = Retention::Forever,
+            Self::KeepKeysForever => contract.retention = Retention::Forever,
             Self::LockKey if contract.in_progress == InProgress::BothRun => contract.in_progress = InProgress::Conflict,
             Self::HoldLock => contract.lock = Retention::Forever,
             Self::SaveAtomically => contract.recorded = KeyRecording::WithEffect,
@@ -125,7 +125,7 @@ impl ServiceChange {
     pub(crate) fn sentence(self, contract: &Contract) -> String {
         let duty = match self {
             Self::HonourKeys => "honour idempotency keys".to_owned(),
-            Self::KeepKeys => {
+            Self::KeepKeysForever => {
                 let kept = contract.retention.limit().unwrap_or_default();
                 format!("keep its keys for longer than {}", kept.human())
             }
@@ -145,7 +145,7 @@ fn can_outlast_lock(run: &RunSpec) -> bool {
     let contract = &run.settings().contract;
     let Some(lock_duration) = contract.lock.limit() else { return false };
 
-    let slow_work = slow_processing(run.settings());
+    let slow_work = slow_processing_time(run.settings());
     // The safety check gives a service without a lock some time to work, so the new lock must cover that time too.
     let has_no_lock_yet = contract.in_progress == InProgress::BothRun;
     let longest_work = if has_no_lock_yet { slow_work.max(UNLOCKED_PROCESSING_MIN) } else { slow_work };
@@ -158,11 +158,11 @@ fn can_outlast_lock(run: &RunSpec) -> bool {
 /// 90 s and the horizon is 10 min, a request can arrive after 11.5 min. That outlasts a retention of 5 min.
 fn can_outlast_retention(run_with_fixed_client: &RunSpec, retention: SimDuration) -> bool {
     // No run lasts longer than the one in which every attempt waits in vain.
-    let longest = without_faults(run_with_fixed_client).with(|parts| {
+    let longest = without_faults(run_with_fixed_client).edited(|parts| {
         // The fixed client may send only once, as a stopgap for a short retention. The goal is a client that resends,
         // so measure the retention that a resending client would need.
-        ClientChange::Resend(Pin::KEY_LIFETIME).apply(parts);
-        parts.add(Circumstance::NoResponses);
+        ClientChange::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME).apply(parts);
+        parts.add_circumstance(Circumstance::NoResponses);
         for strategy in parts.base_scenario.strategies_mut() {
             strategy.on_timeout = Reaction::Retry;
             strategy.on_unverified = Reaction::Retry;
@@ -176,5 +176,5 @@ fn can_outlast_retention(run_with_fixed_client: &RunSpec, retention: SimDuration
 }
 
 fn without_faults(run: &RunSpec) -> RunSpec {
-    run.with(|parts| parts.base_scenario.fault.plan = FaultPlan::default())
+    run.edited(|parts| parts.base_scenario.fault.plan = FaultPlan::default())
 }

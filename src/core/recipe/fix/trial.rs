@@ -5,7 +5,7 @@ use super::service::ServiceChange;
 use crate::judgement::caveat;
 use crate::model::Text;
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{KeySource, Parts, Pin, Policy, RunSpec};
+use crate::model::spec::{KeySource, PinOptions, Policy, RunSpec, SpecParts};
 use crate::sim::Simulator;
 use crate::trace::OutcomeKind;
 
@@ -31,12 +31,13 @@ pub(super) fn without(changes: &[FixChange], unwanted: FixChange) -> Vec<FixChan
 /// Whether the changed run is right, or ends in an honest unknown.
 pub(super) fn is_corrected_by(run: &RunSpec, changes: &[FixChange]) -> bool {
     // Outcomes are ordered from best to worst. The limit is an honest unknown, and only `Rejected` raises it.
-    let limit = run.circumstances().iter().map(outcome_to_accept).fold(OutcomeKind::HonestUnknown, OutcomeKind::max);
+    let limit =
+        run.circumstances().iter().map(worst_acceptable_outcome).fold(OutcomeKind::HonestUnknown, OutcomeKind::max);
     ends_no_worse_than(&with_fix(run, changes), limit)
 }
 
 /// The worst outcome that still counts as fixed in this circumstance.
-const fn outcome_to_accept(circumstance: &Circumstance) -> OutcomeKind {
+const fn worst_acceptable_outcome(circumstance: &Circumstance) -> OutcomeKind {
     match circumstance {
         // No client can complete an operation that the service rejects.
         Circumstance::Rejected => OutcomeKind::HonestFailure,
@@ -75,7 +76,7 @@ pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
 
 /// A copy of the run with these changes, made in order.
 pub(super) fn with_fix(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
-    run.with(|parts| {
+    run.edited(|parts| {
         // The file's expected result describes the run before the fix.
         parts.base_scenario.expect = None;
         let before = parts.clone();
@@ -90,7 +91,7 @@ pub(super) fn with_fix(run: &RunSpec, changes: &[FixChange]) -> RunSpec {
 }
 
 /// Renames the contract and each strategy that has changed, so that a fixed policy is not still called `naive-retry`.
-fn rename_changed(parts: &mut Parts, before: &Parts) {
+fn rename_changed(parts: &mut SpecParts, before: &SpecParts) {
     if parts.base_scenario.contract != before.base_scenario.contract {
         // It is no longer the service that the name and the source describe.
         parts.base_scenario.contract.name = Text::new("fixed");
@@ -109,10 +110,12 @@ fn rename_changed(parts: &mut Parts, before: &Parts) {
 
 /// The name of a fixed strategy. It states the key's lifetime unless that is the default, as in `pinned-for-270s`.
 fn fixed_strategy_name(key: &KeySource) -> Text {
-    match key.pin() {
+    match key.pin_options() {
         Some(pin) if pin.sends_once() => Text::new("send-once"),
-        Some(pin) if pin.key_lifetime != Pin::KEY_LIFETIME => Text::new(&format!("pinned-for-{}", pin.key_lifetime)),
+        Some(pin) if pin.key_lifetime != PinOptions::DEFAULT_KEY_LIFETIME => {
+            Text::new(&format!("pinned-for-{}", pin.key_lifetime))
+        }
         // A complete fix always pins the key, so the plain name is that of the recipe.
-        _ => Policy::recipe().strategy.name.clone(),
+        _ => Policy::pinned_key_preset().strategy.name.clone(),
     }
 }

@@ -13,10 +13,10 @@ use super::{Assumption, AssumptionKind};
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::contract::{InProgress, KeyRecording, Retention};
 use crate::model::fault::{MessageDelivery, RequestDelivery};
-use crate::model::spec::{HasSpec as _, KeySource, Parts, RunSpec};
+use crate::model::spec::{HasSpec as _, KeySource, RunSpec, SpecParts};
 use crate::model::strategy::{OnExhausted, Reaction, SuccessCache, Verify};
 use crate::model::{SimDuration, Strategy};
-use crate::search::duplicate::{self, Duplicate, Origin};
+use crate::search::duplicate::{self, Duplicate, DuplicateOrigin};
 use crate::search::fix::is_wrong as is_duplicate_or_false_report;
 use crate::trace::{OutcomeKind, Trace};
 
@@ -32,7 +32,7 @@ pub(in crate::search) struct Cause {
 pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumptions: &[Assumption]) -> Vec<Cause> {
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
     // Flattening writes the circumstances into the scenario, so that a trial can edit their settings.
-    let by_trial = Trial { run: run.spec().flattened(), harm, assumptions }.causes();
+    let by_trial = Trial { run: run.spec().with_circumstances_inlined(), harm, assumptions }.causes();
     let blamed = blamed_in_order(&duplicates, by_trial, assumptions);
 
     let mut causes = Vec::new();
@@ -47,7 +47,7 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
             && let Some(lease) = lease_of_first_copy(&duplicates)
         {
             assumption.clause = disproved_lease_clause(lease, run.spec().settings().contract.processing);
-            assumption.limit = Some(lease);
+            assumption.time_limit = Some(lease);
         }
         causes.push(Cause { index, assumption });
     }
@@ -81,22 +81,24 @@ fn blamed_by_origin(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<Ass
         return Vec::new();
     }
     let candidates: &[AssumptionKind] = match duplicate.origin {
-        Origin::Copy | Origin::Lease(_) => &[AssumptionKind::NoCopies],
+        DuplicateOrigin::NetworkCopy | DuplicateOrigin::ExpiredLease(_) => &[AssumptionKind::NoCopies],
         // Two workers ran the operation. The policy may assume that there is no second worker, or that all workers make
         // their keys in the same way.
-        Origin::Workers(..) => &[AssumptionKind::StartedOnce, AssumptionKind::OneKeySource],
-        Origin::Restart => &[AssumptionKind::StartedOnce],
-        Origin::Person => &[AssumptionKind::PersonWaits],
+        DuplicateOrigin::Workers(..) => &[AssumptionKind::StartedOnce, AssumptionKind::OneKeySource],
+        DuplicateOrigin::Restart => &[AssumptionKind::StartedOnce],
+        DuplicateOrigin::Person => &[AssumptionKind::PersonWaits],
         // A retry with a new key, or none, assumes that a request without a clear response had no effect.
-        Origin::Retry(_) => &[AssumptionKind::NoHiddenEffect],
+        DuplicateOrigin::Retry(_) => &[AssumptionKind::NoHiddenEffect],
     };
     candidates.iter().copied().filter(|kind| assumptions.iter().any(|assumption| assumption.kind == *kind)).collect()
 }
 
 /// The lease of the queue that made the first copy. `None` if the network made it, or if no duplicate is a copy.
 fn lease_of_first_copy(duplicates: &[Duplicate]) -> Option<SimDuration> {
-    let first = duplicates.iter().find(|duplicate| matches!(duplicate.origin, Origin::Copy | Origin::Lease(_)))?;
-    if let Origin::Lease(lease) = first.origin { Some(lease) } else { None }
+    let first = duplicates.iter().find(|duplicate| {
+        matches!(duplicate.origin, DuplicateOrigin::NetworkCopy | DuplicateOrigin::ExpiredLease(_))
+    })?;
+    if let DuplicateOrigin::ExpiredLease(lease) = first.origin { Some(lease) } else { None }
 }
 
 /// Completes the report's sentence "It wrongly assumes that …". `work` is the processing time of the service.
@@ -151,7 +153,7 @@ impl Trial<'_> {
 
     /// Whether the harm disappears if these assumptions are made to hold.
     fn is_cured_by(&self, holding: &[AssumptionKind]) -> bool {
-        let changed = self.run.with(|parts| holding.iter().for_each(|kind| kind.enforce(parts)));
+        let changed = self.run.edited(|parts| holding.iter().for_each(|kind| kind.enforce(parts)));
         !self.has_unexplained_harm(&changed)
     }
 
@@ -195,7 +197,7 @@ impl AssumptionKind {
 
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it. The comments quote
     /// what is assumed.
-    fn enforce(self, parts: &mut Parts) {
+    fn enforce(self, parts: &mut SpecParts) {
         match self {
             // A trial never blames these, so the run stays as it is. The first three are blamed by origin, and the
             // last causes no harm.
@@ -260,16 +262,16 @@ impl AssumptionKind {
     }
 }
 
-fn change_strategies(parts: &mut Parts, change: impl Fn(&mut Strategy)) {
+fn change_strategies(parts: &mut SpecParts, change: impl Fn(&mut Strategy)) {
     parts.base_scenario.strategies_mut().for_each(change);
 }
 
-fn remove_circumstance(parts: &mut Parts, kind: CircumstanceKind) {
+fn remove_circumstance(parts: &mut SpecParts, kind: CircumstanceKind) {
     parts.circumstances.retain(|circumstance| circumstance.kind() != kind);
 }
 
 /// Ensures that no two agents work on the same task.
-fn remove_workers(parts: &mut Parts) {
+fn remove_workers(parts: &mut SpecParts) {
     let scenario = &mut parts.base_scenario;
     let agent_count = 1 + scenario.others.len();
     let agents_share_task = scenario.tasks().len() < agent_count;

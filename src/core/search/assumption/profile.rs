@@ -18,7 +18,7 @@ use crate::model::circumstance::Rewording;
 use crate::model::contract::{
     InProgress, KeyRecording, Keys, Mismatch, ReadPath, Reads, Repeat, StoredOutcomes, UnfinishedKey,
 };
-use crate::model::spec::{KeySource, Pin, Policy, RunSpec, rename_changed_presets};
+use crate::model::spec::{KeySource, PinOptions, Policy, RunSpec, rename_changed_presets};
 use crate::model::strategy::habit::Setback;
 use crate::model::strategy::{Crash, Drift, OnExhausted, Reaction, RetryTrigger, SuccessCache, Transport, Verify};
 use crate::model::task::Args;
@@ -27,7 +27,7 @@ use crate::search::extra::crash;
 
 /// One agent of a scenario file.
 #[derive(Debug)]
-pub(super) struct Profile {
+pub(super) struct AgentProfile {
     /// The whole scenario, with all its agents.
     pub(super) spec_with_all_agents: RunSpec,
     /// The run from which witnesses are built: this agent alone, without crashes or circumstances.
@@ -35,15 +35,15 @@ pub(super) struct Profile {
     /// A witness injects a fault by number, such as into call 2. Other agents and restarts would add calls, and so
     /// change which call has that number.
     pub(super) spec_of_agent_alone: RunSpec,
-    pub(super) client: Client,
-    pub(super) service: Service,
+    pub(super) client: ClientProfile,
+    pub(super) service: ServiceProfile,
     pub(super) key_scope: KeyScope,
     /// What survives a restart. If the strategy does not say, this is [`crash::DEFAULT_CRASH`], in which nothing does.
     pub(super) crash: Crash,
     /// How the model rewords a retry, if the file says so.
     pub(super) stated_rewording: Option<Rewording>,
     /// How long a person waits before deciding an unknown outcome. `None` without a person, or without a pinned key.
-    pub(super) person_waits: Option<SimDuration>,
+    pub(super) person_wait_time: Option<SimDuration>,
     /// Whether another agent runs the same operation with another source of keys, such as `per-run` beside `pinned`.
     /// The service then sees two different keys, and cannot recognise the repeat.
     pub(super) other_worker_makes_key_differently: bool,
@@ -65,13 +65,13 @@ pub(super) enum KeyScope {
 }
 
 #[derive(Debug)]
-pub(super) struct Client {
+pub(super) struct ClientProfile {
     pub(super) attempts: u32,
     pub(super) timeout: SimDuration,
     /// An upper bound for one attempt with its backoff and its lookup. It leaves out the wait after a 429.
     pub(super) longest_attempt: SimDuration,
     /// `None` if no SDK ever resends.
-    pub(super) sdk: Option<Sdk>,
+    pub(super) sdk: Option<SdkProfile>,
     /// The strategy's drift. `None` if it has none, or if the drift would start after the last attempt.
     pub(super) drift: Option<Drift>,
     /// Whether a lookup or a cache treats two calls with equal arguments as one operation.
@@ -84,7 +84,7 @@ pub(super) struct Client {
 
 /// An SDK or HTTP client that resends on its own, within one attempt. It is the strategy's `transport`.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Sdk {
+pub(super) struct SdkProfile {
     pub(super) resends: u32,
     pub(super) repeats_key: bool,
     /// Whether it resends after a failure that may have had an effect. The harness sees only the last result: if a
@@ -93,33 +93,33 @@ pub(super) struct Sdk {
 }
 
 #[derive(Debug)]
-pub(super) struct Service {
+pub(super) struct ServiceProfile {
     /// How long it keeps a key. `None` if keys never expire.
     pub(super) retention: Option<SimDuration>,
-    pub(super) locking: Locking,
+    pub(super) locking: KeyLocking,
     pub(super) refuses_other_arguments: bool,
     /// Whether a crash can leave an effect without its key, or a key that replays a success although it has no effect.
     pub(super) is_hurt_by_crash: bool,
     pub(super) processing: SimDuration,
     pub(super) lookups_work: bool,
     /// How long an effect stays invisible to lookups.
-    pub(super) lag: SimDuration,
+    pub(super) read_lag: SimDuration,
 }
 
 /// How the service protects a key while its request runs.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Locking {
+pub(super) enum KeyLocking {
     Never,
     For(SimDuration),
     /// For as long as it keeps the key.
     Always,
 }
 
-impl Profile {
+impl AgentProfile {
     /// One profile for each agent that differs from those before it.
     pub(super) fn all_in(spec: &RunSpec) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
-        for profile in spec.agents().map(|agent| Self::of(spec, agent)) {
+        for profile in spec.agent_ids().map(|agent| Self::of(spec, agent)) {
             if !all
                 .iter()
                 .any(|known| known.spec_of_agent_alone == profile.spec_of_agent_alone && known.crash == profile.crash)
@@ -133,29 +133,29 @@ impl Profile {
     fn of(spec: &RunSpec, agent: AgentId) -> Self {
         let settings = spec.settings();
         let (task, strategy, _starts_at) = settings.agent_settings(agent.index());
-        let source = spec.key_of(agent);
-        let service = Service::of(&settings.contract);
+        let source = spec.key_source_of(agent);
+        let service = ServiceProfile::of(&settings.contract);
         let key_scope = KeyScope::of(source, settings.contract.keys);
 
         let shares_task_with_other_key_source = |other: AgentId| {
             let (other_task, _strategy, _starts_at) = settings.agent_settings(other.index());
-            other_task.id == task.id && discriminant(spec.key_of(other)) != discriminant(source)
+            other_task.id == task.id && discriminant(spec.key_source_of(other)) != discriminant(source)
         };
         Self {
             spec_with_all_agents: spec.clone(),
             spec_of_agent_alone: run_of_one_agent(spec, agent),
-            client: Client::of(strategy, &service, key_scope),
+            client: ClientProfile::of(strategy, &service, key_scope),
             service,
             key_scope,
             crash: strategy.crash.clone().unwrap_or(crash::DEFAULT_CRASH),
             stated_rewording: spec.rewording().cloned(),
-            person_waits: if source.pin().is_some() { spec.person_waits() } else { None },
-            other_worker_makes_key_differently: spec.agents().any(shares_task_with_other_key_source),
+            person_wait_time: if source.pin_options().is_some() { spec.person_wait_time() } else { None },
+            other_worker_makes_key_differently: spec.agent_ids().any(shares_task_with_other_key_source),
         }
     }
 
     pub(super) fn key_source(&self) -> &KeySource {
-        self.spec_of_agent_alone.key()
+        self.spec_of_agent_alone.key_source()
     }
 
     /// Whether the client sends keys, and the service stores them.
@@ -163,12 +163,12 @@ impl Profile {
         self.key_scope != KeyScope::Keyless
     }
 
-    pub(super) fn pin(&self) -> Option<&Pin> {
-        self.key_source().pin()
+    pub(super) fn pin_options(&self) -> Option<&PinOptions> {
+        self.key_source().pin_options()
     }
 
     pub(super) fn sends_once(&self) -> bool {
-        self.pin().is_some_and(Pin::sends_once)
+        self.pin_options().is_some_and(PinOptions::sends_once)
     }
 
     pub(super) fn latency(&self) -> SimDuration {
@@ -194,7 +194,7 @@ impl Profile {
 
     /// Whether a retry changes an argument that the user has declared material in `pin`. The user may declare any
     /// argument material, even a description.
-    pub(super) fn changes_material_argument(&self, pin: &Pin) -> bool {
+    pub(super) fn changes_material_argument(&self, pin: &PinOptions) -> bool {
         let changed = self.changed_arguments_where(|task, sent| *sent != task.args);
         changed.into_iter().any(|name| pin.is_material(name))
     }
@@ -227,11 +227,11 @@ impl Profile {
 fn run_of_one_agent(spec: &RunSpec, agent: AgentId) -> RunSpec {
     let settings = spec.settings();
     let (task, strategy, _starts_at) = settings.agent_settings(agent.index());
-    spec.with(|parts| {
+    spec.edited(|parts| {
         parts.base_scenario =
             Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
         let strategy = Strategy { crash: None, ..strategy.clone() };
-        parts.set_policy(Policy { strategy, key: spec.key_of(agent).clone() });
+        parts.set_policy(Policy { strategy, key: spec.key_source_of(agent).clone() });
         // A preset's name on other settings would be misleading.
         rename_changed_presets(&mut parts.base_scenario);
         // `settings` already has the values that circumstances set, such as a shorter retention. If a witness needs an
@@ -265,7 +265,7 @@ impl KeyScope {
             KeySource::PerAttempt => Self::Attempt,
             KeySource::PerRun => Self::Worker,
             // `table.rs` reads both options of a pinned key.
-            KeySource::Pinned(Pin { key_lifetime: _, material: _ })
+            KeySource::Pinned(PinOptions { key_lifetime: _, material: _ })
             | KeySource::PerIntent
             | KeySource::Hashed
             | KeySource::HashedWithId => Self::Operation,
@@ -273,8 +273,8 @@ impl KeyScope {
     }
 }
 
-impl Client {
-    fn of(strategy: &Strategy, service: &Service, key_scope: KeyScope) -> Self {
+impl ClientProfile {
+    fn of(strategy: &Strategy, service: &ServiceProfile, key_scope: KeyScope) -> Self {
         let Strategy {
             name: _,
             // `KeyScope` reads the key's source, which says more.
@@ -329,7 +329,7 @@ impl Client {
         // Pauses never shrink from one attempt to the next, so the pause after the last attempt is the longest. The
         // closure picks the longest pause that jitter allows.
         let longest_backoff = backoff.pause(attempts, |_shortest, longest| longest);
-        let longest_lookup = *verify_after + service.lag + *timeout;
+        let longest_lookup = *verify_after + service.read_lag + *timeout;
         // Arguments that change from attempt 3 on never change in a client with two attempts.
         let reachable_drift =
             drift.clone().filter(|Drift { from_attempt, args: _, key_follows: _ }| from_attempt.get() <= attempts);
@@ -338,7 +338,7 @@ impl Client {
             attempts,
             timeout: *timeout,
             longest_attempt: *timeout + longest_backoff + longest_lookup,
-            sdk: transport.as_ref().and_then(|transport| Sdk::of(transport, *timeout)),
+            sdk: transport.as_ref().and_then(|transport| SdkProfile::of(transport, *timeout)),
             drift: reachable_drift,
             compares_arguments: lookup_compares || cache_compares,
             reactions,
@@ -356,7 +356,7 @@ impl Client {
     }
 }
 
-impl Sdk {
+impl SdkProfile {
     /// `None` if the SDK never resends, for example because the attempt always ends first.
     fn of(transport: &Transport, attempt_timeout: SimDuration) -> Option<Self> {
         let Transport { retries, timeout, backoff, repeats_key, retry_on } = transport;
@@ -378,7 +378,7 @@ impl Sdk {
     }
 }
 
-impl Service {
+impl ServiceProfile {
     fn of(contract: &Contract) -> Self {
         let Contract {
             name: _,
@@ -402,11 +402,11 @@ impl Service {
         } = contract;
 
         let locking = match in_progress {
-            InProgress::BothRun => Locking::Never,
+            InProgress::BothRun => KeyLocking::Never,
             InProgress::Conflict | InProgress::Wait => match lock.limit() {
                 // A lock's expiry matters only if the service still has the key by then.
-                Some(expiry) if retention.holds(expiry) => Locking::For(expiry),
-                Some(_) | None => Locking::Always,
+                Some(expiry) if retention.holds(expiry) => KeyLocking::For(expiry),
+                Some(_) | None => KeyLocking::Always,
             },
         };
 
@@ -434,7 +434,7 @@ impl Service {
                 ReadPath::Works => true,
                 ReadPath::Fails | ReadPath::None => false,
             },
-            lag: *lag,
+            read_lag: *lag,
         }
     }
 }

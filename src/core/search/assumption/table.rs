@@ -1,6 +1,6 @@
 //! Lists the assumptions under which an agent is safe. `docs/reference/explore.md` shows the same rules as a table.
 //!
-//! A [`Profile`] holds the settings of one agent and its service. Each rule reads the profile, and returns a row if
+//! A [`AgentProfile`] holds the settings of one agent and its service. Each rule reads the profile, and returns a row if
 //! that agent is safe only under a condition. For example, an agent without keys needs "the network never delivers a
 //! request twice".
 //!
@@ -12,30 +12,30 @@ mod repeats;
 mod reports;
 
 use super::AssumptionKind;
-use super::profile::{Locking, Profile};
+use super::profile::{AgentProfile, KeyLocking};
 use super::witness::has_no_effect_without_faults;
 use crate::model::SimDuration;
 
 /// An assumption of one agent.
-pub(super) struct Row {
+pub(super) struct AssumptionRow {
     pub(super) kind: AssumptionKind,
     pub(super) clause: String,
     /// The duration that the clause states, if it states one.
-    pub(super) limit: Option<SimDuration>,
+    pub(super) time_limit: Option<SimDuration>,
 }
 
-impl Row {
+impl AssumptionRow {
     fn new(kind: AssumptionKind, clause: impl Into<String>) -> Self {
-        Self { kind, clause: clause.into(), limit: None }
+        Self { kind, clause: clause.into(), time_limit: None }
     }
 
     fn with_limit(kind: AssumptionKind, limit: SimDuration, clause: String) -> Self {
-        Self { kind, clause, limit: Some(limit) }
+        Self { kind, clause, time_limit: Some(limit) }
     }
 }
 
 /// Each of these gives its assumption, if the agent needs it.
-const RULES: [fn(&Profile) -> Option<Row>; 15] = [
+const RULES: [fn(&AgentProfile) -> Option<AssumptionRow>; 15] = [
     repeats::no_hidden_effect,
     repeats::started_once,
     repeats::no_copies,
@@ -47,28 +47,31 @@ const RULES: [fn(&Profile) -> Option<Row>; 15] = [
     ready_record::resends_connect,
     ready_record::failed_is_final,
     repeats::one_key_source,
-    person_waits,
+    person_waits_long_enough,
     key_retention,
     locking,
     no_service_crash,
 ];
 
-pub(super) fn rows(agent: &Profile) -> Vec<Row> {
+pub(super) fn rows(agent: &AgentProfile) -> Vec<AssumptionRow> {
     // If the service requires a key and the client sends none, nothing takes effect, so no other assumption matters.
     if has_no_effect_without_faults(agent) {
-        return vec![Row::new(AssumptionKind::RequestsAccepted, "the service accepts this client's requests")];
+        return vec![AssumptionRow::new(
+            AssumptionKind::RequestsAccepted,
+            "the service accepts this client's requests",
+        )];
     }
     RULES.iter().filter_map(|rule| rule(agent)).collect()
 }
 
 /// After a report of "unknown", a person waits, and has the operation run again if the ledger shows no effect.
-fn person_waits(agent: &Profile) -> Option<Row> {
-    let wait = agent.person_waits?;
+fn person_waits_long_enough(agent: &AgentProfile) -> Option<AssumptionRow> {
+    let wait = agent.person_wait_time?;
     let clause = format!("every request arrives and ends within the {} that a person waits", wait.human());
-    Some(Row::with_limit(AssumptionKind::PersonWaits, wait, clause))
+    Some(AssumptionRow::with_limit(AssumptionKind::PersonWaits, wait, clause))
 }
 
-fn key_retention(agent: &Profile) -> Option<Row> {
+fn key_retention(agent: &AgentProfile) -> Option<AssumptionRow> {
     if !agent.uses_keys() {
         return None;
     }
@@ -76,41 +79,44 @@ fn key_retention(agent: &Profile) -> Option<Row> {
     let kept = retention.human();
     let Some(margin) = time_from_last_resend_to_expiry(agent, retention) else {
         let clause = format!("every retry arrives within the {kept} for which keys are kept");
-        return Some(Row::with_limit(AssumptionKind::KeyRetention, retention, clause));
+        return Some(AssumptionRow::with_limit(AssumptionKind::KeyRetention, retention, clause));
     };
     let clause = format!("no request takes more than {} to arrive and end, because keys last {kept}", margin.human());
-    Some(Row::with_limit(AssumptionKind::RequestTime, margin, clause))
+    Some(AssumptionRow::with_limit(AssumptionKind::RequestTime, margin, clause))
 }
 
 /// The time from the last resend of a pinned key until the service forgets the key. With a `key_lifetime` of 23 h and a
 /// `retention` of 24 h, that is 1 h.
 ///
 /// `None` if the agent resends no pinned key, or if it may resend until the key has expired.
-fn time_from_last_resend_to_expiry(agent: &Profile, retention: SimDuration) -> Option<SimDuration> {
+fn time_from_last_resend_to_expiry(agent: &AgentProfile, retention: SimDuration) -> Option<SimDuration> {
     if agent.sends_once() {
         return None;
     }
-    let lifetime = agent.pin()?.key_lifetime;
+    let lifetime = agent.pin_options()?.key_lifetime;
     // An SDK can resend until the attempt's timeout.
     let last_resend = if agent.client.sdk.is_some() { lifetime + agent.client.timeout } else { lifetime };
     (last_resend < retention).then(|| SimDuration::ms(retention.as_ms() - last_resend.as_ms()))
 }
 
-fn locking(agent: &Profile) -> Option<Row> {
+fn locking(agent: &AgentProfile) -> Option<AssumptionRow> {
     if !agent.uses_keys() {
         return None;
     }
     match agent.service.locking {
-        Locking::Always => None,
-        Locking::Never => Some(Row::new(AssumptionKind::NoOverlap, "two requests with one key never overlap")),
-        Locking::For(lock) => {
+        KeyLocking::Always => None,
+        KeyLocking::Never => {
+            Some(AssumptionRow::new(AssumptionKind::NoOverlap, "two requests with one key never overlap"))
+        }
+        KeyLocking::For(lock) => {
             let clause = format!("the service's work never outlasts its {} lock", lock.human());
-            Some(Row::with_limit(AssumptionKind::LockHolds, lock, clause))
+            Some(AssumptionRow::with_limit(AssumptionKind::LockHolds, lock, clause))
         }
     }
 }
 
-fn no_service_crash(agent: &Profile) -> Option<Row> {
+fn no_service_crash(agent: &AgentProfile) -> Option<AssumptionRow> {
     let clause = "the service never crashes between storing the key and the effect";
-    (agent.service.is_hurt_by_crash && agent.uses_keys()).then(|| Row::new(AssumptionKind::NoServiceCrash, clause))
+    (agent.service.is_hurt_by_crash && agent.uses_keys())
+        .then(|| AssumptionRow::new(AssumptionKind::NoServiceCrash, clause))
 }

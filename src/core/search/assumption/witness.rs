@@ -9,7 +9,7 @@
 //! The check skips a far-fetched witness, such as a request that takes an hour. The verdict then states a condition:
 //! "Safe, if no request takes more than 1 h". The skipped witness is only an *illustration* of what could go wrong.
 
-use super::profile::Profile;
+use super::profile::AgentProfile;
 use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
 use crate::model::fault::{Call, CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery, ServiceOutcome};
@@ -31,7 +31,7 @@ const _: () = assert!((LAST_CALL + LOOKUPS_MAX) as usize <= Fault::LONGEST_PLAN)
 
 /// A fault of one call.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Injection {
+pub(super) enum InjectedFault {
     LostRequest,
     RefusedConnection,
     LateRequest(SimDuration),
@@ -46,7 +46,7 @@ pub(super) enum Injection {
     ResetResponse,
 }
 
-impl Injection {
+impl InjectedFault {
     fn apply(self, fault: &mut CallFault) {
         match self {
             Self::LostRequest => fault.request = RequestDelivery::Once(MessageDelivery::Lost),
@@ -87,7 +87,7 @@ pub(in crate::search) struct Witness {
 
 impl Witness {
     /// A run of the agent that `profile` describes, without other agents or faults.
-    pub(super) fn of(profile: &Profile) -> Self {
+    pub(super) fn of_profile(profile: &AgentProfile) -> Self {
         Self::of_spec(profile.spec_of_agent_alone.clone())
     }
 
@@ -100,11 +100,15 @@ impl Witness {
     }
 
     /// Adds a fault to one call.
-    pub(super) fn on_call(self, call: u32, injection: Injection) -> Self {
-        self.on_calls([call], injection)
+    pub(super) fn with_fault_on_call(self, call: u32, injection: InjectedFault) -> Self {
+        self.with_fault_on_calls([call], injection)
     }
 
-    pub(super) fn on_calls(mut self, calls: impl IntoIterator<Item = u32>, injection: Injection) -> Self {
+    pub(super) fn with_fault_on_calls(
+        mut self,
+        calls: impl IntoIterator<Item = u32>,
+        injection: InjectedFault,
+    ) -> Self {
         for call in calls.into_iter().take_while(|call| *call <= LAST_CALL) {
             injection.apply(self.plan.call_mut(Call::new(call)));
         }
@@ -112,8 +116,8 @@ impl Witness {
     }
 
     /// Adds a fault to this call and all later ones.
-    pub(super) fn on_calls_from(self, first: u32, injection: Injection) -> Self {
-        self.on_calls(first..=LAST_CALL, injection)
+    pub(super) fn on_calls_from(self, first: u32, injection: InjectedFault) -> Self {
+        self.with_fault_on_calls(first..=LAST_CALL, injection)
     }
 
     /// Loses the first `LOOKUPS_MAX` lookups, so that they cannot tell the client what has happened.
@@ -123,16 +127,16 @@ impl Witness {
         self
     }
 
-    pub(super) fn with(self, circumstance: Circumstance) -> Self {
-        Self { spec: self.spec.with(|parts| parts.add(circumstance)), ..self }
+    pub(super) fn edited(self, circumstance: Circumstance) -> Self {
+        Self { spec: self.spec.edited(|parts| parts.add_circumstance(circumstance)), ..self }
     }
 
     pub(super) fn with_key(self, key: KeySource) -> Self {
-        Self { spec: self.spec.with(|parts| parts.set_key(key)), ..self }
+        Self { spec: self.spec.edited(|parts| parts.set_key_source(key)), ..self }
     }
 
     pub(super) fn with_crash(self, crash: Crash) -> Self {
-        let spec = self.spec.with(|parts| {
+        let spec = self.spec.edited(|parts| {
             parts.base_scenario.strategy.crash = Some(crash);
             // With a crash, the strategy is no longer the preset whose name it has.
             rename_changed_presets(&mut parts.base_scenario);
@@ -201,13 +205,13 @@ impl Witness {
     }
 }
 
-pub(super) fn has_no_effect_without_faults(profile: &Profile) -> bool {
-    Witness::of(profile).run_ignoring_search_limits().is_some_and(|run| run.has_no_effect())
+pub(super) fn has_no_effect_without_faults(profile: &AgentProfile) -> bool {
+    Witness::of_profile(profile).run_ignoring_search_limits().is_some_and(|run| run.has_no_effect())
 }
 
 fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
     let sent = MessageCount::of(run);
-    let shortened = run.spec().with(|parts| {
+    let shortened = run.spec().edited(|parts| {
         parts.base_scenario.fault.plan.calls.retain(|fault| fault.call.get() <= sent.calls);
         parts.base_scenario.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
     });

@@ -3,7 +3,7 @@
 //! An *assumption* is a condition for safety, such as "a request without a clear response had no effect". A *witness*
 //! is a run in which that condition is false.
 //!
-//! Witnesses are built from a [`Profile`], which holds the settings of one agent and its service. For example, in
+//! Witnesses are built from a [`AgentProfile`], which holds the settings of one agent and its service. For example, in
 //! `Witness::of(profile).on_call(1, LostResponse)`, that agent runs alone, and the response to its first request is
 //! lost.
 //!
@@ -18,8 +18,8 @@ mod second_operation;
 mod service;
 
 use super::AssumptionKind;
-use super::profile::Profile;
-use super::witness::Injection::{
+use super::profile::AgentProfile;
+use super::witness::InjectedFault::{
     self, CopyAfter, ErrorAfterEffect, ErrorBeforeEffect, LostRequest, LostResponse, RateLimit, RefusedConnection,
     ResetResponse, Unavailable,
 };
@@ -28,30 +28,30 @@ use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::KeySource;
 use crate::model::strategy::{Crash, Survival};
-use crate::search::extra::ordinary::slow_processing;
+use crate::search::extra::ordinary::slow_processing_time;
 
 const ONE_MS: SimDuration = SimDuration::ms(1);
 const ONE_SECOND: SimDuration = SimDuration::secs(1);
 const TWO_SECONDS: SimDuration = SimDuration::secs(2);
 
 /// The faults after which a call has had no effect.
-const FAULTS_WITHOUT_EFFECT: [Injection; 5] =
+const FAULTS_WITHOUT_EFFECT: [InjectedFault; 5] =
     [LostRequest, RefusedConnection, ErrorBeforeEffect, Unavailable, RateLimit(ONE_SECOND)];
 /// The faults after which a call has had an effect that the client cannot know of.
-const FAULTS_THAT_HIDE_AN_EFFECT: [Injection; 3] = [LostResponse, ResetResponse, ErrorAfterEffect];
+const FAULTS_THAT_HIDE_AN_EFFECT: [InjectedFault; 3] = [LostResponse, ResetResponse, ErrorAfterEffect];
 
 /// The witnesses that test one assumption of this agent.
-pub(super) fn of(kind: AssumptionKind, profile: &Profile) -> Vec<Witness> {
+pub(super) fn for_assumption(kind: AssumptionKind, profile: &AgentProfile) -> Vec<Witness> {
     match kind {
         // Assumed: the service accepts the client's requests. This assumption is listed only if it is already false, as
         // when a required key is missing. A run without any fault is then enough to show the problem.
-        AssumptionKind::RequestsAccepted => vec![Witness::of(profile)],
+        AssumptionKind::RequestsAccepted => vec![Witness::of_profile(profile)],
         // Assumed: a request without a clear response had no effect.
         AssumptionKind::NoHiddenEffect => repeats::hidden_effects(profile),
         // Assumed: no restart or second worker starts the operation again.
         AssumptionKind::StartedOnce => repeats::second_starts(profile),
         // Assumed: the network never delivers a request twice.
-        AssumptionKind::NoCopies => vec![Witness::of(profile).on_call(1, CopyAfter(ONE_SECOND))],
+        AssumptionKind::NoCopies => vec![Witness::of_profile(profile).with_fault_on_call(1, CopyAfter(ONE_SECOND))],
         // Assumed: every retry has the same arguments as the first request.
         AssumptionKind::SameArguments => arguments::changed_retries(profile),
         // Assumed: a retry that changes an argument such as the amount is meant to do so.
@@ -67,7 +67,7 @@ pub(super) fn of(kind: AssumptionKind, profile: &Profile) -> Vec<Witness> {
         // request may have charged.
         AssumptionKind::ResendsConnect => refusals::refused_resends(profile),
         // Assumed: no other worker runs the operation after a report of "failed".
-        AssumptionKind::FailedIsFinal => refusals::workers_after_failure(profile),
+        AssumptionKind::FailedIsFinal => refusals::second_workers_after_failure(profile),
         // Assumed: all workers on one operation make their keys in the same way.
         AssumptionKind::OneKeySource => repeats::workers_with_different_keys(profile),
         // Assumed: every request has ended before a person decides an unknown outcome.
@@ -75,7 +75,7 @@ pub(super) fn of(kind: AssumptionKind, profile: &Profile) -> Vec<Witness> {
         // Assumed: every request arrives while the service still has its key.
         AssumptionKind::RequestTime | AssumptionKind::KeyRetention => service::expired_keys(profile),
         // Assumed: the service never processes two requests with one key at the same time.
-        AssumptionKind::NoOverlap => vec![slow_service(profile, TWO_SECONDS).on_call(1, CopyAfter(ONE_MS))],
+        AssumptionKind::NoOverlap => vec![slow_service(profile, TWO_SECONDS).with_fault_on_call(1, CopyAfter(ONE_MS))],
         AssumptionKind::LockHolds => service::expired_locks(profile),
         AssumptionKind::NoServiceCrash => service::service_crashes(profile),
     }
@@ -83,11 +83,11 @@ pub(super) fn of(kind: AssumptionKind, profile: &Profile) -> Vec<Witness> {
 
 /// Crashes the agent while it waits for its first response. `profile.crash` says how long it is down, and what
 /// survives.
-fn with_restart(run: Witness, profile: &Profile) -> Witness {
+fn with_restart(run: Witness, profile: &AgentProfile) -> Witness {
     with_restart_after_downtime(run, profile, profile.crash.resume_after)
 }
 
-fn with_restart_after_downtime(run: Witness, profile: &Profile, downtime: SimDuration) -> Witness {
+fn with_restart_after_downtime(run: Witness, profile: &AgentProfile, downtime: SimDuration) -> Witness {
     // A crash can lose only a `PerRun` key, which is random and held in memory. A pinned key is in a database, and a
     // hashed key is computed again.
     let key_survival = if *profile.key_source() == KeySource::PerRun { profile.crash.key } else { Survival::Kept };
@@ -98,42 +98,42 @@ fn with_restart_after_downtime(run: Witness, profile: &Profile, downtime: SimDur
         ..profile.crash.clone()
     });
     // Without latency, the response could arrive before the crash. Losing the response keeps the agent waiting.
-    if profile.latency().is_zero() { run.on_call(1, LostResponse) } else { run }
+    if profile.latency().is_zero() { run.with_fault_on_call(1, LostResponse) } else { run }
 }
 
 /// The agent crashes when its first request arrives, or just before its attempt times out, whichever is first.
-fn time_until_agent_crash(profile: &Profile) -> SimDuration {
+fn time_until_agent_crash(profile: &AgentProfile) -> SimDuration {
     profile.latency().min(saturating_sub(profile.client.timeout, ONE_MS)).max(ONE_MS)
 }
 
 /// Adds a second worker on the same operation. Not every system has a second worker, so the run only illustrates a
 /// risk to the user. It cannot make the verdict "Not safe".
 fn with_second_worker_at(run: Witness, starts_at: SimDuration) -> Witness {
-    run.with(Circumstance::SecondWorker(capped_to_max_duration(starts_at))).for_illustration_only()
+    run.edited(Circumstance::SecondWorker(capped_to_max_duration(starts_at))).for_illustration_only()
 }
 
-fn slow_service(profile: &Profile, processing: SimDuration) -> Witness {
-    Witness::of(profile).with(Circumstance::SlowService(capped_to_max_duration(processing)))
+fn slow_service(profile: &AgentProfile, processing: SimDuration) -> Witness {
+    Witness::of_profile(profile).edited(Circumstance::SlowService(capped_to_max_duration(processing)))
 }
 
 /// The processing time of a slow service. It is longer than the client's timeout, unless the service's contract
 /// rules that out.
-fn longest_plausible_processing(profile: &Profile) -> SimDuration {
-    slow_processing(profile.spec_of_agent_alone.settings())
+fn longest_plausible_processing(profile: &AgentProfile) -> SimDuration {
+    slow_processing_time(profile.spec_of_agent_alone.settings())
 }
 
 /// A processing time that lets a copy of the request arrive during the work, but ends before the client times out.
-fn processing_within_timeout(profile: &Profile) -> SimDuration {
-    let half_timeout = profile.client.timeout.times_fraction(1, 2);
+fn processing_within_timeout(profile: &AgentProfile) -> SimDuration {
+    let half_timeout = profile.client.timeout.scaled_and_rounded(1, 2);
     half_timeout.min(longest_plausible_processing(profile))
 }
 
-fn round_trip(profile: &Profile) -> SimDuration {
+fn round_trip(profile: &AgentProfile) -> SimDuration {
     profile.latency() + profile.service.processing + profile.latency()
 }
 
 /// An upper bound for the duration of a run, with its backoffs and lookups, but without a restart or a 429.
-fn longest_run_duration(profile: &Profile) -> SimDuration {
+fn longest_run_duration(profile: &AgentProfile) -> SimDuration {
     SimDuration::ms(profile.client.longest_attempt.as_ms() * u64::from(profile.client.attempts))
 }
 

@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use serde::Deserialize;
 use serde::de::Error as _;
 
-use super::{Chances, Lateness, OF_CALLS, OF_LOOKUPS, ROUNDING};
+use super::{Chances, Lateness, OF_CALLS, OF_LOOKUPS, ROUNDING_TOLERANCE};
 use crate::model::SimDuration;
 use crate::model::fault::DelayFields;
 use crate::search::bounds::FaultKind;
@@ -69,11 +69,11 @@ impl<'de, const IS_FOR_LOOKUPS: bool> Deserialize<'de> for FaultTable<IS_FOR_LOO
         let sum = fields.values().map(|Probability(value)| *value).sum::<f64>();
         if let Some(Probability(delivered)) = delivered {
             let total = sum + delivered;
-            if (total - 1.0).abs() > ROUNDING {
+            if (total - 1.0).abs() > ROUNDING_TOLERANCE {
                 let problem = format!("probabilities including \"delivered\" must sum to 1, found {total}");
                 return Err(D::Error::custom(problem));
             }
-        } else if sum > 1.0 + ROUNDING {
+        } else if sum > 1.0 + ROUNDING_TOLERANCE {
             return Err(D::Error::custom(format!("probabilities must sum to at most 1, found {sum}")));
         }
 
@@ -113,7 +113,7 @@ impl<'de> Deserialize<'de> for Lateness {
             fn visit_seq<A: serde::de::SeqAccess<'de>>(self, seq: A) -> Result<Lateness, A::Error> {
                 let list = Vec::<WeightedDelay>::deserialize(serde::de::value::SeqAccessDeserializer::new(seq))?;
                 let sum: f64 = list.iter().map(|listed| listed.probability.0).sum();
-                if (sum - 1.0).abs() > ROUNDING {
+                if (sum - 1.0).abs() > ROUNDING_TOLERANCE {
                     let problem = format!("probabilities must sum to 1, found {sum}");
                     return Err(serde::de::Error::custom(problem));
                 }

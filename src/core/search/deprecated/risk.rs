@@ -9,9 +9,9 @@
 use crate::model::{Participants, Scenario, Time};
 use crate::search::bounds::Bounds;
 use crate::search::explore::Counts;
-use crate::search::walk::{Node, NodeResult, Walk};
+use crate::search::walk::{NodeResult, PlanNode, PlanWalk};
 use crate::sim::{Simulator, TooManyEvents};
-use crate::trace::divergence::{Observable, first_difference, observable};
+use crate::trace::divergence::{ObservableEvent, first_difference, observable};
 use crate::trace::{Event, EventKind, Payload, Tally};
 
 /// The continuations from one point in a run.
@@ -29,10 +29,10 @@ pub struct Risk {
     scenario: Scenario,
     bounds: Bounds,
     /// What an observer sees of the run itself.
-    observable: Vec<(Time, Observable)>,
+    observable: Vec<(Time, ObservableEvent)>,
     moments: Vec<Moment>,
     /// The plans that are still to be searched.
-    stack: Vec<Node>,
+    stack: Vec<PlanNode>,
     walked: u64,
 }
 
@@ -55,7 +55,7 @@ impl Risk {
         let observable = all_observable(&events).collect();
 
         // Keep the run's own backoff delays. `pauses: 0` stops the search from varying them.
-        let mut root = Node::default();
+        let mut root = PlanNode::default();
         root.plan.pauses.clone_from(&scenario.fault.plan.pauses);
         Ok(Self { scenario, bounds: Bounds { pauses: 0, ..bounds }, observable, moments, stack: vec![root], walked: 0 })
     }
@@ -64,7 +64,7 @@ impl Risk {
     pub fn advance(&mut self, steps: u64, stopped: impl Fn() -> bool) -> bool {
         let participants = Participants::new(&self.scenario);
         let never_stop_within_step = || false;
-        let mut walk = Walk::new(&participants, &self.bounds, &never_stop_within_step);
+        let mut walk = PlanWalk::new(&participants, &self.bounds, &never_stop_within_step);
         for _ in 0..steps {
             if stopped() {
                 break;
@@ -110,7 +110,7 @@ impl Risk {
 
 /// The events as the client or the service sees them. They do not reveal whether a message in flight will be lost,
 /// delayed or copied.
-fn all_observable(events: &[Event]) -> impl Iterator<Item = (Time, Observable)> {
+fn all_observable(events: &[Event]) -> impl Iterator<Item = (Time, ObservableEvent)> {
     let mut sent: Vec<Payload> = Vec::new();
     events.iter().filter_map(move |event| {
         if let EventKind::Sent(message) = event.what {

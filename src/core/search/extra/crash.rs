@@ -36,9 +36,9 @@ enum CrashScope {
 
 /// One run for each of the [`crash_cases`]. An agent that causes no effect has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<(AgentId, Result<Trace, TooManyEvents>)> {
-    // A circumstance such as `second-worker` may add an agent, which has to crash too. `flattened` writes that agent
+    // A circumstance such as `second-worker` may add an agent, which has to crash too. `with_circumstances_inlined` writes that agent
     // into the scenario, as if the file had listed it, so that its strategy can be edited.
-    let spec = &spec.flattened();
+    let spec = &spec.with_circumstances_inlined();
 
     let mut runs = Vec::new();
     for (agent, scope) in crash_cases(spec) {
@@ -72,7 +72,7 @@ fn crash_at_worst_moment(spec: &RunSpec, agent: AgentId, scope: CrashScope) -> R
 /// The crashes to try. In each case, the given agent's first effect sets the time of the crash.
 fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     // Each agent crashes alone.
-    let mut cases: Vec<_> = spec.agents().map(|agent| (agent, CrashScope::OneAgent)).collect();
+    let mut cases: Vec<_> = spec.agent_ids().map(|agent| (agent, CrashScope::OneAgent)).collect();
 
     // Agents that restart together must also crash together. The circumstance `agent-restarts` can restart all agents
     // that share a strategy, and an agent with its own copy misses that restart.
@@ -82,7 +82,8 @@ fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     //   Scope            Worker 2 has          Worker 2 goes down at
     //   OneAgent         its own copy          1 s
     //   SharedStrategy   the shared strategy   1 s and 60 s
-    let restarted_agents: Vec<AgentId> = spec.agents().filter(|agent| has_additional_restart(spec, *agent)).collect();
+    let restarted_agents: Vec<AgentId> =
+        spec.agent_ids().filter(|agent| has_additional_restart(spec, *agent)).collect();
     let restart_is_shared = restarted_agents.len() > 1;
     if restart_is_shared {
         cases.extend(restarted_agents.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
@@ -125,7 +126,7 @@ fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<C
 }
 
 fn with_strategy_of_one_agent(spec: &RunSpec, agent: AgentId, new_strategy: Strategy) -> RunSpec {
-    spec.with(|parts| {
+    spec.edited(|parts| {
         // Other agents can inherit the first agent's strategy, so give them their own copies before it changes.
         let is_first_agent = agent == AgentId::default();
         if is_first_agent {
@@ -138,7 +139,7 @@ fn with_strategy_of_one_agent(spec: &RunSpec, agent: AgentId, new_strategy: Stra
 }
 
 fn with_shared_strategy(spec: &RunSpec, new_strategy: Strategy) -> RunSpec {
-    spec.with(|parts| {
+    spec.edited(|parts| {
         // An agent cannot crash before it starts. An agent that starts after the new crash therefore keeps a copy of
         // the original strategy.
         for (agent_index, other) in (1..).zip(&spec.base_scenario().others) {

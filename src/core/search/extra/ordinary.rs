@@ -22,7 +22,7 @@ use crate::model::fault::Call;
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, Delays, FaultKind};
-use crate::search::hazard::{Hazard, single_fault};
+use crate::search::hazard::{Hazard, single_fault_plan};
 use crate::sim::Simulator;
 use crate::trace::Trace;
 
@@ -36,7 +36,7 @@ pub(in crate::search) struct OrdinaryCoverage {
     pub(in crate::search) hazards: BTreeSet<Hazard>,
     pub(in crate::search) circumstances: BTreeSet<CircumstanceKind>,
     /// Whether a run was left out because its trace is too long.
-    pub(in crate::search) is_partial: bool,
+    pub(in crate::search) has_skipped_runs: bool,
 }
 
 /// Runs the ordinary faults within `bounds`. Recording a trace costs far more than finding the outcome, so each
@@ -54,7 +54,7 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
         for plan in &plans {
             // Simulate the plan without recording a trace.
             let Ok(tally) = simulator.count_under(&participants, plan, settings.seed) else {
-                coverage.is_partial = true;
+                coverage.has_skipped_runs = true;
                 continue;
             };
             coverage.runs += 1;
@@ -66,7 +66,8 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
             for outcome in tally.kinds(&participants) {
                 has_new_outcome |= seen_outcomes.insert((outcome, needs_service_change));
             }
-            if has_new_outcome && let Ok(trace) = with_fault_plan(&variant, plan.clone()).trace_with(&mut simulator) {
+            if has_new_outcome && let Ok(trace) = with_fault_plan(&variant, plan.clone()).simulate_with(&mut simulator)
+            {
                 examples.push(trace);
             }
         }
@@ -77,9 +78,11 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
 
 /// The run as it is, with a slow service, and with a second operation unless that exceeds the limit on agents.
 fn variants(spec: &RunSpec) -> Vec<RunSpec> {
-    let slow = spec.with(|parts| parts.add(Circumstance::SlowService(slow_processing(spec.settings()))));
-    let two_operations =
-        spec.with(|parts| parts.add(CircumstanceKind::SecondOperation.with_default_options(spec.settings())));
+    let slow =
+        spec.edited(|parts| parts.add_circumstance(Circumstance::SlowService(slow_processing_time(spec.settings()))));
+    let two_operations = spec.edited(|parts| {
+        parts.add_circumstance(CircumstanceKind::SecondOperation.with_default_options(spec.settings()));
+    });
 
     let mut variants = vec![spec.clone(), slow];
     let fits_agent_limit = two_operations.unsimulated_circumstances().is_empty();
@@ -105,7 +108,7 @@ fn plans(spec: &RunSpec, bounds: &Bounds) -> Vec<FaultPlan> {
     // A retry or a lookup needs a cause, so also try each of their faults after a loss on call 1.
     for loss in [FaultKind::RequestLost, FaultKind::ResponseLost] {
         for next in on_second_call.iter().chain(&on_lookup) {
-            let mut plan = single_fault(loss, first, SimDuration::ZERO);
+            let mut plan = single_fault_plan(loss, first, SimDuration::ZERO);
             plan.calls.extend_from_slice(&next.calls);
             plan.lookups.extend_from_slice(&next.lookups);
             plans.push(plan);
@@ -125,7 +128,9 @@ fn single_faults(hazards: &[Hazard], target: Call, spec: &RunSpec, bounds: &Boun
             Hazard::Copy if !bounds.kinds.contains(&FaultKind::Copied) => continue,
             Hazard::LateRequest if !bounds.kinds.contains(&FaultKind::RequestLate) => continue,
             Hazard::Copy => delays_to_try(COPY_DELAY, spec, bounds),
-            Hazard::LateRequest | Hazard::LateResponse => delays_to_try(usual_delay(spec.settings()), spec, bounds),
+            Hazard::LateRequest | Hazard::LateResponse => {
+                delays_to_try(late_message_delay(spec.settings()), spec, bounds)
+            }
             // The other faults ignore the delay.
             _ => vec![SimDuration::ZERO],
         };
@@ -145,14 +150,14 @@ fn delays_to_try(usual: SimDuration, spec: &RunSpec, bounds: &Bounds) -> Vec<Sim
 
 /// The time that a late message takes: three timeouts. It is capped at the `horizon`, which is how long a run waits for
 /// late messages. It is never less than the normal latency.
-pub(crate) fn usual_delay(settings: &Scenario) -> SimDuration {
-    settings.strategy.timeout.times_fraction(3, 1).min(settings.horizon).max(settings.network.latency)
+pub(crate) fn late_message_delay(settings: &Scenario) -> SimDuration {
+    settings.strategy.timeout.scaled_and_rounded(3, 1).min(settings.horizon).max(settings.network.latency)
 }
 
-/// The time that the slow service takes: one and a half timeouts, but less than a [`trusted_lock`].
-pub(crate) fn slow_processing(settings: &Scenario) -> SimDuration {
-    let usual = settings.strategy.timeout.times_fraction(3, 2);
-    let slow = match trusted_lock(settings) {
+/// The time that the slow service takes: one and a half timeouts, but less than a [`trusted_lock_duration`].
+pub(crate) fn slow_processing_time(settings: &Scenario) -> SimDuration {
+    let usual = settings.strategy.timeout.scaled_and_rounded(3, 2);
+    let slow = match trusted_lock_duration(settings) {
         Some(lock) => usual.min(SimDuration::ms(lock.as_ms() - 1)),
         None => usual,
     };
@@ -162,7 +167,7 @@ pub(crate) fn slow_processing(settings: &Scenario) -> SimDuration {
 
 /// The duration of the service's lock on a key, if the contract states a processing time below it. With a 60 s lock and
 /// 5 s of work, the check trusts that even slow work ends within 60 s.
-pub(in crate::search) fn trusted_lock(settings: &Scenario) -> Option<SimDuration> {
+pub(in crate::search) fn trusted_lock_duration(settings: &Scenario) -> Option<SimDuration> {
     let processing = settings.contract.processing;
     let lock = settings.contract.lock.limit()?;
     let states_processing_time = !processing.is_zero();

@@ -10,13 +10,13 @@ use crate::trace::OutcomeKind;
 
 /// The rank of a failing run. The lowest is shown: the fields are compared in order, and `false` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::search) struct Rank {
+pub(in crate::search) struct FailurePriority {
     needs_service_change: bool,
     /// A false failure does less harm than a duplicate or a false success.
     is_minor: bool,
 }
 
-impl Rank {
+impl FailurePriority {
     pub(in crate::search) fn of(settings: &Scenario, plan: &FaultPlan, kind: OutcomeKind) -> Self {
         Self { needs_service_change: needs_service_change(settings, plan), is_minor: !is_unsafe(kind) }
     }

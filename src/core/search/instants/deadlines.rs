@@ -141,7 +141,7 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
 /// but a needless time is harmless.
 fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, start: Time) -> impl Iterator<Item = Time> {
     let timeout = participants.spec(agent).strategy.timeout;
-    let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key.pin());
+    let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key_source.pin_options());
     pin.into_iter().flat_map(move |pin| {
         let end_of_wait = start + wait_before_resend(timeout);
         let end_of_resend = end_of_wait + SENDING_MARGIN;

@@ -21,7 +21,7 @@ use crate::model::kind::words;
 use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::search::assumption::cause::{self, Cause};
 use crate::search::assumption::witness::JudgedRun;
-use crate::search::assumption::{Assumption, AssumptionKind, wrongly_assumed};
+use crate::search::assumption::{Assumption, AssumptionKind, describe_wrong_assumptions};
 use crate::search::bounds::Forbid;
 use crate::search::counterexample::Counterexample;
 use crate::trace::OutcomeKind;
@@ -34,12 +34,12 @@ const PINNED_KEY_RECOMMENDATION: &str =
     "The strategy `pinned-key` needs no such assumption about arguments, because it saves and resends the first ones.";
 
 /// The harm of a failing run, as the end of the sentence "It can …".
-pub fn harm_of(failure: &Failure) -> &'static str {
+pub fn describe_harm(failure: &Failure) -> &'static str {
     // For example, the customer is charged only once, but $99 instead of $49.
     if failure.effect_has_wrong_arguments {
         return "take effect with other arguments than intended, and report \"completed\"";
     }
-    words::of_outcome(failure.counterexample.kind).verb_phrase
+    words::outcome_words(failure.counterexample.kind).verb_phrase
 }
 
 /// The assumptions of a policy, grouped by what its check has found.
@@ -63,18 +63,18 @@ pub struct FailedAssumption {
 impl Assumptions {
     /// "It wrongly assumes that …" for the first blamed assumption, and one more sentence for any others.
     pub fn describe_failed(&self) -> Vec<String> {
-        wrongly_assumed(self.failed.iter().map(|failed| &failed.assumption))
+        describe_wrong_assumptions(self.failed.iter().map(|failed| &failed.assumption))
     }
 
     /// A sentence that recommends `pinned-key`, after the verdict "Safe, if …". An unsafe policy gets a fix instead.
     ///
     /// The sentence is for the key `per-intent`. That key can pass the check, but relies on unchanged arguments.
-    pub fn alternative(&self) -> Option<String> {
+    pub fn pinned_key_recommendation(&self) -> Option<String> {
         self.relied_on.iter().any(Assumption::is_fixed_by_pinned_key).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
     }
 
     /// Whether the service rejects every request, even without a fault.
-    pub fn never_works(&self) -> bool {
+    pub fn is_always_rejected(&self) -> bool {
         // Search both groups, because a check that forbids only duplicates does not blame this assumption.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
         all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)

@@ -15,7 +15,7 @@ use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Scenario};
 use crate::search::assumption::witness::JudgedRun;
 use crate::search::bounds::{Bounds, Forbid};
-use crate::search::extra::priority::Rank;
+use crate::search::extra::priority::FailurePriority;
 use crate::search::extra::{exhaustion, with_fault_plan};
 use crate::search::fix::{self, SweepResult, is_wrong as is_duplicate_or_false_report};
 use crate::trace::OutcomeKind;
@@ -29,8 +29,8 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
     };
     // Of several failures, the user is shown the one with the lowest rank. The ranking prefers a failure that the
     // client can prevent, and then the more harmful failure.
-    let rank_failure = |plan: &FaultPlan, outcome| Rank::of(spec.settings(), plan, outcome);
-    let continue_after_failures = fix::Until::End;
+    let rank_failure = |plan: &FaultPlan, outcome| FailurePriority::of(spec.settings(), plan, outcome);
+    let continue_after_failures = fix::SweepUntil::LastPlan;
 
     let mut result = fix::run_ranked_plans(
         spec,
@@ -41,7 +41,7 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
         rank_failure,
     );
     if !stop.load(Ordering::Relaxed) {
-        ExtraRuns::of(spec, bounds).merge_outcomes_into(
+        ExtraRuns::of_spec(spec, bounds).merge_outcomes_into(
             &mut result,
             spec.settings(),
             bounds,
@@ -56,9 +56,9 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
 /// The result stores only the run's plan and outcome. If the run also needed a crash or a circumstance, its plan
 /// alone does not give that outcome. The run is then looked for among the [`ExtraRuns`].
 pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepResult) -> Option<Failure> {
-    let (plan, kind) = result.shown_failure()?;
+    let (plan, kind) = result.example_failure()?;
     let sought_outcome = [Forbid::Kind(*kind)];
-    let extra_runs = LazyCell::new(|| ExtraRuns::of(spec, bounds));
+    let extra_runs = LazyCell::new(|| ExtraRuns::of_spec(spec, bounds));
 
     // Judge the run as the search did: by the number of effects, whatever their arguments.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
@@ -89,7 +89,7 @@ impl ExtraRuns {
             result.mark_inconclusive();
         }
 
-        let mut shown_rank = result.shown_failure().map(|(plan, kind)| Rank::of(settings, plan, *kind));
+        let mut shown_rank = result.example_failure().map(|(plan, kind)| FailurePriority::of(settings, plan, *kind));
         for ExtraRun { trigger, run, .. } in &self.runs {
             let scenario = run.trace.scenario();
             let plan = &scenario.fault.plan;
@@ -97,7 +97,7 @@ impl ExtraRuns {
             // Show the failure with the lowest rank. On a tie, the earlier failure stays.
             let forbidden = run.outcomes.iter().copied().filter(|kind| is_forbidden(*kind));
             let run_failure =
-                forbidden.map(|kind| (Rank::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
+                forbidden.map(|kind| (FailurePriority::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
             if let Some((rank, kind)) = run_failure
                 && shown_rank.is_none_or(|shown| rank < shown)
             {

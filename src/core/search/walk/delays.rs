@@ -4,11 +4,11 @@
 //! as one at 20 s, but an arrival at 40 s does not. So the possible times are split into *stretches* with one order of
 //! events each, and only the two ends of each stretch are tried.
 //!
-//! The search ([`Walk`]) visits a tree. A [`Node`] is a partly decided plan, and each child adds one decision, such as
+//! The search ([`PlanWalk`]) visits a tree. A [`PlanNode`] is a partly decided plan, and each child adds one decision, such as
 //! "request 1 arrives at 40 s". In the node's own run, a message with an undecided delay never arrives.
 
 use super::frontier::{Frontier, PauseStart};
-use super::{Node, Target, TooManyDelays, Walk};
+use super::{PlanNode, PlanWalk, Target, TooManyDelays};
 use crate::model::fault::{Call as PauseNumber, FaultPlan, Pause};
 use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
@@ -16,16 +16,16 @@ use crate::search::instants::{TimeRange, add_end_of_pause};
 use crate::sim::JitteredPause;
 use crate::trace::{Event, EventKind};
 
-impl Walk<'_> {
+impl PlanWalk<'_> {
     /// Adds a child for each arrival time to try, for each message whose delay is undecided.
     ///
     /// A *pause* is a backoff with jitter, whose length the search also decides. `next_pause` is the first pause whose
     /// length is undecided.
     pub(super) fn branch_on_late_arrivals(
         &mut self,
-        node: &Node,
+        node: &PlanNode,
         next_pause: Option<JitteredPause>,
-        children: &mut Vec<Node>,
+        children: &mut Vec<PlanNode>,
     ) -> Result<(), TooManyDelays> {
         let Self { participants, is_cancelled, .. } = *self;
         let events = &self.node_events;
@@ -60,7 +60,7 @@ impl Walk<'_> {
                 self.sweep.stretches(participants, &node.plan, (earliest, latest), simulate_arrival);
             is_complete &= found_all;
 
-            for at in stretches.iter().flat_map(TimeRange::ends) {
+            for at in stretches.iter().flat_map(TimeRange::endpoints) {
                 let mut child = node.child(node.frontier.after_arrival(target, at, events));
                 target.set_fault(&mut child.plan, kind, at - delay_start);
                 child.undecided_delays.remove(index);
@@ -94,9 +94,9 @@ impl Walk<'_> {
     /// Adds a child for each length of `pause` at which the order of events changes.
     pub(super) fn branch_on_pause(
         &mut self,
-        node: &Node,
+        node: &PlanNode,
         pause: JitteredPause,
-        children: &mut Vec<Node>,
+        children: &mut Vec<PlanNode>,
     ) -> Result<(), TooManyDelays> {
         let Self { participants, is_cancelled, .. } = *self;
         let event_index = pause.event_index as usize;
@@ -114,7 +114,7 @@ impl Walk<'_> {
         };
         let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, possible_ends, simulate_pause);
 
-        children.extend(stretches.iter().flat_map(TimeRange::ends).map(|end| Node {
+        children.extend(stretches.iter().flat_map(TimeRange::endpoints).map(|end| PlanNode {
             plan: node.plan_with_pause(end - start.at),
             undecided_delays: node.undecided_delays.clone(),
             frontier: Frontier::at_pause(start),
@@ -123,7 +123,7 @@ impl Walk<'_> {
     }
 }
 
-impl Node {
+impl PlanNode {
     /// This node's plan, with a length for its next pause.
     fn plan_with_pause(&self, length: SimDuration) -> FaultPlan {
         let mut plan = self.plan.clone();

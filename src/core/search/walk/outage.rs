@@ -2,7 +2,7 @@
 //! down.
 //!
 //! All that matters is which messages the outage hits. So it starts just as one reaches the service, and ends 1 ms
-//! after the same or a later one. The search is a tree in which each child [`Node`] adds one decision to its parent's
+//! after the same or a later one. The search is a tree in which each child [`PlanNode`] adds one decision to its parent's
 //! plan, and the start and the end are two decisions:
 //!
 //! ```text
@@ -23,20 +23,20 @@
 
 use std::ops::RangeInclusive;
 
-use super::{Node, Target, UNDECIDED, Walk};
+use super::{PlanNode, PlanWalk, Target, UNDECIDED};
 use crate::model::fault::Outage;
 use crate::model::{SimDuration, Time};
 use crate::sim::JitteredPause;
 use crate::trace::EventKind;
 
-impl Walk<'_> {
+impl PlanWalk<'_> {
     /// Adds children that start an outage at each arrival, unless the plan already has an outage. Its end is
     /// `UNDECIDED`, a time beyond the end of any run.
     pub(super) fn branch_on_outage_start(
         &self,
-        node: &Node,
+        node: &PlanNode,
         next_pause: Option<JitteredPause>,
-        children: &mut Vec<Node>,
+        children: &mut Vec<PlanNode>,
     ) {
         // What the client can see during an outage, such as a 503.
         let outage_responses = &self.bounds.outages;
@@ -55,9 +55,9 @@ impl Walk<'_> {
     /// Adds children that end the outage just after each arrival.
     pub(super) fn branch_on_outage_end(
         &self,
-        node: &Node,
+        node: &PlanNode,
         next_pause: Option<JitteredPause>,
-        children: &mut Vec<Node>,
+        children: &mut Vec<PlanNode>,
     ) {
         if !node.has_unfinished_outage() {
             return;
@@ -70,7 +70,7 @@ impl Walk<'_> {
     }
 
     /// The period in which a child of `node` may start or end the outage.
-    fn period_to_decide(&self, node: &Node, next_pause: Option<JitteredPause>) -> RangeInclusive<Time> {
+    fn period_to_decide(&self, node: &PlanNode, next_pause: Option<JitteredPause>) -> RangeInclusive<Time> {
         let start = node.frontier.earliest_outage_change(&self.node_events);
 
         // The period ends at the next undecided pause, or else with the run.

@@ -30,7 +30,7 @@ pub enum Topic {
     Key,
     Service,
     /// An effect that was in the ledger at the start.
-    Before,
+    PriorEffect,
     Network,
     /// More about the previous topic.
     Continued,
@@ -55,7 +55,7 @@ impl Topic {
             Self::Attempts => "Attempts",
             Self::Key => "Key",
             Self::Service => "Service",
-            Self::Before => "Before",
+            Self::PriorEffect => "Before",
             Self::Network => "Network",
             Self::Continued => "",
         }
@@ -125,7 +125,7 @@ fn service(trace: &Trace) -> Vec<(Topic, String)> {
 
     for prior in &contract.ledger {
         let args = effect.argument_texts(&prior.0).join(", ");
-        all.push((Topic::Before, format!("Already in the ledger at the start: {args}.")));
+        all.push((Topic::PriorEffect, format!("Already in the ledger at the start: {args}.")));
     }
     all
 }
@@ -175,7 +175,7 @@ fn agents(trace: &Trace) -> Vec<(Topic, String)> {
             all.push((Topic::Observed, format!("{}. This run was not simulated.", observed.source)));
         } else if has_own_strategy {
             let prefix = if later_agent.is_some() { format!("{name}: ") } else { String::new() };
-            let title = capital(&truncated_name(&names::of_strategy(trace.strategy_of(agent))));
+            let title = capital(&truncated_name(&names::strategy_title(trace.strategy_of(agent))));
             let description = task.effect().substitute_nouns(&trace.spec().describe_strategy(agent));
             all.push((Topic::Strategy, format!("{prefix}{title}. {description}")));
         }

@@ -29,7 +29,7 @@ impl<R: Recorder> Run<'_, R> {
 
         self.agent.resend_count += 1;
         self.agent.resends_at = until;
-        self.agent.wait(Phase::WaitingToResend, until.min(ends_at));
+        self.agent.enter_phase(Phase::WaitingToResend, until.min(ends_at));
         self.log_event(self.agent_id, EventKind::Resending { attempt: self.agent.attempt, until });
     }
 

@@ -6,7 +6,7 @@
 
 use super::{Live, Outgoing};
 use crate::model::{AgentId, Time};
-use crate::sim::queue::Scheduled;
+use crate::sim::queue::ScheduledAction;
 use crate::trace::EventKind;
 
 impl Live {
@@ -76,7 +76,7 @@ impl Live {
         // the *lease*, and then redelivers the request. Only a lease that ends next counts, because an earlier event
         // could still bring the response.
         match next_event.what {
-            Scheduled::LeaseEnds { .. } => Some(next_event.at),
+            ScheduledAction::LeaseEnds { .. } => Some(next_event.at),
             _ => None,
         }
     }
@@ -94,15 +94,15 @@ impl Live {
         self.now = self.now.max(due.at);
 
         match due.what {
-            Scheduled::Request(call) => self.on_request(call, due),
+            ScheduledAction::Request(call) => self.on_request(call, due),
             // The mock service continues a request that had to wait for another, or that took time to process.
-            Scheduled::HoldEnds(call) | Scheduled::ProcessingEnds(call) => self.serve(call, due),
-            Scheduled::Response { call, answer } => self.on_response(due.agent, due.message, call, answer),
-            Scheduled::Lookup(number) => self.on_lookup(number, due),
-            Scheduled::LookupResult { to, result } => self.on_lookup_result(due.agent, due.message, to, result),
+            ScheduledAction::KeyWaitEnds(call) | ScheduledAction::ProcessingEnds(call) => self.serve(call, due),
+            ScheduledAction::Response { call, answer } => self.on_response(due.agent, due.message, call, answer),
+            ScheduledAction::Lookup(number) => self.on_lookup(number, due),
+            ScheduledAction::LookupResult { to, result } => self.on_lookup_result(due.agent, due.message, to, result),
             // A redelivery involves no client, so the simulator handles it alone.
-            Scheduled::LeaseEnds { call, .. } => self.run_step(call, |simulator| simulator.dispatch(due)),
-            Scheduled::PersonLooks => unreachable!("only a simulated harness asks a person"),
+            ScheduledAction::LeaseEnds { call, .. } => self.run_step(call, |simulator| simulator.dispatch(due)),
+            ScheduledAction::PersonChecksLedger => unreachable!("only a simulated harness asks a person"),
         }
     }
 }

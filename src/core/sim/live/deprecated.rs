@@ -9,7 +9,7 @@ mod responses;
 
 use std::collections::{BTreeSet, VecDeque};
 
-use super::{Live, TaskName};
+use super::{Live, TaskIdentity};
 use crate::trace::MessageId;
 use hidden_duplicates::EndedCall;
 use late_effects::Candidate;
@@ -31,7 +31,7 @@ pub(super) struct Heuristics {
     /// The last choice: the latest request with a response or, until there is one, the first that was forwarded.
     fallback: Option<Candidate>,
     /// Hashes of the successful responses to each task.
-    response_hashes: BTreeSet<(TaskName, u64)>,
+    response_hashes: BTreeSet<(TaskIdentity, u64)>,
     /// Hashes of the object ids returned to each call.
     object_ids: BTreeSet<(u32, u64)>,
     ended_calls: Vec<EndedCall>,

@@ -41,18 +41,18 @@ pub enum FaultSchedule {
 enum PlanStart {
     /// The plan counts from the run's first call. It was never suspended or restarted.
     FirstCall,
-    /// The plan applies to no call until [`Faults::restart`].
+    /// The plan applies to no call until [`LiveFaults::restart`].
     Suspended,
     /// The plan skips this many calls. After one login, the plan's call 1 is the real call 2.
     AfterCalls(u32),
 }
 
 #[derive(Debug)]
-pub(super) struct Faults {
+pub(super) struct LiveFaults {
     /// The scenario's fault plan, followed by the entries that were armed during the run.
     plan: FaultPlan,
     /// How many of `plan.calls` come from the scenario.
-    scenario_entries: usize,
+    scenario_entry_count: usize,
     schedule: FaultSchedule,
     plan_start: PlanStart,
     /// A fault whose first entry overrides the plan for the next call.
@@ -114,7 +114,7 @@ impl Live {
     }
 }
 
-impl Faults {
+impl LiveFaults {
     pub(super) fn new(scenario: &Scenario, schedule: FaultSchedule) -> Self {
         let mut plan = scenario.fault.plan.clone();
         let mut shown_in_trace = scenario.fault.clone();
@@ -125,7 +125,7 @@ impl Faults {
             shown_in_trace.plan.calls.clear();
         }
         Self {
-            scenario_entries: plan.calls.len(),
+            scenario_entry_count: plan.calls.len(),
             plan,
             schedule,
             plan_start: PlanStart::FirstCall,
@@ -187,7 +187,7 @@ impl Faults {
             PlanStart::AfterCalls(skipped) => call - skipped,
         };
 
-        let entries = &self.plan.calls[..self.scenario_entries];
+        let entries = &self.plan.calls[..self.scenario_entry_count];
         if entries.is_empty() {
             return None;
         }

@@ -4,7 +4,7 @@
 //! The rule applies when a confirmation arrives, because a fault may delay or copy it.
 
 use super::Live;
-use crate::sim::queue::{Scheduled, ScheduledEvent};
+use crate::sim::queue::{ScheduledAction, ScheduledEvent};
 use crate::sim::store::StoreDecision;
 use crate::trace::{ChargeId, EventKind, Refusal};
 
@@ -39,7 +39,7 @@ impl Live {
         }
 
         // Handle the request as usual. If a confirmation makes a charge, that closes its intent.
-        let charge = self.carry_out(call, due);
+        let charge = self.process_request(call, due);
         if let (Some(intent), Some(charge)) = (intent, charge) {
             self.closed_intents.insert(intent, ClosedIntent::Charged(charge));
         }
@@ -58,7 +58,7 @@ impl Live {
         let fingerprint = self.interner.args_classes.of(request.args).fingerprint;
         let decision = self.state.store.decide(&self.scenario.contract, self.now, request.key, fingerprint);
         // A request that finishes processing has passed the key check earlier, and would commit now.
-        let would_charge = matches!(due.what, Scheduled::ProcessingEnds(_)) || decision == StoreDecision::Run;
+        let would_charge = matches!(due.what, ScheduledAction::ProcessingEnds(_)) || decision == StoreDecision::Process;
         if !would_charge {
             // The service's usual key check will replay, refuse or hold this request.
             return self.run_step(call, |simulator| simulator.dispatch(due));
@@ -67,9 +67,9 @@ impl Live {
         self.run_step(call, |simulator| {
             match due.what {
                 // Release the key that the request reserved when its processing began.
-                Scheduled::ProcessingEnds(_) => simulator.state.store.release_key(request.key, due.message),
+                ScheduledAction::ProcessingEnds(_) => simulator.state.store.release_key(request.key, due.message),
                 // This path skips `dispatch`, which normally logs the arrival.
-                Scheduled::Request(_) => simulator.log_event(due.agent, EventKind::Arrived(due.message)),
+                ScheduledAction::Request(_) => simulator.log_event(due.agent, EventKind::Arrived(due.message)),
                 _ => {}
             }
             simulator.refuse(due.agent, due.message, call, Refusal::Status { status: 400 });

@@ -13,9 +13,9 @@ use crate::trace::ChargeId;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ResourceWrite {
     /// The resource's URL.
-    pub resource: u64,
+    pub url_hash: u64,
     /// The whole new content. `None` if the call changes the resource in another way, as a PATCH does.
-    pub content: Option<u64>,
+    pub content_hash: Option<u64>,
 }
 
 #[derive(Debug, Default)]
@@ -30,8 +30,8 @@ impl Resources {
     /// If this call would write the content that its resource already has, returns the effect that wrote it.
     fn effect_repeated_by(&self, call: u32) -> Option<ChargeId> {
         let write = self.writes_by_call.get(&call)?;
-        let (latest, charge) = self.latest.get(&write.resource)?;
-        let repeats_content = write.content.is_some() && latest == write;
+        let (latest, charge) = self.latest.get(&write.url_hash)?;
+        let repeats_content = write.content_hash.is_some() && latest == write;
         if repeats_content { Some(*charge) } else { None }
     }
 }
@@ -49,7 +49,7 @@ pub const fn identical_overwrite_count(live: &Live) -> usize {
 
 impl Live {
     /// Lets the mock service work on a request. Returns the charge, if it has made a new one.
-    pub(super) fn carry_out(&mut self, call: u32, due: ScheduledEvent) -> Option<ChargeId> {
+    pub(super) fn process_request(&mut self, call: u32, due: ScheduledEvent) -> Option<ChargeId> {
         let charges_before = self.charges().len();
 
         // If the call repeats its resource's content, offer the earlier effect to the service, in the field
@@ -67,7 +67,7 @@ impl Live {
         // If the request has made a new charge, it is now the latest write of its resource.
         let charge = self.charges().get(charges_before)?.charge;
         if let Some(write) = self.resources.writes_by_call.get(&call) {
-            self.resources.latest.insert(write.resource, (*write, charge));
+            self.resources.latest.insert(write.url_hash, (*write, charge));
         }
         Some(charge)
     }

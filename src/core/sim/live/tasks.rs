@@ -15,7 +15,7 @@ use crate::sim::queue::SentCall;
 use crate::trace::Key;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum TaskName {
+pub(super) enum TaskIdentity {
     /// The number that was passed to [`Live::assign_next_call`].
     Assigned(usize),
     Key(Key),
@@ -25,13 +25,13 @@ pub(super) enum TaskName {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Grouping {
+pub(super) struct TaskGrouping {
     /// The task that [`Live::assign_next_call`] gave to each call, if any. Call 1 is at index 0.
     pub(super) assigned_tasks: Vec<Option<usize>>,
     /// The limit from [`Live::limit_tasks`].
-    expected_task_count: Option<usize>,
+    task_limit: Option<usize>,
     /// Finds a charged task by any of its names.
-    pub(super) charged_tasks: BTreeMap<TaskName, TaskId>,
+    pub(super) charged_tasks: BTreeMap<TaskIdentity, TaskId>,
 }
 
 impl Live {
@@ -44,7 +44,7 @@ impl Live {
 
     /// Sets the maximum number of tasks. With 1, a charge of a second customer counts as a duplicate of the first.
     pub const fn limit_tasks(&mut self, tasks: Option<usize>) {
-        self.grouping.expected_task_count = tasks;
+        self.grouping.task_limit = tasks;
     }
 
     /// The task that gets the charge, if this call causes one now.
@@ -56,7 +56,7 @@ impl Live {
     pub(super) fn task_of_unrelated_charge(&self) -> TaskId {
         // If every expected task has a charge already, one more charge counts as a duplicate of the latest.
         let task_count = self.journal.charges_per_task.len();
-        let has_all_tasks = self.grouping.expected_task_count.is_some_and(|max| task_count >= max);
+        let has_all_tasks = self.grouping.task_limit.is_some_and(|max| task_count >= max);
         if has_all_tasks && let Some(latest) = self.charges().last() {
             return latest.task;
         }
@@ -72,7 +72,7 @@ impl Live {
         }
         // With the mock service, each call has exactly one name. So counting names is counting tasks.
         let calls = (1..).take(self.calls());
-        let requested: BTreeSet<TaskName> = calls.flat_map(|call| self.task_names(call)).collect();
+        let requested: BTreeSet<TaskIdentity> = calls.flat_map(|call| self.task_identities(call)).collect();
         let uncharged = requested.iter().filter(|name| !self.grouping.charged_tasks.contains_key(name));
         self.mark_missing(uncharged.count());
     }
@@ -90,17 +90,17 @@ impl Live {
 
     /// Lets later calls find `task` by any name of `call`, which has just charged it.
     pub(super) fn remember_charged_task(&mut self, call: u32, task: TaskId) {
-        for name in self.task_names(call) {
+        for name in self.task_identities(call) {
             self.grouping.charged_tasks.entry(name).or_insert(task);
         }
     }
 
     /// The task of a call, if that task has a charge.
     pub(super) fn charged_task_of(&self, call: u32) -> Option<TaskId> {
-        self.task_names(call).find_map(|name| self.grouping.charged_tasks.get(&name).copied())
+        self.task_identities(call).find_map(|name| self.grouping.charged_tasks.get(&name).copied())
     }
 
-    pub(super) fn task_names(&self, call: u32) -> impl Iterator<Item = TaskName> + use<> {
+    pub(super) fn task_identities(&self, call: u32) -> impl Iterator<Item = TaskIdentity> + use<> {
         // A lookup is not a call, and belongs to no task.
         if call == NO_CALL {
             return [None, None].into_iter().flatten();
@@ -110,13 +110,13 @@ impl Live {
         // Calls are numbered from 1.
         let assigned_task = self.grouping.assigned_tasks.get(call as usize - 1).copied().flatten();
         let names = if let Some(task) = assigned_task {
-            [Some(TaskName::Assigned(task)), None]
+            [Some(TaskIdentity::Assigned(task)), None]
         } else if self.upstream.is_some() {
             // Calls to a real service are one task if they share either their key or their arguments.
-            [key.map(TaskName::Key), Some(TaskName::Args(args))]
+            [key.map(TaskIdentity::Key), Some(TaskIdentity::Args(args))]
         } else {
             let customer = payee(self.journal.trace.args(args).map());
-            [Some(TaskName::Customer(customer)), None]
+            [Some(TaskIdentity::Customer(customer)), None]
         };
         names.into_iter().flatten()
     }

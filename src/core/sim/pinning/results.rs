@@ -6,7 +6,7 @@
 //! A [`Run`] is the simulation in progress. These methods update the record of its current agent's operation.
 //! They are `#[cold]` to keep them out of the fast path of runs without a pinned key.
 
-use crate::model::spec::Pin;
+use crate::model::spec::PinOptions;
 use crate::sim::Run;
 use crate::sim::record::AttemptResult;
 use crate::trace::steps::{RecordState, StepKind};
@@ -29,9 +29,9 @@ impl<R: Recorder> Run<'_, R> {
         let pin = self.pin_options()?;
         let agent = self.agent_id;
         let number = self.agent.attempt;
-        let record = self.operation().record.as_mut()?;
+        let record = self.operation_mut().record.as_mut()?;
 
-        record.finish(agent, number, result_of(response, pin));
+        record.finish_attempt(agent, number, result_of(response, pin));
         let state = record.state;
         self.log_step(StepKind::Stores(response, state));
         self.wake_waiting_agents();
@@ -42,7 +42,7 @@ impl<R: Recorder> Run<'_, R> {
     #[cold]
     pub(in crate::sim) fn confirm_record(&mut self) {
         if self.pin_options().is_some()
-            && let Some(record) = &mut self.operation().record
+            && let Some(record) = &mut self.operation_mut().record
         {
             record.state = RecordState::Completed;
             self.log_step(StepKind::Confirms);
@@ -57,7 +57,7 @@ impl<R: Recorder> Run<'_, R> {
         if self.pin_options().is_none() || !is_failure {
             return report;
         }
-        match self.operation().record.as_ref().map(|record| record.state) {
+        match self.operation_mut().record.as_ref().map(|record| record.state) {
             Some(RecordState::Completed) => Report::Completed,
             Some(RecordState::Sending | RecordState::Unknown) => Report::UnknownEscalate,
             Some(RecordState::Ready | RecordState::Failed) | None => report,
@@ -68,7 +68,7 @@ impl<R: Recorder> Run<'_, R> {
 /// What a response proves, by the default rules of `once`. `None` is a timeout.
 ///
 /// `TryLater` means that the attempt had no effect, so it is safe to send the request again.
-const fn result_of(response: Option<Response>, pin: &Pin) -> AttemptResult {
+const fn result_of(response: Option<Response>, pin: &PinOptions) -> AttemptResult {
     match response {
         Some(Response::Success { .. }) => AttemptResult::Success,
         // The connection was refused, so the request never reached the service.

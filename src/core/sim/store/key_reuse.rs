@@ -1,7 +1,7 @@
 //! A client sends one key twice, with two different amounts. Does the service refuse the second request, replay the
 //! first response, or charge again? This file tries that on an empty store, and a run's details report the result.
 
-use super::{KeyEntry, KeyState, LedgerRow, Store, StoreDecision};
+use super::{KeyEntry, KeyState, LedgerRow, ServiceStore, StoreDecision};
 use crate::model::{ArgsId, Contract, Time};
 use crate::trace::{Key, MessageId, Response};
 
@@ -20,7 +20,7 @@ pub struct KeyReuse {
 
 /// Requests a charge, waits for it, then requests a different amount with the same idempotency key.
 pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
-    let mut store = Store::default();
+    let mut store = ServiceStore::default();
     // The store compares only fingerprints, so any two stand for the two amounts.
     let [first, second] = [0, 1].map(|fingerprint| request_with_same_key(&mut store, contract, fingerprint));
     let charges = u32::try_from(store.charges.len()).unwrap_or(u32::MAX);
@@ -28,20 +28,30 @@ pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
 }
 
 /// Handles one request of [`key_reuse_under`], with no network and no processing time.
-fn request_with_same_key(store: &mut Store, contract: &Contract, fingerprint: u32) -> Response {
+fn request_with_same_key(store: &mut ServiceStore, contract: &Contract, args_fingerprint: u32) -> Response {
     let key = Key::Intent(ArgsId::default());
-    let at = Time::ZERO;
-    match store.decide(contract, at, Some(key), fingerprint) {
-        StoreDecision::Run => {
-            let charge = store.commit(LedgerRow { look_alike_class: Some(fingerprint), at: Some(at), key: Some(key) });
+    let stored_at = Time::ZERO;
+    match store.decide(contract, stored_at, Some(key), args_fingerprint) {
+        StoreDecision::Process => {
+            let charge = store.commit(LedgerRow {
+                look_alike_class: Some(args_fingerprint),
+                committed_at: Some(stored_at),
+                key: Some(key),
+            });
             if contract.stores_keys() {
                 let request = MessageId::from_index(0);
-                store.insert_key(KeyEntry { key, request, fingerprint, at, state: KeyState::Charged(charge) });
+                store.insert_key(KeyEntry {
+                    key,
+                    request,
+                    args_fingerprint,
+                    stored_at,
+                    state: KeyState::Charged(charge),
+                });
             }
             Response::Success { charge: Some(charge), replayed: false }
         }
         StoreDecision::Replay(charge) => Response::Success { charge, replayed: true },
         StoreDecision::Refuse(refusal) => Response::Refused(refusal),
-        StoreDecision::ReplayError | StoreDecision::Hold(_) => Response::Error { replayed: true },
+        StoreDecision::ReplayError | StoreDecision::WaitForKey(_) => Response::Error { replayed: true },
     }
 }

@@ -4,7 +4,7 @@
 //! accumulate, so each event is timed from the previous one. For example, a timeout after 30.2 s matches a simulated
 //! timeout after 30 s, even on the tenth attempt, when the two runs are 2 s apart.
 
-use super::{Divergence, Observable, observable};
+use super::{Divergence, ObservableEvent, observable};
 use crate::model::{ArgsId, SimDuration, Time};
 use crate::trace::event::{any_event, ledger_event, service_event};
 use crate::trace::{Event, EventKind, Payload, Response, Trace};
@@ -41,9 +41,9 @@ fn divergence_at_earlier(left: Option<Event>, right: Option<Event>) -> Option<Di
     Some(Divergence { at, one: left.filter(is_simultaneous), other: right.filter(is_simultaneous) })
 }
 
-/// The events of `trace` whose kind was observed in both runs. Each comes with its `Observable`, a copy that keeps only
+/// The events of `trace` whose kind was observed in both runs. Each comes with its `ObservableEvent`, a copy that keeps only
 /// the details to compare.
-fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Event, Observable)> {
+fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Event, ObservableEvent)> {
     let both_show_service = trace.knows_ledger() && other.knows_ledger();
     let both_show_report = !trace.misses_report() && !other.misses_report();
 
@@ -63,7 +63,7 @@ fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Even
 
 /// Blanks what real logs do not show reliably: scheduled times, arguments and the details of a commit or a success.
 /// `None` if they do not reliably show the event at all.
-const fn without_unlogged_details(mut details: Observable) -> Option<Observable> {
+const fn without_unlogged_details(mut details: ObservableEvent) -> Option<ObservableEvent> {
     match &mut details.kind {
         // The client's backoff, and the service beginning or holding a request.
         any_event!(Paused | Resending | Began | Held) => return None,

@@ -191,7 +191,7 @@ impl Response {
 impl Message {
     /// A one-word name for the kind of message, such as `request`.
     pub const fn word(&self) -> &'static str {
-        names::noun(self.payload).short
+        names::of_message_kind(self.payload).short
     }
 
     /// The arrival time, or `None` if it is lost.

@@ -79,13 +79,13 @@ fn sentence_in(trace: &Trace, event: &Event, vocabulary: &impl Vocabulary) -> St
         EventKind::AttemptStarted { attempt, key, times_out_at } => {
             narrate_attempt_start(trace, attempt, key, times_out_at.map(|until| until.since(event.at)), vocabulary)
         }
-        _ => reworded_refusal(trace, event).unwrap_or_else(|| sentence_without_agent(trace, event)),
+        _ => specific_refusal_sentence(trace, event).unwrap_or_else(|| sentence_without_agent(trace, event)),
     };
     with_agent_prefix(trace, event, text, vocabulary)
 }
 
 /// The sentence for a refusal that has a more specific name on screen. `None` for any other event.
-fn reworded_refusal(trace: &Trace, event: &Event) -> Option<String> {
+fn specific_refusal_sentence(trace: &Trace, event: &Event) -> Option<String> {
     let message = trace.message(event.what.message()?);
     // If the message is a response, the sentence names its request.
     let request_id = message.answers().unwrap_or(message.id);
@@ -173,7 +173,7 @@ pub fn in_short(trace: &Trace, event: &Event) -> String {
         EventKind::Remembered => {
             // A saved success comes from a pinned key's record or from a cache. Only an answer from the record is
             // logged as an unsent call.
-            let is_from_record = steps::unsent_call(trace, event.agent, event.at).is_some();
+            let is_from_record = steps::call_ended_unsent(trace, event.agent, event.at).is_some();
             (if is_from_record { "answers from its record" } else { "uses a cached success" }).to_owned()
         }
         EventKind::Stood { .. } | EventKind::Ended { .. } => "continues".to_owned(),

@@ -11,7 +11,7 @@ use super::Expiry;
 use crate::model::Time;
 use crate::model::contract::{Contract, Retention};
 use crate::trace::event::{Key, MessageId, Payload};
-use crate::trace::log::Log;
+use crate::trace::log::TraceLog;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::trace) struct Expiries {
@@ -24,7 +24,7 @@ pub(in crate::trace) struct Expiries {
 
 impl Expiries {
     /// Schedules the expiry of a request's key, unless the key is already stored.
-    pub(super) fn store_key(&mut self, log: &Log, now: Time, request: MessageId, contract: &Contract) {
+    pub(super) fn store_key(&mut self, log: &TraceLog, now: Time, request: MessageId, contract: &Contract) {
         let Retention::For(retention) = contract.retention else { return };
         let request = log.message(request);
         let Payload::Request { key: Some(key), .. } = request.payload else { return };
@@ -40,7 +40,7 @@ impl Expiries {
     }
 
     /// Schedules the expiry of a request's lock, unless the request already holds a lock.
-    pub(super) fn take_lock(&mut self, log: &Log, now: Time, request: MessageId, contract: &Contract) {
+    pub(super) fn take_lock(&mut self, log: &TraceLog, now: Time, request: MessageId, contract: &Contract) {
         let Retention::For(lock_duration) = contract.lock else { return };
         let has_key = matches!(log.message(request).payload, Payload::Request { key: Some(_), .. });
         if has_key && contract.locks_keys() && !self.locked_until.contains_key(&request) {

@@ -21,7 +21,7 @@ use crate::evidence::fields;
 const LONG_TEXT_WORDS: usize = 25;
 
 pub(super) fn may_be_rewording(first: &Map<String, Value>, second: &Map<String, Value>) -> bool {
-    let mut comparison = Comparison::default();
+    let mut comparison = RewordingComparison::default();
     comparison.compare_objects(first, second);
     // Long payloads are shortened before they get here, so two that look equal may differ in a part that was cut. A
     // visible change is therefore required.
@@ -30,7 +30,7 @@ pub(super) fn may_be_rewording(first: &Map<String, Value>, second: &Map<String, 
 
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
-struct Comparison {
+struct RewordingComparison {
     has_match: bool,
     has_change: bool,
     has_conflict: bool,
@@ -38,7 +38,7 @@ struct Comparison {
     has_same_title: bool,
 }
 
-impl Comparison {
+impl RewordingComparison {
     fn compare_objects(&mut self, first: &Map<String, Value>, second: &Map<String, Value>) {
         let added_values: HashSet<&Value> =
             second.iter().filter(|(name, _)| !first.contains_key(*name)).map(|(_, value)| value).collect();
@@ -112,12 +112,12 @@ impl Comparison {
 
 fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     // A client may generate an id for each attempt, unless the id refers to something that exists. Examples are
-    // `order_id` (an `Object`) and `customer_id` (a `Detail`).
+    // `order_id` (an `Object`) and `customer_id` (a `SharedDetail`).
     let names_existing_object =
-        || matches!(LabelKind::from_attribute_name(name), Some(LabelKind::Object | LabelKind::Detail));
+        || matches!(LabelKind::from_attribute_name(name), Some(LabelKind::ObjectId | LabelKind::SharedDetail));
     let is_generated = first != second && [first, second].into_iter().all(is_uuid_or_ulid) && !names_existing_object();
     // The roles other than `Argument` are idempotency keys, and fields with names such as `timestamp` and `note`.
-    is_generated || is_retry_setting(name) || fields::role(name) != fields::Role::Argument
+    is_generated || is_retry_setting(name) || fields::role(name) != fields::FieldRole::Argument
 }
 
 /// A title names its object, so a retry shares at least a third of the shorter title's words.

@@ -3,7 +3,7 @@
 //!
 //! For example, a billing job's `POST /charges` times out, and the log has no key or payload. Two seconds later, the
 //! job runs again in a new trace, and sends `POST /charges`. On a quiet route, that is taken for the retry
-//! ([`Link::NextCall`]). On a busy route it may be any other charge, so it is at most a [`Link::Possible`].
+//! ([`LinkReason::NextCallAfterFailure`]). On a busy route it may be any other charge, so it is at most a [`LinkReason::PossibleRetry`].
 //!
 //! This file also looks for the retry of a successful call, if only the server logged that call. The client may have
 //! timed out before the success arrived.
@@ -12,15 +12,15 @@
 
 use std::collections::HashMap;
 
-use super::comparison::compare_content;
+use super::comparison::link_by_content;
 use super::order::CANDIDATES_MAX;
-use super::{History, Link, LoggedCall, Origin, known_to_differ};
+use super::{History, LinkReason, LoggedCall, RetryLocation, known_to_differ};
 use crate::evidence::Fingerprint;
 
 const SECOND_NS: u64 = 1_000_000_000;
 /// How long after a failure a call in another trace may be its retry.
 pub(crate) const RETRY_WINDOW_NS: u64 = 300 * SECOND_NS;
-/// A call that is sent later than this after the failure is at most a [`Link::Possible`].
+/// A call that is sent later than this after the failure is at most a [`LinkReason::PossibleRetry`].
 const QUICK_RETRY_NS: u64 = 60 * SECOND_NS;
 /// How many times longer than its successor a request must take to suggest that its client gave up.
 const SLOW_FACTOR: u64 = 5;
@@ -33,8 +33,8 @@ impl History<'_> {
         for (index, call) in self.calls.iter().enumerate() {
             // Two kinds of call are skipped. Some callers are known to retry only within one trace. And a call with a
             // task name, such as an order number, has already been linked by that name.
-            let may_be_retried_in_other_scope = call.origin != Origin::RetriesInSameScope;
-            let is_linked_by_task_name = call.name.is_some();
+            let may_be_retried_in_other_scope = call.retry_location != RetryLocation::SameScope;
+            let is_linked_by_task_name = call.task_name.is_some();
             if may_be_retried_in_other_scope && !is_linked_by_task_name {
                 routes.entry(call.route).or_default().push(index);
             }
@@ -85,14 +85,14 @@ impl History<'_> {
         let is_logged_by_client = call.client.is_some();
         // If only the server logged a success, the client may have timed out and retried.
         let client_saw_success = call.succeeded && is_logged_by_client;
-        if client_saw_success || self.is_retried[index] {
+        if client_saw_success || self.has_linked_retry[index] {
             return;
         }
 
         let candidates = following
             .iter()
             .copied()
-            .filter(|later| self.lacks_earlier_attempt(*later) && is_in_retry_window(call, &self.calls[*later]));
+            .filter(|later| self.can_be_linked_as_retry(*later) && is_in_retry_window(call, &self.calls[*later]));
         let first_match = candidates.clone().find_map(|later| Some((later, self.compare_across_scopes(index, later)?)));
         let Some((later, link)) = first_match else { return };
 
@@ -102,34 +102,36 @@ impl History<'_> {
         if is_busy && !is_logged_by_client {
             return;
         }
-        self.link(index, later, if is_busy { Link::Possible } else { link });
+        self.link(index, later, if is_busy { LinkReason::PossibleRetry } else { link });
     }
 
     /// How sure it is that `later` is a retry of `earlier`. `None` if `later` cannot be the retry.
-    fn compare_across_scopes(&self, earlier: usize, later: usize) -> Option<Link> {
+    fn compare_across_scopes(&self, earlier: usize, later: usize) -> Option<LinkReason> {
         let earlier_call = &self.calls[earlier];
         let later_call = &self.calls[later];
         if earlier_call.succeeded {
             // Only the server logged this success, so the client may never have received it.
             let may_be_resent =
                 client_may_have_timed_out(earlier_call, later_call) && may_be_alike(earlier_call, later_call);
-            return may_be_resent.then_some(Link::Possible);
+            return may_be_resent.then_some(LinkReason::PossibleRetry);
         }
 
-        let is_new_trace_expected = match (earlier_call.origin, later_call.origin) {
+        let is_new_trace_expected = match (earlier_call.retry_location, later_call.retry_location) {
             // This client starts a trace for every call, and so also for a retry.
-            (Origin::Root, Origin::Root) => true,
+            (RetryLocation::OwnTrace, RetryLocation::OwnTrace) => true,
             // The shipping job does not retry the calls of the billing job.
-            (Origin::Job { name, .. }, Origin::Job { name: other, .. }) if name != other => return None,
-            (Origin::Job { is_expected_to_run_again, .. }, Origin::Job { .. }) => is_expected_to_run_again,
+            (RetryLocation::Job { name, .. }, RetryLocation::Job { name: other, .. }) if name != other => return None,
+            (RetryLocation::Job { is_expected_to_run_again, .. }, RetryLocation::Job { .. }) => {
+                is_expected_to_run_again
+            }
             _ => false,
         };
         let is_soon = later_call.sent_at.saturating_sub(earlier_call.ended_at) <= QUICK_RETRY_NS;
         let has_new_key = known_to_differ(earlier_call.key, later_call.key);
 
         // The calls must be alike, just as within one trace.
-        let link = self.compare_as_retry(earlier, later)?;
-        Some(if is_new_trace_expected && is_soon && !has_new_key { link } else { Link::Possible })
+        let link = self.retry_link(earlier, later)?;
+        Some(if is_new_trace_expected && is_soon && !has_new_key { link } else { LinkReason::PossibleRetry })
     }
 }
 
@@ -151,7 +153,7 @@ fn is_route_busy<'a>(
 }
 
 fn may_be_alike(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
-    compare_content(earlier, later).is_some()
+    link_by_content(earlier, later).is_some()
 }
 
 fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {

@@ -5,27 +5,31 @@
 //!
 //! | The later `POST /payments` | Answer |
 //! |---|---|
-//! | Is logged as the same, apart from any `note` or `timestamp` | [`Link::NextCall`]: the retry |
-//! | Goes to another host, or has a new `client_payment_id` label | [`Link::Possible`]: a retry or a new task |
+//! | Is logged as the same, apart from any `note` or `timestamp` | [`LinkReason::NextCallAfterFailure`]: the retry |
+//! | Goes to another host, or has a new `client_payment_id` label | [`LinkReason::PossibleRetry`]: a retry or a new task |
 //! | Has another payload or `payment.id`, or comes from another client | `None` |
 
-use super::{History, Link, LoggedCall, known_to_differ};
+use super::{History, LinkReason, LoggedCall, known_to_differ};
 use crate::evidence::arguments::{Label, LabelKind};
 
 impl History<'_> {
     /// Applies the table above, and also checks the calls' times and keys.
-    pub(super) fn compare_as_retry(&self, failed: usize, later: usize) -> Option<Link> {
+    pub(super) fn retry_link(&self, failed: usize, later: usize) -> Option<LinkReason> {
         let failed_call = &self.calls[failed];
         let later_call = &self.calls[later];
         if !may_follow_from_same_client(failed_call, later_call) {
             return None;
         }
-        let link = compare_content(failed_call, later_call)?;
+        let link = link_by_content(failed_call, later_call)?;
 
         // If either key occurs twice in the log, this client keeps its key for a retry. A new key then probably means a
         // new task.
         let client_keeps_keys = self.has_repeated_key[failed] || self.has_repeated_key[later];
-        Some(if client_keeps_keys && known_to_differ(failed_call.key, later_call.key) { Link::Possible } else { link })
+        Some(if client_keeps_keys && known_to_differ(failed_call.key, later_call.key) {
+            LinkReason::PossibleRetry
+        } else {
+            link
+        })
     }
 }
 
@@ -35,20 +39,24 @@ pub(super) fn may_follow_from_same_client(earlier: &LoggedCall<'_>, later: &Logg
 }
 
 /// Applies only the table above.
-pub(super) fn compare_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
+pub(super) fn link_by_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
     if has_other_payload(earlier, later) || known_to_differ(earlier.client, later.client) {
         return None;
     }
-    let mut link = if known_to_differ(earlier.host, later.host) { Link::Possible } else { Link::NextCall };
+    let mut link = if known_to_differ(earlier.host, later.host) {
+        LinkReason::PossibleRetry
+    } else {
+        LinkReason::NextCallAfterFailure
+    };
     for (label, other) in label_pairs(earlier, later) {
         if label.value == other.value {
             continue;
         }
         match label.kind {
             // Another object (`payment.id`) or detail (`customer`) means another task.
-            LabelKind::Object | LabelKind::Detail => return None,
+            LabelKind::ObjectId | LabelKind::SharedDetail => return None,
             // An id of unknown meaning, or one that the caller makes up (`client_payment_id`), may change per attempt.
-            LabelKind::Identifier | LabelKind::MadeUpId => link = Link::Possible,
+            LabelKind::OtherId | LabelKind::MadeUpId => link = LinkReason::PossibleRetry,
         }
     }
     Some(link)

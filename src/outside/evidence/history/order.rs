@@ -2,11 +2,11 @@
 //! looks for its retry by the order of the calls in its *scope*, which is one conversation or one OpenTelemetry trace.
 //!
 //! For example, `send_email` times out. It waits in a queue of failed calls until the next `send_email` in that
-//! conversation, and a [`Link`] says how well the two fit. Links sort from the strongest:
+//! conversation, and a [`LinkReason`] says how well the two fit. Links sort from the strongest:
 //!
 //! | The next call | Link | Certain |
 //! |---|---|---|
-//! | Has nothing that tells it apart, as in a log without payloads | `NextCall` | Yes |
+//! | Has nothing that tells it apart, as in a log without payloads | `NextCallAfterFailure` | Yes |
 //! | Says "Order 17 is on its way" instead of "Order 17 has shipped" | `Reworded` | No |
 //! | Is similar, but differs in a detail such as the host | `Possible` | No |
 //!
@@ -16,7 +16,7 @@ use std::cmp::Reverse;
 use std::collections::{HashMap, VecDeque};
 
 use super::comparison::{count_equal_labels, has_other_payload, may_follow_from_same_client};
-use super::{History, Link, LoggedCall};
+use super::{History, LinkReason, LoggedCall};
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
 
@@ -38,7 +38,7 @@ pub(super) enum SearchPass {
 struct Candidate {
     /// The position in the queue of failed calls.
     position: usize,
-    link: Link,
+    link: LinkReason,
 }
 
 impl History<'_> {
@@ -47,7 +47,7 @@ impl History<'_> {
         let mut failed_by_route_and_scope: HashMap<Fingerprint, VecDeque<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let route_and_scope = Fingerprint::of((call.route, call.scope));
-            if self.lacks_earlier_attempt(index)
+            if self.can_be_linked_as_retry(index)
                 && let Some(failed) = failed_by_route_and_scope.get_mut(&route_and_scope)
             {
                 if let Some(Candidate { position, link }) = self.best_candidate(failed, index, pass) {
@@ -85,7 +85,7 @@ impl History<'_> {
             let link = if may_compare_words && has_other_payload(earlier_call, later_call) {
                 compare_as_rewording(earlier_call, later_call)?
             } else {
-                self.compare_as_retry(earlier, later)?
+                self.retry_link(earlier, later)?
             };
             Some(Candidate { position, link })
         });
@@ -117,8 +117,8 @@ fn first_position_compared_by_words(failed: &VecDeque<usize>) -> usize {
     failed.len().saturating_sub(REWORDED_MAX)
 }
 
-fn compare_as_rewording(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<Link> {
+fn compare_as_rewording(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
     let is_reworded =
         may_follow_from_same_client(earlier, later) && earlier.arguments?.may_be_reworded_as(later.arguments?);
-    is_reworded.then_some(Link::Reworded)
+    is_reworded.then_some(LinkReason::Reworded)
 }

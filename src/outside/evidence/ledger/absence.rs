@@ -10,7 +10,7 @@
 //!
 //! A *task* here is a group of requests that look alike. If a retry has a new access token or new wording, the lab
 //! lists the original and the retry as two tasks. Only one of the two needs an effect, so this file looks for the
-//! other task. A [`Link`] says what that task must have in common with the task that has no effect.
+//! other task. A [`LinkRule`] says what that task must have in common with the task that has no effect.
 //!
 //! Two links compare idempotency keys. Both also compare the tasks' *names*, if there are any: the values of a field
 //! that the user has chosen to identify operations, such as `order_id`.
@@ -18,17 +18,17 @@
 //! | Link                               | Caller (access token) | Payload                                           |
 //! |------------------------------------|-----------------------|---------------------------------------------------|
 //! | `SimilarRequestWithSameKeyAndName` | May differ            | *Similar*: equal apart from text such as a `note` |
-//! | `SameCallerAndKey`                 | Equal                 | May differ                                        |
+//! | `SameCallerKeyAndName`                 | Equal                 | May differ                                        |
 
 mod success;
 
 use super::Delivery;
 use super::judge::Judge;
-use super::links::Link;
+use super::links::LinkRule;
 use crate::evidence::{Doubt, Outcome};
 
 /// Why a task has no effect.
-pub(super) enum Absence {
+pub(super) enum AbsenceReason {
     /// The task is really the original or the retry of a task that took effect.
     AttemptAtOtherTask,
     /// Its endpoint, such as `POST /login`, writes nothing that is counted.
@@ -40,15 +40,15 @@ pub(super) enum Absence {
 }
 
 impl Judge<'_> {
-    pub(super) fn explain_absence(&self, task: usize) -> Absence {
+    pub(super) fn absence_reason(&self, task: usize) -> AbsenceReason {
         let ledger = self.ledger;
         // Without a count, a request may have had an effect that its response does not show.
         if ledger.infers_effects_from_responses() && self.deliveries(task).any(Delivery::may_have_uncredited_effect) {
-            return Absence::Unknown(Doubt::Uncounted);
+            return AbsenceReason::Unknown(Doubt::Uncounted);
         }
         // After "202 Accepted", the effect may be still to come.
         if self.has_outcome(task, Outcome::Accepted) {
-            return Absence::Unknown(Doubt::Unsettled);
+            return AbsenceReason::Unknown(Doubt::Unsettled);
         }
 
         if let Some(absence) = self.explain_as_deduplicated_retry(task) {
@@ -64,69 +64,69 @@ impl Judge<'_> {
     }
 
     /// This task may be a retry. The original took effect, and the service then recognised the idempotency key.
-    fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<Absence> {
-        if self.links.possible_original_took_effect(retry, Link::SimilarRequestWithSameKeyAndName) {
+    fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<AbsenceReason> {
+        if self.retry_links.linked_failed_task_took_effect(retry, LinkRule::SimilarRequestWithSameKeyAndName) {
             return Some(self.explain_match_by_key(retry));
         }
         // The same key with another payload proves nothing. "A book" may be followed by the retry "one book", or by a
         // new order for "a lamp".
-        if self.links.possible_original_took_effect(retry, Link::SameCallerAndKey) {
-            return Some(Absence::Unknown(Doubt::PossibleRetry));
+        if self.retry_links.linked_failed_task_took_effect(retry, LinkRule::SameCallerKeyAndName) {
+            return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
         None
     }
 
     /// This task may be an original that was delayed. The client timed out, and its retry took effect first. When the
     /// original arrived at last, the service only replayed the retry's success.
-    fn explain_as_overtaken_original(&self, original: usize) -> Option<Absence> {
+    fn explain_as_overtaken_original(&self, original: usize) -> Option<AbsenceReason> {
         if !self.ledger.failed_for_client(original) {
             return None;
         }
-        if self.links.later_match_took_effect(original, Link::SimilarRequestWithSameKeyAndName) {
+        if self.retry_links.later_match_took_effect(original, LinkRule::SimilarRequestWithSameKeyAndName) {
             return Some(self.explain_match_by_key(original));
         }
-        if self.links.later_match_took_effect(original, Link::SameCallerAndKey) {
-            return Some(Absence::Unknown(Doubt::PossibleRetry));
+        if self.retry_links.later_match_took_effect(original, LinkRule::SameCallerKeyAndName) {
+            return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
         None
     }
 
     /// A similar request took effect under the same key. The two tasks also have the same name, or both have none.
-    fn explain_match_by_key(&self, task: usize) -> Absence {
-        if self.ledger.identity(task).is_named_by_user() {
+    fn explain_match_by_key(&self, task: usize) -> AbsenceReason {
+        if self.ledger.task_identity(task).has_task_field() {
             // Both tasks have `order_id` 7, say, so they are one operation.
-            return Absence::AttemptAtOtherTask;
+            return AbsenceReason::AttemptAtOtherTask;
         }
         // The client may have refreshed its access token for a retry. Or two customers may have picked the same key.
-        Absence::Unknown(Doubt::PossibleRetry)
+        AbsenceReason::Unknown(Doubt::PossibleRetry)
     }
 
-    fn explain_task_without_success(&self, task: usize) -> Absence {
+    fn explain_task_without_success(&self, task: usize) -> AbsenceReason {
         // The task may be an original whose retry is easy to recognise.
         if self.was_resent_with_credentials_or_input(task) {
-            return Absence::AttemptAtOtherTask;
+            return AbsenceReason::AttemptAtOtherTask;
         }
-        if self.links.later_match_took_effect(task, Link::SimilarRequestWithSameKeyAndName) {
+        if self.retry_links.later_match_took_effect(task, LinkRule::SimilarRequestWithSameKeyAndName) {
             return self.explain_match_by_key(task);
         }
 
         if self.has_uncounted_endpoint(task) {
-            return Absence::LikelyRead;
+            return AbsenceReason::LikelyRead;
         }
 
         // A retry need not match its original at all: "a book" got a 500, and "one book" then took effect.
-        if self.links.possible_retry_took_effect(task) {
-            return Absence::Unknown(Doubt::PossibleRetry);
+        if self.retry_links.possible_retry_took_effect(task) {
+            return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
         // This task may itself be the retry of an order that took effect under the same `order_id`.
-        if self.links.possible_original_took_effect(task, Link::SameName) {
-            return Absence::Unknown(Doubt::PossibleRetry);
+        if self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameTaskName) {
+            return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
         // A job may have run again, and sent a completed order with a new key or timestamp.
         if self.is_rerun_of_task_with_effect(task) {
-            return Absence::Unknown(Doubt::PossibleRepeat);
+            return AbsenceReason::Unknown(Doubt::PossibleRepeat);
         }
-        Absence::Missing
+        AbsenceReason::Missing
     }
 
     /// Whether a later request supplied the credentials or the input that the service asked for, and took effect.
@@ -137,24 +137,24 @@ impl Judge<'_> {
         let link = if self.ledger.tasks.all[task].client_saw_rejection() {
             // After a 401, the client may resend with a new token. The lab tells callers apart by their tokens, so
             // it cannot require the same caller. Instead, the payloads must be equal, including any `note`.
-            Link::SameRouteAndPayload
+            LinkRule::SameRouteAndPayload
         } else {
             // The 401 was lost on its way, or the service only asked for more input. Either way, the client had no
             // reason to change its token, so another token means another customer.
-            Link::SimilarRequestFromSameCaller
+            LinkRule::SimilarRequestFromSameCaller
         };
-        self.links.later_match_took_effect(task, link)
+        self.retry_links.later_match_took_effect(task, link)
     }
 
     /// The tasks that have no effect, and may have needed one.
     pub(super) fn possibly_lost_writes(&self) -> impl Iterator<Item = usize> {
         let without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
-        without_effect.filter(|task| match self.explain_absence(*task) {
-            Absence::AttemptAtOtherTask => false,
+        without_effect.filter(|task| match self.absence_reason(*task) {
+            AbsenceReason::AttemptAtOtherTask => false,
             // A login needs no effect. But a request such as `POST /backup/orders` resembles the counted orders, and
             // raises a doubt, because it may be a write after all.
-            Absence::LikelyRead => self.doubt_about_uncounted_endpoint(*task).is_some(),
-            Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => true,
+            AbsenceReason::LikelyRead => self.doubt_about_uncounted_endpoint(*task).is_some(),
+            AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => true,
         })
     }
 }

@@ -10,14 +10,14 @@ use crate::evidence::tasks::Task;
 /// Whether two calls have the same *name*: the value of a field that the user has chosen to identify operations, such
 /// as `order_id`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NameComparison {
+pub(crate) enum TaskNameComparison {
     Same,
     Different,
 }
 
 impl Ledger {
     /// Whether the client has received a success for every task.
-    pub(crate) fn is_fully_acknowledged(&self) -> bool {
+    pub(crate) fn has_success_for_every_task(&self) -> bool {
         self.tasks.all.iter().all(Task::is_acknowledged)
     }
 
@@ -31,7 +31,7 @@ impl Ledger {
     pub(crate) fn has_reused_completed_key(&self) -> bool {
         // Two identical orders under one key look like one task with two successes. That is only a weak sign. If any
         // task failed, the failure could explain the missing effect instead, so every task must have succeeded.
-        if self.is_fully_acknowledged() && self.tasks.has_repeated_success_under_idempotency_key() {
+        if self.has_success_for_every_task() && self.tasks.has_repeated_success_under_idempotency_key() {
             return true;
         }
         // Two different orders under one key are two tasks. For example, a book was ordered under `k1`, and then a lamp
@@ -41,7 +41,7 @@ impl Ledger {
     }
 
     /// Whether any request may be a retry: it repeats a task, or it follows a failure.
-    pub(crate) fn may_have_retry(&self) -> bool {
+    pub(crate) fn has_possible_retry(&self) -> bool {
         self.has_resent_task() || self.tasks.all.iter().any(|task| task.began_after_unresolved_failure)
     }
 
@@ -71,20 +71,20 @@ impl Ledger {
     ///
     /// Returns `None` if either call has no name. Also returns `None` if the client sent an idempotency key, because
     /// the service is then expected to go by that key.
-    pub(crate) fn compare_names(&self, [first, second]: [usize; 2]) -> Option<NameComparison> {
+    pub(crate) fn compare_task_names(&self, [first, second]: [usize; 2]) -> Option<TaskNameComparison> {
         let is_same = self.name_in_place_of_key(first)? == self.name_in_place_of_key(second)?;
-        Some(if is_same { NameComparison::Same } else { NameComparison::Different })
+        Some(if is_same { TaskNameComparison::Same } else { TaskNameComparison::Different })
     }
 
     fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
         // All calls of a task have the same name, so the name is stored with the task.
-        let task = self.identity(call.task);
+        let task = self.task_identity(call.task);
         let name = task.name_from_user()?;
 
         let task_began_with_key = task.key.is_some();
-        // `deduplication_key` holds the call's idempotency key if it has one, and otherwise its name.
-        let call_has_key = call.deduplication_key != Some(name);
+        // `key_or_task_field` holds the call's idempotency key if it has one, and otherwise its name.
+        let call_has_key = call.key_or_task_field != Some(name);
         if task_began_with_key || call_has_key { None } else { Some(name) }
     }
 

@@ -26,8 +26,8 @@ impl Ledger {
     /// Whether `--key` gives each of these tasks its own name. Otherwise one may be a reworded retry of another.
     fn have_different_names(&self, tasks: &[usize]) -> bool {
         let mut names = HashSet::new();
-        let mut identities = tasks.iter().map(|task| self.identity(*task));
-        identities.all(|identity| identity.is_named_by_user() && names.insert(identity.name))
+        let mut identities = tasks.iter().map(|task| self.task_identity(*task));
+        identities.all(|identity| identity.has_task_field() && names.insert(identity.task_name))
     }
 
     /// Whether all effects of a task are known to come from one of its own deliveries.
@@ -37,7 +37,7 @@ impl Ledger {
         // of them caused that. If A was delivered twice, the effect that was credited to B may really be a duplicate of
         // A. The guess is harmless only if no task was delivered twice.
         let has_repeated_delivery = self.deliveries.len() > self.tasks.all.len();
-        let may_hide_duplicate = task_result.has_guessed_effect && has_repeated_delivery;
+        let may_hide_duplicate = task_result.was_credited_by_guess && has_repeated_delivery;
         let deliveries_with_effects = self.deliveries_of(task).filter(|delivery| delivery.effects > 0).count();
         !task_result.is_duplicated && !may_hide_duplicate && deliveries_with_effects <= 1
     }

@@ -6,7 +6,7 @@
 //! running. An effect is credited at one of two moments:
 //!
 //! - When a delivery finishes, if that delivery is the likely cause. Otherwise, the delivery becomes a *candidate*.
-//! - When the batch ends. Each effect that is left goes to the candidate with the best [`Claim`]. A success of a task
+//! - When the batch ends. Each effect that is left goes to the candidate with the best [`CandidateRank`]. A success of a task
 //!   without an effect ranks first. Lower down come an ambiguous error such as a 500, a repeat, and a rejection.
 //!
 //! For example, a book has been ordered, and its retry now runs beside a first order for a lamp:
@@ -24,8 +24,8 @@ mod lone_request;
 
 use std::collections::HashSet;
 
-use self::candidates::{Candidates, Claim};
-use super::effects::Cause;
+use self::candidates::{CandidateRank, Candidates};
+use super::effects::EffectCause;
 use super::{Delivery, DeliveryId, Effect, Ledger};
 use crate::evidence::{Doubt, Fingerprint, Outcome, Remark};
 
@@ -51,7 +51,7 @@ pub(super) struct Attribution {
 impl Attribution {
     /// Whether only one task can have raised the count. The batch must have no other task, and the service must never
     /// have been seen to write late.
-    const fn is_task_alone(&self) -> bool {
+    const fn has_one_possible_writer(&self) -> bool {
         !self.batch_has_several_tasks && !self.service_writes_late
     }
 }
@@ -115,10 +115,10 @@ impl Ledger {
         }
 
         // A repeat, like the book's retry, is credited at once only if it has clearly written again.
-        if self.claim(id) != Claim::FirstSuccess {
+        if self.candidate_rank(id) != CandidateRank::FirstSuccess {
             return self.is_clear_duplicate(id);
         }
-        if self.attribution.is_task_alone() {
+        if self.attribution.has_one_possible_writer() {
             return true;
         }
         // Another task may have raised the count, and not every success writes: `POST /login` adds no order. So this
@@ -178,16 +178,16 @@ impl Ledger {
         let endpoint = self.endpoint(task);
         // A candidate that was kept from an earlier batch had already finished when the count rose.
         let ran_while_count_rose = id >= self.attribution.batch_start;
-        if ran_while_count_rose && self.attribution.is_task_alone() {
+        if ran_while_count_rose && self.attribution.has_one_possible_writer() {
             self.attribution.endpoints_with_certain_effect.insert(endpoint);
         } else {
-            self.task_results[task].has_guessed_effect = true;
+            self.task_results[task].was_credited_by_guess = true;
         }
         // A guess is more credible if the credited delivery got a 201 than if it got a 500.
         self.task_results[task].success_confirms_effect |= ran_while_count_rose && response.outcome == Outcome::Success;
 
         self.attribution.uncredited_effects -= 1;
-        self.credit_effect(id, Cause::ThisDelivery);
+        self.credit_effect(id, EffectCause::ThisDelivery);
         // This endpoint is now known to write, which may improve the claims of other requests to it.
         self.rerank_candidates_of(endpoint);
     }
@@ -198,11 +198,11 @@ impl Ledger {
         if self.has_effect(self.deliveries[id].task) {
             return false;
         }
-        match self.claim(id) {
+        match self.candidate_rank(id) {
             // The delivery's endpoint, say `POST /login`, has never raised the count, while another endpoint has.
-            Claim::LikelyRead => !self.endpoints_with_credited_effect.is_empty(),
+            CandidateRank::LikelyRead => !self.endpoints_with_credited_effect.is_empty(),
             // The delivery was rejected or got a replay, and another task may have written.
-            Claim::DeniedByResponse => !self.attribution.is_task_alone(),
+            CandidateRank::ResponseDeniesEffect => !self.attribution.has_one_possible_writer(),
             _ => false,
         }
     }

@@ -64,7 +64,7 @@ impl Ledger {
                 && client_sends_bulk_requests;
         }
         // The lab is sure that this task caused all of its effects, including the new effect.
-        if !self.task_results[repeat.task].has_guessed_effect {
+        if !self.task_results[repeat.task].was_credited_by_guess {
             return false;
         }
         // The ordinary case: the lab had to guess, and this run shows signs of bulk requests.
@@ -78,7 +78,8 @@ impl Ledger {
     /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the
     /// book and the lamp, while the service deduplicated the other copy?
     fn one_copy_may_have_both_effects(&self, first: &Delivery, second: &Delivery) -> bool {
-        let user_expects_more_effects = self.expect_option().is_some_and(|intended| self.total_effects < intended);
+        let user_expects_more_effects =
+            self.stated_effect_count().is_some_and(|intended| self.total_effects < intended);
         let got_same_object = second.response.same_object(&first.response) == Some(true);
         self.has_more_items_than_effects(second.task)
             || user_expects_more_effects
@@ -96,6 +97,6 @@ impl Ledger {
 
     /// The longest JSON array in a request's payload is taken for its items.
     fn item_count(&self, task: TaskId) -> usize {
-        self.identity(task).outline.longest_array_len
+        self.task_identity(task).outline.longest_array_len
     }
 }

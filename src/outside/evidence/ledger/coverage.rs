@@ -17,9 +17,9 @@ use super::{Delivery, Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Fingerprint, Outcome, estimate};
 
 #[derive(Default)]
-pub(super) struct Coverage {
+pub(super) struct CountCoverage {
     /// The features of the tasks that changed the count.
-    counted_features: HashSet<Feature>,
+    counted_features: HashSet<Resemblance>,
     /// The endpoints that seem to write: their requests have an idempotency key or a name, or create objects.
     /// A *name* is a value by which the user identifies an operation, such as the order number under `--key order_id`.
     apparent_writing_endpoints: HashSet<Fingerprint>,
@@ -27,7 +27,7 @@ pub(super) struct Coverage {
 
 /// One of three ways in which tasks on different endpoints can resemble each other.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Feature {
+enum Resemblance {
     /// The method and the last segment of the path, which `POST /orders` and `POST /backup/orders` share.
     Resource(Fingerprint),
     /// The names of the payload's fields.
@@ -36,7 +36,7 @@ enum Feature {
     ResponseShape(Fingerprint),
 }
 
-impl Coverage {
+impl CountCoverage {
     pub(super) fn new(ledger: &Ledger) -> Self {
         let mut coverage = Self::default();
         // There is nothing to judge without a count, or if every endpoint has changed it.
@@ -48,7 +48,7 @@ impl Coverage {
             if ledger.has_effect(task) {
                 coverage.counted_features.extend(features(ledger, task));
             }
-            let has_key_or_name = ledger.identity(task).deduplication_key().is_some();
+            let has_key_or_name = ledger.task_identity(task).key_or_task_field().is_some();
             if has_key_or_name || ledger.deliveries_of(task).any(creates_object) {
                 coverage.apparent_writing_endpoints.insert(ledger.endpoint(task));
             }
@@ -61,7 +61,7 @@ impl Coverage {
         // A task should have changed the count if the user declared it a write, as with `--match "POST /orders"`. The
         // same holds if it shares two of its three features with the tasks that changed the count.
         let shared_features = features(ledger, task).filter(|feature| self.counted_features.contains(feature)).count();
-        if ledger.identity(task).is_declared_write || shared_features >= 2 {
+        if ledger.task_identity(task).is_declared_write || shared_features >= 2 {
             return true;
         }
         // The task may be a write that the count is not meant to cover, such as the email. Only its responses can then
@@ -88,7 +88,7 @@ impl Judge<'_> {
         }
         // Nothing has changed the count, so this task may be the very write that should have been counted. But if other
         // tasks have names and this task has none, the named tasks are taken for the writes.
-        self.run_has_named_task && !ledger.identity(task).is_named_by_user()
+        self.run_has_task_field && !ledger.task_identity(task).has_task_field()
     }
 
     /// A doubt if a task on an uncounted endpoint may be a write that was lost or repeated.
@@ -96,18 +96,19 @@ impl Judge<'_> {
         // A request that reuses an earlier task's key may only have received a replay of that task's response.
         // Its own write may then never have happened.
         let is_doubtful = self.ledger.tasks.earlier_task_has_same_key(task)
-            || self.coverage.may_be_lost_or_repeated_write(self.ledger, task);
+            || self.count_coverage.may_be_lost_or_repeated_write(self.ledger, task);
         is_doubtful.then_some(Doubt::UncountedWrite)
     }
 }
 
-fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Feature> {
-    let request = ledger.identity(task).outline;
+fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Resemblance> {
+    let request = ledger.task_identity(task).outline;
     let first_success = ledger.task_results[task].first_success.map(|id| &ledger.deliveries[id]);
 
-    let resource = Some(Feature::Resource(request.resource));
-    let request_shape = request.field_names.map(Feature::RequestShape);
-    let response_shape = first_success.and_then(|success| success.response.shape()).map(Feature::ResponseShape);
+    let resource = Some(Resemblance::Resource(request.method_and_last_segment));
+    let request_shape = request.field_names.map(Resemblance::RequestShape);
+    let response_shape =
+        first_success.and_then(|success| success.response.field_names()).map(Resemblance::ResponseShape);
     [resource, request_shape, response_shape].into_iter().flatten()
 }
 

@@ -141,7 +141,7 @@ impl Ledger {
         // If the call's first delivery ended without a response, the fetched response takes that place.
         let deliveries = &self.task_results[self.tasks.calls[call].task].deliveries;
         if let Some(id) = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call)
-            && self.deliveries[id].response.is_timeout()
+            && self.deliveries[id].response.handler_may_be_running()
         {
             self.deliveries[id].response = response;
             self.deliveries[id].returned_object = self.register_response(id);

@@ -22,7 +22,7 @@ pub(super) struct TaskResult {
     /// The first delivery that succeeded or was accepted.
     pub first_success: Option<DeliveryId>,
     /// Whether one of its effects could have been another task's, as when the count rose while both were running.
-    pub has_guessed_effect: bool,
+    pub was_credited_by_guess: bool,
     /// Whether the service reported a success for this task when its effect was counted, or afterwards. A guessed
     /// effect is then probably the task's own.
     pub success_confirms_effect: bool,
@@ -32,7 +32,7 @@ pub(super) struct TaskResult {
 
 /// What caused an effect that is credited to a delivery.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Cause {
+pub(super) enum EffectCause {
     ThisDelivery,
     /// For example, a request got a 504, and this delivery, its retry, revealed the effect by receiving a replay.
     EarlierRequest,
@@ -46,7 +46,7 @@ impl Ledger {
     }
 
     /// Credits a delivery with one effect that a count or a response has shown.
-    pub(super) fn credit_effect(&mut self, id: DeliveryId, cause: Cause) {
+    pub(super) fn credit_effect(&mut self, id: DeliveryId, cause: EffectCause) {
         let Delivery { call, task, .. } = self.deliveries[id];
         let may_be_bulk_item = self.may_be_further_bulk_item(id);
         if may_be_bulk_item {
@@ -60,7 +60,11 @@ impl Ledger {
         self.task_results[task].first_delivery_with_effect.get_or_insert(id);
         self.update_effect_totals(call);
         self.endpoints_with_credited_effect.insert(self.endpoint(task));
-        self.new_effects.push(Effect { delivery: id, is_earlier: cause == Cause::EarlierRequest, may_be_bulk_item });
+        self.new_effects.push(Effect {
+            delivery: id,
+            is_earlier: cause == EffectCause::EarlierRequest,
+            may_be_bulk_item,
+        });
     }
 
     fn mark_duplicate_if_task_has_effect(&mut self, call: usize) {
@@ -76,7 +80,7 @@ impl Ledger {
     fn update_effect_totals(&mut self, call: usize) {
         let task = self.tasks.calls[call].task;
         self.calls_with_effect.insert(call);
-        if let Some(key) = self.tasks.calls[call].deduplication_key {
+        if let Some(key) = self.tasks.calls[call].key_or_task_field {
             self.keys_with_effect.insert((task, key));
         }
         self.task_results[task].effects += 1;
@@ -86,7 +90,7 @@ impl Ledger {
     /// Whether a call has a key under which its task has taken effect.
     pub(super) fn has_effect_under_same_key(&self, call: usize) -> bool {
         let call = &self.tasks.calls[call];
-        call.deduplication_key.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
+        call.key_or_task_field.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
     }
 
     /// Whether a bulk request in this run seems to have had several effects, one for each item.

@@ -38,7 +38,7 @@ impl Ledger {
         // request, and the lab has listed it as the next task. `rerun_fingerprint` is a hash that ignores the time.
         let next = task + 1;
         let next_is_retry = next < self.tasks.all.len()
-            && self.identity(next).rerun_fingerprint() == self.identity(task).rerun_fingerprint();
+            && self.task_identity(next).rerun_fingerprint() == self.task_identity(task).rerun_fingerprint();
         let tasks = if next_is_retry { task..=next } else { task..=task };
         tasks.filter_map(|task| self.task_results[task].first_delivery_with_effect).any(|delivery_with_effect| {
             let was_sent_later = self.deliveries[delivery_with_effect].call > call;

@@ -32,7 +32,7 @@ impl Ledger {
     /// Whether a delivery got no response, or a timeout, and has not taken effect. The service may still be handling
     /// it.
     pub fn has_unanswered_work(&self) -> bool {
-        self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.is_timeout())
+        self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.handler_may_be_running())
     }
 
     /// Returns the count if it seems to cover only the first page of a list. For example, the service confirms a new
@@ -50,7 +50,7 @@ impl Ledger {
             .filter(|delivery| delivery.is_success_without_sign_of_replay() && !self.has_effect(delivery.task));
 
         // The client received a success for every task, so no failure can explain why the count stood still.
-        if self.is_fully_acknowledged() {
+        if self.has_success_for_every_task() {
             return uncounted_successes.next().is_some();
         }
 

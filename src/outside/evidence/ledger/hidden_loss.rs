@@ -24,7 +24,7 @@ impl Judge<'_> {
         if self.retry_may_hide_loss(credited_effects_may_be_duplicates) {
             // `IdenticalTasks` advises the user to give each task a *name*, by choosing a field such as `order_id`.
             // If the tasks have names already, that advice would not help.
-            return Some(if self.run_has_named_task { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
+            return Some(if self.run_has_task_field { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
         }
         None
     }
@@ -43,7 +43,7 @@ impl Judge<'_> {
             .ledger
             .task_results
             .iter()
-            .any(|task_result| task_result.had_success_without_effect && task_result.has_guessed_effect);
+            .any(|task_result| task_result.had_success_without_effect && task_result.was_credited_by_guess);
         if !has_late_effect {
             return false;
         }
@@ -100,8 +100,8 @@ impl Judge<'_> {
             if let Some(key) = identity.key {
                 *tasks_with_effect_per_key.entry(key).or_default() += 1;
             }
-            if identity.is_named_by_user() {
-                names_with_effect.insert(identity.name);
+            if identity.has_task_field() {
+                names_with_effect.insert(identity.task_name);
             }
         }
 
@@ -111,7 +111,7 @@ impl Judge<'_> {
             // A task is a retry if another task took effect under its idempotency key or its name. But a key under
             // which several tasks took effect identifies none of them.
             let key_took_effect = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
-            let name_took_effect = names_with_effect.contains(&identity.name);
+            let name_took_effect = names_with_effect.contains(&identity.task_name);
             let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_response_of_other_task(task);
             let is_clearly_retry = key_took_effect || name_took_effect || is_replayed;
             !is_clearly_retry
@@ -135,7 +135,7 @@ mod tests {
 
     fn ledger_expecting_two_orders() -> Ledger {
         let mut ledger = Ledger::new(Counting::Total);
-        ledger.expect(Some(Expectation::Stated(2)));
+        ledger.set_expectation(Some(Expectation::Stated(2)));
         ledger.record_count(0);
         ledger
     }

@@ -102,7 +102,7 @@ impl Run {
             due: BinaryHeap::new(),
             taken: Vec::new(),
         };
-        run.ledger.expect(Some(Expectation::Stated(TASKS)));
+        run.ledger.set_expectation(Some(Expectation::Stated(TASKS)));
         (0..TASKS).for_each(|task| run.schedule(Step::Send { task, attempt: 0 }));
 
         while let Some(Reverse((at, step))) = run.due.pop() {

@@ -5,8 +5,8 @@
 
 use std::collections::HashSet;
 
-use super::coverage::Coverage;
-use super::links::Links;
+use super::coverage::CountCoverage;
+use super::links::RetryLinks;
 use super::{Delivery, Ledger, ReturnedObject, TaskId};
 use crate::evidence::{Expectation, Fingerprint, Identity, Outcome};
 
@@ -14,9 +14,9 @@ use crate::evidence::{Expectation, Fingerprint, Identity, Outcome};
 pub(super) struct Judge<'a> {
     pub ledger: &'a Ledger,
     /// Finds a failed task's retries that were listed as separate tasks.
-    pub links: Links<'a>,
+    pub retry_links: RetryLinks<'a>,
     /// Which kinds of request the service's count of effects covers. A count of orders does not cover logins, say.
-    pub coverage: Coverage,
+    pub count_coverage: CountCoverage,
     /// The endpoints, such as `PUT /orders/ID`, that succeeded at least once.
     pub endpoints_with_clear_success: HashSet<Fingerprint>,
     /// For each task with an effect, a hash that its reruns share.
@@ -26,7 +26,7 @@ pub(super) struct Judge<'a> {
     /// Whether any request got `Outcome::Success`. A success that is marked as a replay is `Outcome::Replay` instead.
     pub run_has_non_replay_success: bool,
     /// Whether any request had the field that `--key` selects, such as an order number.
-    pub run_has_named_task: bool,
+    pub run_has_task_field: bool,
     /// The tasks that no fault touched, and that may have caused an effect that was credited to another task. For
     /// example, an order ran at the same time as a faulted login, and the order's effect was credited to the login.
     pub unfaulted_possible_writers: HashSet<TaskId>,
@@ -36,17 +36,17 @@ impl<'a> Judge<'a> {
     pub(super) fn new(ledger: &'a Ledger) -> Self {
         let successful = ledger.task_indices().filter(|task| ledger.succeeded_at_service(*task));
         let with_effect =
-            ledger.task_indices().filter(|task| ledger.has_effect(*task)).map(|task| ledger.identity(task));
+            ledger.task_indices().filter(|task| ledger.has_effect(*task)).map(|task| ledger.task_identity(task));
 
         Self {
             ledger,
-            links: Links::new(ledger),
-            coverage: Coverage::new(ledger),
+            retry_links: RetryLinks::new(ledger),
+            count_coverage: CountCoverage::new(ledger),
             endpoints_with_clear_success: successful.map(|task| ledger.endpoint(task)).collect(),
             rerun_fingerprints_with_effect: with_effect.clone().map(Identity::rerun_fingerprint).collect(),
             keys_and_payloads_with_effect: with_effect.filter_map(Identity::caller_key_and_payload).collect(),
             run_has_non_replay_success: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
-            run_has_named_task: ledger.has_named_task(),
+            run_has_task_field: ledger.has_named_task(),
             unfaulted_possible_writers: ledger.unfaulted_possible_writers(),
         }
     }
@@ -81,7 +81,7 @@ impl<'a> Judge<'a> {
     }
 
     /// The tasks that took effect, although their client received no success.
-    pub(super) fn failed_tasks_with_effect(&self) -> impl Iterator<Item = TaskId> {
+    pub(super) fn unacknowledged_tasks_with_effect(&self) -> impl Iterator<Item = TaskId> {
         self.tasks_with_effect().filter(|task| self.ledger.failed_for_client(*task))
     }
 
@@ -97,11 +97,11 @@ impl<'a> Judge<'a> {
     }
 
     pub(super) fn has_key_and_payload_of_task_with_effect(&self, task: TaskId) -> bool {
-        let Some(fingerprint) = self.ledger.identity(task).caller_key_and_payload() else { return false };
+        let Some(fingerprint) = self.ledger.task_identity(task).caller_key_and_payload() else { return false };
         self.keys_and_payloads_with_effect.contains(&fingerprint)
     }
 
     pub(super) fn is_rerun_of_task_with_effect(&self, task: TaskId) -> bool {
-        self.rerun_fingerprints_with_effect.contains(&self.ledger.identity(task).rerun_fingerprint())
+        self.rerun_fingerprints_with_effect.contains(&self.ledger.task_identity(task).rerun_fingerprint())
     }
 }

@@ -11,7 +11,7 @@
 
 use retryscope_core::trace::Verdict;
 
-use super::absence::Absence;
+use super::absence::AbsenceReason;
 use super::judge::Judge;
 use super::{Ledger, TaskResult};
 use crate::evidence::{Assessment, Doubt, Remark, Source};
@@ -80,7 +80,7 @@ impl Judge<'_> {
             has_fault_hit_task_with_effect: false,
             uncounted_first_calls: Vec::new(),
             // A task's name is a value that the user has chosen to identify it, such as its order number.
-            has_task_names_but_no_keys: self.run_has_named_task && idempotency_keys.next().is_none(),
+            has_task_names_but_no_keys: self.run_has_task_field && idempotency_keys.next().is_none(),
             identity: grouping_source,
             effects: effects_source,
             doubts: ledger.doubts.clone(),
@@ -90,7 +90,7 @@ impl Judge<'_> {
 
     fn assess_task_with_effect(&self, task_index: usize, assessment: &mut Assessment) {
         let task = &self.ledger.tasks.all[task_index];
-        let TaskResult { is_duplicated, has_guessed_effect, .. } = self.ledger.task_results[task_index];
+        let TaskResult { is_duplicated, was_credited_by_guess, .. } = self.ledger.task_results[task_index];
         assessment.doubts.extend(self.doubt_about_further_effects(task_index));
         if is_duplicated && task.is_repeated_after_success {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);
@@ -104,7 +104,7 @@ impl Judge<'_> {
         // A run proves something only if a fault hit a write. This task counts as that write, unless its effect may
         // belong to a task that no fault touched. For example, the fault hit a login while an order ran beside it, and
         // the lab wrongly guessed that the login had raised the count.
-        let effect_may_belong_to_unfaulted_task = has_guessed_effect && !self.unfaulted_possible_writers.is_empty();
+        let effect_may_belong_to_unfaulted_task = was_credited_by_guess && !self.unfaulted_possible_writers.is_empty();
         if !effect_may_belong_to_unfaulted_task {
             assessment.has_fault_hit_task_with_effect = true;
         }
@@ -114,31 +114,33 @@ impl Judge<'_> {
     /// from a retry that looked different, and was therefore grouped as another task.
     fn assess_task_without_effect(&self, task: usize, assessment: &mut Assessment) {
         let first_call = self.ledger.tasks.all[task].first_call;
-        let absence = self.explain_absence(task);
+        let absence = self.absence_reason(task);
         match absence {
-            Absence::AttemptAtOtherTask => {}
+            AbsenceReason::AttemptAtOtherTask => {}
             // The task's route, such as `POST /login`, never changed the count. The report lists such requests.
-            Absence::LikelyRead => {
+            AbsenceReason::LikelyRead => {
                 assessment.uncounted_first_calls.push(first_call);
                 assessment.remarks.insert(Remark::ReadOnlyRoute);
                 assessment.doubts.extend(self.doubt_about_uncounted_endpoint(task));
             }
-            Absence::Missing => assessment.missing += 1,
+            AbsenceReason::Missing => assessment.missing += 1,
             // The service replayed another task's response.
-            Absence::MistakenForOtherTask => {
+            AbsenceReason::MistakenForOtherTask => {
                 assessment.missing += 1;
                 assessment.remarks.insert(Remark::ForeignReplay);
             }
-            Absence::Unknown(doubt) => {
+            AbsenceReason::Unknown(doubt) => {
                 assessment.doubts.insert(doubt);
             }
         }
 
         let is_untested = match absence {
-            Absence::AttemptAtOtherTask => false,
+            AbsenceReason::AttemptAtOtherTask => false,
             // A read needs no test, unless it may really be a write whose effect was credited to another task.
-            Absence::LikelyRead => self.unfaulted_possible_writers.contains(&task),
-            Absence::Missing | Absence::MistakenForOtherTask | Absence::Unknown(_) => self.is_untested(task),
+            AbsenceReason::LikelyRead => self.unfaulted_possible_writers.contains(&task),
+            AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
+                self.is_untested(task)
+            }
         };
         if is_untested {
             assessment.untested.push(first_call);

@@ -5,7 +5,7 @@
 //! that a linked task can be found in constant time.
 //!
 //! For example, an order fails, and the client resends it to a backup URL. The route differs, so the lab lists the
-//! retry as a second task. But both tasks have the same fingerprint for `Link::SameKeyAndPayloadOnAnyRoute`.
+//! retry as a second task. But both tasks have the same fingerprint for `LinkRule::SameKeyAndPayloadOnAnyRoute`.
 
 use std::collections::{HashMap, HashSet};
 
@@ -29,48 +29,48 @@ use crate::evidence::{Fingerprint, Identity};
 /// |------------------------------------|--------|----------------|-----|-------------------|-----------|
 /// | `AnyTask`                          |        |                |     |                   |           |
 /// | `AnyUnnamedTask`                   |        |                |     | none in the retry |           |
-/// | `SameName`                         |        |                |     | =                 |           |
+/// | `SameTaskName`                         |        |                |     | =                 |           |
 /// | `SimilarRequest`                   |        | =              |     |                   | essential |
 /// | `SameRouteAndPayload`              |        | =              |     |                   | stable    |
 /// | `SimilarRequestFromSameCaller`     | =      | =              |     |                   | essential |
 /// | `SameExceptUuids`                  | =      | =              |     |                   | outline   |
 /// | `SimilarRequestWithSameKeyAndName` |        | =              | =   | =, or both none   | essential |
 /// | `SameKeyAndPayloadOnAnyRoute`      | =      |                | =   |                   | stable    |
-/// | `SameCallerAndKey`                 | =      | =, without ids | =   | =, or both none   |           |
+/// | `SameCallerKeyAndName`                 | =      | =, without ids | =   | =, or both none   |           |
 #[derive(Clone, Copy, Hash)]
-pub(super) enum Link {
+pub(super) enum LinkRule {
     AnyTask,
     AnyUnnamedTask,
-    SameName,
+    SameTaskName,
     SimilarRequest,
     SameRouteAndPayload,
     SimilarRequestFromSameCaller,
     SameExceptUuids,
     SimilarRequestWithSameKeyAndName,
     SameKeyAndPayloadOnAnyRoute,
-    SameCallerAndKey,
+    SameCallerKeyAndName,
 }
 
-impl Link {
+impl LinkRule {
     const ALL: [Self; 10] = [
         Self::AnyTask,
         Self::AnyUnnamedTask,
-        Self::SameName,
+        Self::SameTaskName,
         Self::SimilarRequest,
         Self::SameRouteAndPayload,
         Self::SimilarRequestFromSameCaller,
         Self::SameExceptUuids,
         Self::SimilarRequestWithSameKeyAndName,
         Self::SameKeyAndPayloadOnAnyRoute,
-        Self::SameCallerAndKey,
+        Self::SameCallerKeyAndName,
     ];
 
     /// A value that is equal for linked tasks. `None` if the request lacks the key or name that this link needs.
     pub(super) fn fingerprint(self, identity: &Identity) -> Option<Fingerprint> {
-        let Identity { caller, route, endpoint, key, name, payload, outline, .. } = *identity;
+        let Identity { caller, route, endpoint, key, task_name, payload, outline, .. } = *identity;
         let shared = match self {
             Self::AnyTask | Self::AnyUnnamedTask => Fingerprint::of(()),
-            Self::SameName => Fingerprint::of(name?),
+            Self::SameTaskName => Fingerprint::of(task_name?),
             Self::SimilarRequest => identity.route_and_essential_payload(),
             Self::SameRouteAndPayload => Fingerprint::of((route, payload.stable)),
             Self::SimilarRequestFromSameCaller => Fingerprint::of((caller, identity.route_and_essential_payload())),
@@ -80,12 +80,12 @@ impl Link {
             // If a request has no key, these two links use the user's `order_id` in its place.
             Self::SimilarRequestWithSameKeyAndName => {
                 // The name is compared too, because orders 1 and 2 are two operations even under one key.
-                Fingerprint::of((identity.deduplication_key()?, name, identity.route_and_essential_payload()))
+                Fingerprint::of((identity.key_or_task_field()?, task_name, identity.route_and_essential_payload()))
             }
             Self::SameKeyAndPayloadOnAnyRoute => identity.caller_key_and_payload()?,
 
             // An endpoint is a route without its ids, so `PUT /orders/1` matches `PUT /orders/2`.
-            Self::SameCallerAndKey => Fingerprint::of((caller, endpoint, name, key?)),
+            Self::SameCallerKeyAndName => Fingerprint::of((caller, endpoint, task_name, key?)),
         };
         Some(Fingerprint::of((self, shared)))
     }
@@ -94,7 +94,7 @@ impl Link {
     /// differently: the failed task may have a name, but the retry must have none.
     fn fingerprint_as_retry(self, retry: &Identity) -> Option<Fingerprint> {
         match self {
-            Self::AnyUnnamedTask if retry.name.is_some() => None,
+            Self::AnyUnnamedTask if retry.task_name.is_some() => None,
             _ => self.fingerprint(retry),
         }
     }
@@ -108,7 +108,7 @@ impl Link {
 ///
 /// For example, tasks 0, 1 and 2 share a fingerprint. Tasks 0 and 2 failed, and only task 1 took effect, so
 /// `last_task_with_effect` holds 1. Task 1 may be the retry of task 0, but not of task 2, which started after it.
-pub(super) struct Links<'a> {
+pub(super) struct RetryLinks<'a> {
     ledger: &'a Ledger,
     /// The fingerprints of all failed tasks.
     failed: HashSet<Fingerprint>,
@@ -120,7 +120,7 @@ pub(super) struct Links<'a> {
     failed_under_fault: HashSet<Fingerprint>,
 }
 
-impl<'a> Links<'a> {
+impl<'a> RetryLinks<'a> {
     pub(super) fn new(ledger: &'a Ledger) -> Self {
         let mut links = Self {
             ledger,
@@ -138,7 +138,7 @@ impl<'a> Links<'a> {
                 continue;
             }
 
-            for fingerprint in Link::all_fingerprints(&task.identity) {
+            for fingerprint in LinkRule::all_fingerprints(&task.identity) {
                 links.failed.insert(fingerprint);
                 if task.was_faulted {
                     links.failed_under_fault.insert(fingerprint);
@@ -158,7 +158,7 @@ impl<'a> Links<'a> {
             return;
         }
 
-        for link in Link::ALL {
+        for link in LinkRule::ALL {
             if let Some(fingerprint) = link.fingerprint_as_retry(identity)
                 && self.failed.contains(&fingerprint)
             {
@@ -167,24 +167,24 @@ impl<'a> Links<'a> {
         }
     }
 
-    fn fingerprint(&self, task: usize, link: Link) -> Option<Fingerprint> {
-        link.fingerprint(self.ledger.identity(task))
+    fn fingerprint(&self, task: usize, link: LinkRule) -> Option<Fingerprint> {
+        link.fingerprint(self.ledger.task_identity(task))
     }
 
     /// Whether a later task that is linked to this failed task took effect.
-    pub(super) fn later_match_took_effect(&self, failed_task: usize, link: Link) -> bool {
+    pub(super) fn later_match_took_effect(&self, failed_task: usize, link: LinkRule) -> bool {
         let Some(fingerprint) = self.fingerprint(failed_task, link) else { return false };
         self.last_task_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
     }
 
     /// Whether a linked task took effect, although its client received no success. That task may be the original
     /// attempt, and `task` its retry. The order in which the two tasks started is not checked.
-    pub(super) fn possible_original_took_effect(&self, task: usize, link: Link) -> bool {
+    pub(super) fn linked_failed_task_took_effect(&self, task: usize, link: LinkRule) -> bool {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
     /// Whether a fault touched a linked task that failed, in which case this operation has been tested.
-    pub(super) fn matches_failed_task_with_fault(&self, task: usize, link: Link) -> bool {
+    pub(super) fn matches_failed_task_with_fault(&self, task: usize, link: LinkRule) -> bool {
         self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 
@@ -192,18 +192,18 @@ impl<'a> Links<'a> {
     pub(super) fn possible_retry_took_effect(&self, task: usize) -> bool {
         // A retry can change its payload, its caller and even its route. So without a name to compare, any later
         // task may be the retry.
-        if self.ledger.identity(task).name.is_none() {
-            return self.later_match_took_effect(task, Link::AnyTask);
+        if self.ledger.task_identity(task).task_name.is_none() {
+            return self.later_match_took_effect(task, LinkRule::AnyTask);
         }
 
         // A task with a different name is another operation, unless the client makes up a name for each attempt.
         let possible_retries = [
-            Link::SameName,
-            Link::AnyUnnamedTask,
+            LinkRule::SameTaskName,
+            LinkRule::AnyUnnamedTask,
             // The client may send a made-up name in a header, and leave the payload unchanged.
-            Link::SimilarRequestFromSameCaller,
+            LinkRule::SimilarRequestFromSameCaller,
             // The client may send a made-up name as a UUID in the payload.
-            Link::SameExceptUuids,
+            LinkRule::SameExceptUuids,
         ];
         possible_retries.into_iter().any(|link| self.later_match_took_effect(task, link))
     }

@@ -19,7 +19,7 @@ mod rewordings;
 mod weak_signs;
 
 use super::judge::Judge;
-use super::links::Link;
+use super::links::LinkRule;
 use crate::evidence::{Doubt, Outcome};
 
 /// The message of this doubt asks the user for a field, such as `order_id`, that identifies each operation.
@@ -83,7 +83,7 @@ impl Judge<'_> {
         }
         let mut always_rejected = ledger.task_indices().filter(|task| self.count_unrejected_deliveries(*task) == 0);
         // The rejected task counts as lost only if the run has no similar request, which could be its retry.
-        always_rejected.any(|task| ledger.task_results[task].has_guessed_effect && !self.has_similar_request(task))
+        always_rejected.any(|task| ledger.task_results[task].was_credited_by_guess && !self.has_similar_request(task))
     }
 
     fn count_unrejected_deliveries(&self, task: usize) -> usize {
@@ -93,10 +93,10 @@ impl Judge<'_> {
     /// Whether another task has the same route and payload, apart from fields such as `timestamp` and `note`.
     fn has_similar_request(&self, task: usize) -> bool {
         let ledger = self.ledger;
-        let request = ledger.identity(task).route_and_essential_payload();
+        let request = ledger.task_identity(task).route_and_essential_payload();
         ledger
             .task_indices()
-            .any(|other| other != task && ledger.identity(other).route_and_essential_payload() == request)
+            .any(|other| other != task && ledger.task_identity(other).route_and_essential_payload() == request)
     }
 
     /// Whether one caller's order may be lost, while another caller's equal order took effect twice.
@@ -114,18 +114,19 @@ impl Judge<'_> {
         let each_effect_has_own_key = self.each_effect_has_own_key();
         let mut failed_tasks = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_tasks.any(|failed_task| {
-            let similar_request_took_effect = self.links.later_match_took_effect(failed_task, Link::SimilarRequest);
+            let similar_request_took_effect =
+                self.retry_links.later_match_took_effect(failed_task, LinkRule::SimilarRequest);
             similar_request_took_effect && !self.was_retried_by_same_caller(failed_task, each_effect_has_own_key)
         })
     }
 
     fn was_retried_by_same_caller(&self, failed_task: usize, each_effect_has_own_key: bool) -> bool {
-        if self.links.later_match_took_effect(failed_task, Link::SimilarRequestFromSameCaller) {
+        if self.retry_links.later_match_took_effect(failed_task, LinkRule::SimilarRequestFromSameCaller) {
             return true;
         }
         // If every order has its own idempotency key, the key identifies Ann's retry even with a new access token.
         // If the orders have a name, such as an `order_id`, that must match too.
         each_effect_has_own_key
-            && self.links.later_match_took_effect(failed_task, Link::SimilarRequestWithSameKeyAndName)
+            && self.retry_links.later_match_took_effect(failed_task, LinkRule::SimilarRequestWithSameKeyAndName)
     }
 }

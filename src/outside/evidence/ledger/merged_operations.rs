@@ -8,8 +8,8 @@ use std::collections::HashSet;
 
 use super::Ledger;
 use super::judge::Judge;
-use super::links::Link;
-use crate::evidence::tasks::{Bond, Call};
+use super::links::LinkRule;
+use crate::evidence::tasks::{GroupedCall, TaskBond};
 use crate::evidence::{Doubt, Fingerprint};
 
 impl Judge<'_> {
@@ -20,7 +20,7 @@ impl Judge<'_> {
 
         // The clearest case comes first. A client stops retrying once it has a success. So if it charges 20, receives a
         // success, and then charges 35, the second call is probably a new operation.
-        if calls.clone().any(|call| tasks.has_changed_payload_despite_success(call)) {
+        if calls.clone().any(|call| tasks.may_be_separate_operation(call)) {
             return Some(Doubt::ChangedPayload);
         }
 
@@ -31,17 +31,17 @@ impl Judge<'_> {
     }
 
     /// Decides by the call's *bond*, which is what the call has in common with the first call of its task.
-    fn may_be_new_operation(&self, call: &Call, shared_keys: &HashSet<Fingerprint>) -> bool {
+    fn may_be_new_operation(&self, call: &GroupedCall, shared_keys: &HashSet<Fingerprint>) -> bool {
         match call.bond {
             // The same book is ordered again under the same key.
-            Bond::Firm => false,
+            TaskBond::Firm => false,
             // The book is ordered again under the same key, but with another `note`. That is normally a retry.
             // But suppose that the client also orders a lamp under this key. The lamp is a separate task, because its
             // item differs. This client gives old keys to new orders, so the second book may be a new order too.
-            Bond::OnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
+            TaskBond::SharesOnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
             // The book is ordered again under a new key. Or the calls share only their *name*: the value of a field by
             // which the user has told the lab to group calls, such as `cart_id`.
-            Bond::OnlyPayload | Bond::OnlyName => {
+            TaskBond::SharesOnlyPayload | TaskBond::SharesOnlyTaskField => {
                 // A client that already has a success has no reason to retry.
                 if call.follows_success {
                     return true;
@@ -52,7 +52,7 @@ impl Judge<'_> {
             }
             // The request has changed, and no key or name ties it to the first call. For example, the lab's mock
             // payment API groups all calls for one customer, although a customer may well pay twice.
-            Bond::NeitherKeyNorName => true,
+            TaskBond::NeitherKeyNorTaskField => true,
         }
     }
 
@@ -64,7 +64,7 @@ impl Judge<'_> {
     }
 
     fn caller_and_key(&self, task: usize) -> Option<Fingerprint> {
-        Link::SameCallerAndKey.fingerprint(self.ledger.identity(task))
+        LinkRule::SameCallerKeyAndName.fingerprint(self.ledger.task_identity(task))
     }
 
     fn service_handled_first_call(&self, task: usize) -> bool {

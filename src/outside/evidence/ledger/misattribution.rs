@@ -9,7 +9,7 @@
 
 use std::collections::HashSet;
 
-use super::absence::Absence;
+use super::absence::AbsenceReason;
 use super::coverage::creates_object;
 use super::judge::Judge;
 use super::{Delivery, Ledger, ReturnedObject};
@@ -65,7 +65,7 @@ impl Judge<'_> {
             let may_have_written = self
                 .deliveries(task)
                 .any(|delivery| delivery.overlaps_other_task && self.looks_like_new_write(delivery));
-            may_have_written && matches!(self.explain_absence(task), Absence::AttemptAtOtherTask)
+            may_have_written && matches!(self.absence_reason(task), AbsenceReason::AttemptAtOtherTask)
         })
     }
 
@@ -80,7 +80,7 @@ impl Judge<'_> {
         }
         // `{"ok": true}` shows nothing. This third task has no effect whose key could be compared, so the lab assumes
         // that any idempotency key has protected the repeat.
-        let is_assumed_protected = self.ledger.identity(repeat.task).key.is_some();
+        let is_assumed_protected = self.ledger.task_identity(repeat.task).key.is_some();
         !is_assumed_protected
     }
 
@@ -111,7 +111,7 @@ impl Judge<'_> {
     }
 
     fn tasks_with_guessed_effect(&self) -> impl Iterator<Item = usize> {
-        self.ledger.task_indices().filter(|task| self.ledger.task_results[*task].has_guessed_effect)
+        self.ledger.task_indices().filter(|task| self.ledger.task_results[*task].was_credited_by_guess)
     }
 
     /// Whether the credited task may be a read, such as `POST /search`, and the book's repeat got a replay in the same
@@ -137,7 +137,7 @@ impl Judge<'_> {
     fn may_be_read_only(&self, delivery: &Delivery) -> bool {
         let ledger = self.ledger;
         // Only a write needs a value by which to deduplicate it, whether an idempotency key or an order ID.
-        let has_key_or_order_id = ledger.identity(delivery.task).deduplication_key().is_some();
+        let has_key_or_order_id = ledger.task_identity(delivery.task).key_or_task_field().is_some();
         !has_key_or_order_id
             && delivery.response.outcome == Outcome::Success
             && !creates_object(delivery)

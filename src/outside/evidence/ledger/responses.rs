@@ -10,7 +10,7 @@
 //!
 //! If the responses leave the number open, [`Doubt::Uncounted`] asks the user for a count.
 
-use super::effects::Cause;
+use super::effects::EffectCause;
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Outcome, Remark};
 
@@ -36,7 +36,7 @@ impl Ledger {
         // Order 2 after order 1 is a new write. Some MCP tools only answer "sent", which leaves nothing to compare.
         // For those, the lab assumes that each success is an effect.
         if returned_object == ReturnedObject::DiffersFromEarlier || response.each_success_is_effect {
-            self.credit_effect(delivery, Cause::ThisDelivery);
+            self.credit_effect(delivery, EffectCause::ThisDelivery);
         }
     }
 
@@ -53,7 +53,7 @@ impl Ledger {
         if returned_object == ReturnedObject::OfOtherTask && self.tasks.any_other_task_has_same_key(task) {
             return;
         }
-        self.credit_effect(delivery, Cause::ThisDelivery);
+        self.credit_effect(delivery, EffectCause::ThisDelivery);
     }
 
     fn may_be_replay_of_other_task(&self, delivery: DeliveryId) -> bool {
@@ -82,7 +82,7 @@ impl Ledger {
             return;
         }
 
-        self.credit_effect(delivery, Cause::EarlierRequest);
+        self.credit_effect(delivery, EffectCause::EarlierRequest);
         // If a task's very first delivery gets a replay, the original is from before this run.
         if self.task_results[task].deliveries[0] == delivery {
             self.remarks.insert(Remark::EarlierEffect);
@@ -120,7 +120,7 @@ impl Ledger {
             return false;
         };
         let has_key_without_effect =
-            self.tasks.calls[call].deduplication_key.is_some() && !self.has_effect_under_same_key(call);
+            self.tasks.calls[call].key_or_task_field.is_some() && !self.has_effect_under_same_key(call);
         let names_other_object = response.same_object(&self.deliveries[earlier_success].response) == Some(false);
         has_key_without_effect && names_other_object
     }

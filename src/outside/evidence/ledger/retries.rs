@@ -29,7 +29,7 @@ impl ChangedRetries {
     pub(super) fn add(&mut self, task_index: TaskId, tasks: &[Task]) {
         let identity = &tasks[task_index].identity;
         // Each `insert` makes this task the latest, and returns the task that was the latest until now.
-        let with_same_key = identity.deduplication_key().and_then(|key| self.latest_by_key.insert(key, task_index));
+        let with_same_key = identity.key_or_task_field().and_then(|key| self.latest_by_key.insert(key, task_index));
         let with_same_content = self.latest_by_content.insert(identity.outline.without_uuids, task_index);
         let previous = self.latest_by_endpoint.insert(identity.endpoint, task_index);
 
@@ -58,7 +58,7 @@ impl Ledger {
     }
 
     /// Whether the last task that has a changed retry took effect, and that retry did too.
-    pub(crate) fn has_latest_changed_retry_duplicated_effect(&self) -> bool {
+    pub(crate) fn did_last_changed_retry_duplicate(&self) -> bool {
         let Some((first, retry)) = self.changed_retries.retry_by_task.last_key_value() else { return false };
         self.changed_retry(*first, *retry).is_some_and(|retry| retry.have_both_taken_effect)
     }

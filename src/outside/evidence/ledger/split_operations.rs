@@ -15,7 +15,7 @@ mod failover;
 use std::collections::HashSet;
 
 use super::judge::Judge;
-use super::links::Link;
+use super::links::LinkRule;
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
@@ -23,7 +23,8 @@ impl Judge<'_> {
         if self.tasks_with_effect().count() < 2 {
             return None;
         }
-        let has_possible_rewording = self.failed_tasks_with_effect().any(|task| self.may_have_other_attempt(task));
+        let has_possible_rewording =
+            self.unacknowledged_tasks_with_effect().any(|task| self.may_have_other_attempt(task));
         // A retry also becomes a second task if it goes to `/backup/orders` instead of `/orders`.
         if has_possible_rewording || self.may_have_retried_on_backup_route() {
             return Some(Doubt::PossibleRetry);
@@ -36,19 +37,19 @@ impl Judge<'_> {
         // A client that probably took its response for a success had no reason to retry. A later task is then suspected
         // only if it has nearly the same request, or the same key.
         if self.only_looked_like_error(failed_task) {
-            return self.links.later_match_took_effect(failed_task, Link::SimilarRequest)
-                || self.links.later_match_took_effect(failed_task, Link::SameCallerAndKey);
+            return self.retry_links.later_match_took_effect(failed_task, LinkRule::SimilarRequest)
+                || self.retry_links.later_match_took_effect(failed_task, LinkRule::SameCallerKeyAndName);
         }
 
         // The failed task may be the original. Its retry is then a later task, perhaps with new words and a new key.
-        if self.links.possible_retry_took_effect(failed_task) {
+        if self.retry_links.possible_retry_took_effect(failed_task) {
             return true;
         }
 
         // Or the failed task may itself be a retry. That is ruled out if it names its operation, as by an `order_id`,
         // because the lab would have grouped it with the original of the same name.
         let task = &self.ledger.tasks.all[failed_task];
-        if task.identity.name.is_some() {
+        if task.identity.task_name.is_some() {
             return false;
         }
         // An unnamed task may be a retry if it began while another task was waiting for a retry. For example:
@@ -90,7 +91,7 @@ impl Judge<'_> {
     /// job that is started twice sends `{"amount": 20, "run_id": UUID}` again with a new UUID.
     pub(super) fn may_have_run_job_twice(&self) -> bool {
         let mut seen = HashSet::new();
-        let mut identities = self.tasks_with_effect().map(|task| self.ledger.identity(task));
+        let mut identities = self.tasks_with_effect().map(|task| self.ledger.task_identity(task));
         identities.any(|identity| !seen.insert(identity.rerun_fingerprint_without_run_ids()))
     }
 }

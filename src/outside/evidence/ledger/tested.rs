@@ -9,7 +9,7 @@
 //!   and counts only if the lab knows how many effects the client intends, as from `--expect 1`.
 
 use super::judge::Judge;
-use super::links::Link;
+use super::links::LinkRule;
 
 impl Judge<'_> {
     pub(super) fn is_untested(&self, task: usize) -> bool {
@@ -34,15 +34,15 @@ impl Judge<'_> {
     /// Whether this task resends the request of a task that was hit by a fault, and failed. The two requests must be
     /// *similar*: equal in route and payload, apart from free text such as a `note`.
     fn resends_faulted_request(&self, task: usize) -> bool {
-        let link = if self.ledger.identity(task).name.is_some() {
+        let link = if self.ledger.task_identity(task).task_name.is_some() {
             // The request names its operation, say order 7. A retry keeps that name and any idempotency key, even if
             // a refreshed access token makes it look like another caller.
-            Link::SimilarRequestWithSameKeyAndName
+            LinkRule::SimilarRequestWithSameKeyAndName
         } else {
             // Without a name, only the caller's credentials tell a retry from another customer's order.
-            Link::SimilarRequestFromSameCaller
+            LinkRule::SimilarRequestFromSameCaller
         };
-        self.links.matches_failed_task_with_fault(task, link)
+        self.retry_links.matches_failed_task_with_fault(task, link)
     }
 
     /// Whether this task seems to retry the previous task, which was hit by a fault and failed without an effect.
@@ -61,8 +61,8 @@ impl Judge<'_> {
         // A retry normally has the same field names as its first attempt, whereas a dry run, say, has an extra field.
         // If the idempotency key is the same, the request counts as a retry even with other fields.
         let has_same_fields =
-            ledger.identity(previous).outline.field_names == ledger.identity(task).outline.field_names;
-        let has_same_key = ledger.identity(previous).has_same_key(ledger.identity(task)) == Some(true);
+            ledger.task_identity(previous).outline.field_names == ledger.task_identity(task).outline.field_names;
+        let has_same_key = ledger.task_identity(previous).has_same_key(ledger.task_identity(task)) == Some(true);
         ledger.endpoint(previous) == ledger.endpoint(task) && (has_same_fields || has_same_key)
     }
 }

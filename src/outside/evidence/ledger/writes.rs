@@ -21,26 +21,26 @@ use crate::evidence::{Fingerprint, Outcome};
 
 /// The requests of a fault-free run that are not worth a fault, such as a login.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Prelude {
+pub(crate) struct KnownNonWrites {
     /// The kinds that never changed the count.
     read_kinds: HashSet<Fingerprint>,
     /// How many requests of each other kind came before the first write, such as one that lacked credentials.
     skips_left_by_kind: HashMap<Fingerprint, usize>,
 }
 
-impl Prelude {
-    pub(crate) fn only_reads(&self, kind: Fingerprint) -> bool {
+impl KnownNonWrites {
+    pub(crate) fn is_read_kind(&self, kind: Fingerprint) -> bool {
         self.read_kinds.contains(&kind)
     }
 
     /// Counts off one request of this kind, and returns whether it belongs to the prelude.
-    pub(crate) fn consume_if_in_prelude(&mut self, kind: Fingerprint) -> bool {
+    pub(crate) fn consume_if_non_write(&mut self, kind: Fingerprint) -> bool {
         match self.skips_left_by_kind.get_mut(&kind) {
             Some(left @ 1..) => {
                 *left -= 1;
                 true
             }
-            _ => self.only_reads(kind),
+            _ => self.is_read_kind(kind),
         }
     }
 }
@@ -53,24 +53,24 @@ fn announces_write(delivery: &Delivery) -> bool {
 
 impl Ledger {
     /// The requests before the first write. Empty unless it is clear which request wrote first.
-    pub(crate) fn prelude(&self) -> Prelude {
+    pub(crate) fn known_non_writes(&self) -> KnownNonWrites {
         // The prelude is defined by the count, so a run without a count has none.
         if !self.has_count() {
-            return Prelude::default();
+            return KnownNonWrites::default();
         }
         // A *call* is a request as the client sent it, and a *delivery* is its arrival at the service.
         let Some(first_write) = self.deliveries.iter().find(|delivery| delivery.effects > 0) else {
-            return Prelude::default();
+            return KnownNonWrites::default();
         };
         let is_certain_write = self.has_certain_credit(first_write.task) || announces_write(first_write);
         if !is_certain_write {
-            return Prelude::default();
+            return KnownNonWrites::default();
         }
 
         let writes = self.deliveries.iter().filter(|delivery| delivery.effects > 0);
         let kinds_with_effect: HashSet<Fingerprint> = writes.map(|write| self.kind_of_call(write.call)).collect();
 
-        let mut prelude = Prelude::default();
+        let mut prelude = KnownNonWrites::default();
         for call in 0..first_write.call {
             if self.may_have_started_job(self.tasks.calls[call].task, first_write) {
                 break;
@@ -87,7 +87,7 @@ impl Ledger {
 
     /// Whether the effects that were credited to a task are certainly its own.
     fn has_certain_credit(&self, task: usize) -> bool {
-        !self.task_results[task].has_guessed_effect
+        !self.task_results[task].was_credited_by_guess
     }
 
     /// Whether `task` may be the real cause of the effect that was credited to `write`.
@@ -106,14 +106,15 @@ impl Ledger {
 
     /// The kinds of request that certainly had an effect. The lab expects later runs to send them too.
     pub(crate) fn write_kinds(&self) -> HashSet<Fingerprint> {
-        let has_one_kind = self.tasks.all.iter().all(|task| task.identity.kind() == self.identity(0).kind());
+        let has_one_kind =
+            self.tasks.all.iter().all(|task| task.identity.request_kind() == self.task_identity(0).request_kind());
 
         let mut kinds = HashSet::new();
         for task in self.task_indices().filter(|task| self.has_effect(*task)) {
             let is_certain_write = self.has_certain_credit(task) || self.deliveries_of(task).any(announces_write);
             // If all tasks are of one kind, it does not matter which task caused the effect.
             if has_one_kind || is_certain_write {
-                kinds.insert(self.identity(task).kind());
+                kinds.insert(self.task_identity(task).request_kind());
             }
         }
         kinds
@@ -121,7 +122,7 @@ impl Ledger {
 
     /// The kind of request with which a call's task began.
     pub(crate) fn kind_of_call(&self, call: usize) -> Fingerprint {
-        self.tasks.all[self.tasks.calls[call].task].identity.kind()
+        self.tasks.all[self.tasks.calls[call].task].identity.request_kind()
     }
 
     /// Whether any endpoint, such as `POST /orders`, has certainly raised the count. Until one has, the lab cannot tell

@@ -16,14 +16,14 @@ const SEARCH_BYTES_MAX: usize = 16 << 20;
 
 /// Most responses never need the arguments, so they are indexed on first use.
 #[derive(Debug)]
-pub(super) struct Arguments<'a> {
+pub(super) struct ArgumentIndex<'a> {
     value: Option<&'a Value>,
     possible_echoes: OnceCell<Vec<&'a str>>,
     words: OnceCell<HashSet<String>>,
     searched_bytes: Cell<usize>,
 }
 
-impl<'a> Arguments<'a> {
+impl<'a> ArgumentIndex<'a> {
     pub(super) const fn new(value: Option<&'a Value>) -> Self {
         Self { value, possible_echoes: OnceCell::new(), words: OnceCell::new(), searched_bytes: Cell::new(0) }
     }

@@ -1,25 +1,25 @@
-//! Classifies a text that is known to report an error. The result is a [`Rule`], such as `Timeout` or `RateLimit`.
+//! Classifies a text that is known to report an error. The result is a [`Reason`], such as `Timeout` or `RateLimit`.
 //!
 //! An error is *ambiguous* if the call may have succeeded unseen, as after a timeout, a broken connection or a 5xx
 //! status. A text often fits several rules, so this module sets their order: the first that fits decides.
 //!
-//! [`Matches`] finds the phrases of `assets/phrases.txt` in a text, and each [`List`] is a section of that file.
+//! [`PhraseMatches`] finds the phrases of `assets/phrases.txt` in a text, and each [`PhraseList`] is a section of that file.
 
 mod earlier_steps;
 mod hidden_cause;
 mod hints;
 mod message;
 
-use self::message::Message;
-use super::context::{Context, Origin};
-use super::lines::{self, Lines};
-use super::phrases::{self, List, Matches};
-use super::{Kind, Rule, explicit_failure, http, page, rpc};
+use self::message::ErrorMessage;
+use super::context::{Context, TextOrigin};
+use super::lines::{self, FirstAndLastLine};
+use super::phrases::{self, PhraseList, PhraseMatches};
+use super::{Reason, ResponseKind, explicit_failure, http, page, rpc};
 
 /// The longest line of an error that is read whole.
 pub(super) const LINE_BYTES_MAX: usize = 32 << 10;
 
-pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
+pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     // The error quotes a page such as `<title>502 Bad Gateway</title>`.
     if let Some(rule) = page::server_error(text, context.arguments) {
         return rule;
@@ -29,39 +29,39 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Rule {
     // mistaken for the cause, so only the text before those words is read.
     if let Some(before) = hidden_cause::text_before_generic_error(text) {
         let rule = read_cause(before, context);
-        return if rule.is_ambiguous() { rule } else { Rule::ErrorWithoutCause };
+        return if rule.is_ambiguous() { rule } else { Reason::ErrorWithoutCause };
     }
 
     let rule = read_cause(text, context);
-    let has_4xx_status = matches!(rule, Rule::RelayedRefusalStatus(_));
+    let has_4xx_status = matches!(rule, Reason::ToolReportsRefusalStatus(_));
     // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
-    if rule.kind() == Kind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
-        return Rule::ErrorWithoutCause;
+    if rule.kind() == ResponseKind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
+        return Reason::ErrorWithoutCause;
     }
     rule
 }
 
-fn read_cause(text: &str, context: Context<'_>) -> Rule {
+fn read_cause(text: &str, context: Context<'_>) -> Reason {
     // An SDK has refused the arguments before the tool ran: "Invalid arguments for tool pay". This counts only in a
     // log, which also holds the SDK's own messages. In a live response, a tool that did run may be passing on the
     // error of another tool.
-    let is_from_log = context.origin == Origin::Log;
+    let is_from_log = context.origin == TextOrigin::Log;
     if is_from_log && rpc::is_input_error(text.strip_prefix("Error: ").unwrap_or(text), context.tool) {
-        return Rule::InvalidRequest;
+        return Reason::InvalidRequest;
     }
 
     // An SDK has refused the result after the tool ran: "Invalid tools/call result".
-    let first_line = lines::without_long_middle(text.lines().next().unwrap_or_default());
-    let first_line_phrases = Matches::new(&first_line);
-    if first_line_phrases.has(List::InvalidOutput) || rpc::is_output_error(&first_line) {
-        return Rule::InvalidOutput;
+    let first_line = lines::truncate_middle(text.lines().next().unwrap_or_default());
+    let first_line_phrases = PhraseMatches::new(&first_line);
+    if first_line_phrases.has(PhraseList::InvalidOutput) || rpc::is_output_error(&first_line) {
+        return Reason::InvalidOutput;
     }
 
     // A failure is explicit if the text names it: "Request timed out", "HTTP 404", or just "404". An ambiguous one
     // decides at once. Any other waits until the end, because the rest of the text may show something worse.
     let bytes_kept_at_each_end = LINE_BYTES_MAX / 2;
-    let lines = Lines::new(text, context.arguments, bytes_kept_at_each_end);
-    let message = Message::new(&lines, context.arguments);
+    let lines = FirstAndLastLine::new(text, context.arguments, bytes_kept_at_each_end);
+    let message = ErrorMessage::new(&lines, context.arguments);
     let explicit = explicit_failure::find(message.phrases())
         .or_else(|| phrases::error_status(text).map(http::read_relayed_status));
     if let Some(rule) = explicit
@@ -72,9 +72,9 @@ fn read_cause(text: &str, context: Context<'_>) -> Rule {
 
     // The harness did not run the call, which Claude Code logs as `<tool_use_error>`. It puts the same tag around the
     // exception of a tool that did run, but then adds "Error calling tool".
-    let says_not_run = first_line_phrases.has(List::NotRun) && !first_line.contains("Error calling tool");
+    let says_not_run = first_line_phrases.has(PhraseList::NotRun) && !first_line.contains("Error calling tool");
     if is_from_log && says_not_run && explicit.is_none() {
-        return Rule::NotRun;
+        return Reason::NotRunByHarness;
     }
 
     // Weaker signs of an ambiguous error, such as "not responding".
@@ -82,33 +82,33 @@ fn read_cause(text: &str, context: Context<'_>) -> Rule {
         return rule;
     }
     // The unread middle of a long line may mention a timeout.
-    if lines.is_cut {
-        return Rule::OverLimit;
+    if lines.is_truncated {
+        return Reason::TooLargeToRead;
     }
     read_unambiguous(&message, explicit, context.tool)
 }
 
-fn read_unambiguous(message: &Message<'_>, explicit: Option<Rule>, tool: Option<&str>) -> Rule {
+fn read_unambiguous(message: &ErrorMessage<'_>, explicit: Option<Reason>, tool: Option<&str>) -> Reason {
     let phrases = &message.unquoted_phrases;
     // "Refund issued, but the address is invalid".
     if earlier_steps::reports_finished_step(phrases) {
-        return Rule::PartialFailure;
+        return Reason::PartialFailure;
     }
 
     if let Some(rule) = explicit {
         // Suppose that the tool `pay` says "could not send the receipt: connection refused". The rule for a refused
-        // connection would suggest that the payment was never sent. `ApparentRefusal` claims less: the error is worded
+        // connection would suggest that the payment was never sent. `RefusalAfterPossibleEffect` claims less: the error is worded
         // like a refusal, but the tool may have had an effect first.
-        return if earlier_steps::blames_later_step(phrases, tool) { Rule::ApparentRefusal } else { rule };
+        return if earlier_steps::blames_later_step(phrases, tool) { Reason::RefusalAfterPossibleEffect } else { rule };
     }
 
-    if phrases.has(List::NotStarted) {
-        Rule::NotStarted
-    } else if phrases.has(List::RateLimit) {
-        Rule::RateLimit
+    if phrases.has(PhraseList::NotStarted) {
+        Reason::ProgramNotStarted
+    } else if phrases.has(PhraseList::RateLimit) {
+        Reason::RateLimit
     } else if message.is_refusal {
-        Rule::ApparentRefusal
+        Reason::RefusalAfterPossibleEffect
     } else {
-        Rule::OtherError
+        Reason::OtherError
     }
 }

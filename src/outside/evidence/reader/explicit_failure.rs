@@ -3,11 +3,11 @@
 //! A failure is *ambiguous* if the call may have succeeded unseen. A status or a failure to connect is *relayed* if
 //! a tool quotes it from a request of its own.
 //!
-//! [`Matches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
-//! [`List`], which is a section of `assets/phrases.txt`.
+//! [`PhraseMatches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
+//! [`PhraseList`], which is a section of `assets/phrases.txt`.
 
-use super::phrases::{self, List, Matches};
-use super::{Rule, http};
+use super::phrases::{self, PhraseList, PhraseMatches};
+use super::{Reason, http};
 
 /// A client that retried may list several failures, so they are tried in this order:
 ///
@@ -18,41 +18,41 @@ use super::{Rule, http};
 /// 5. any other error status, such as 424.
 ///
 /// Among the statuses of one step, the highest wins.
-pub(super) fn find(matches: &Matches) -> Option<Rule> {
-    if let Some(ambiguous) = highest_status(matches, Rule::is_ambiguous).or_else(|| ambiguous_phrase(matches)) {
+pub(super) fn find(matches: &PhraseMatches) -> Option<Reason> {
+    if let Some(ambiguous) = highest_status(matches, Reason::is_ambiguous).or_else(|| ambiguous_phrase(matches)) {
         return Some(ambiguous);
     }
-    if let Some(refusal) = highest_status(matches, |rule| matches!(rule, Rule::RelayedRefusalStatus(_))) {
+    if let Some(refusal) = highest_status(matches, |rule| matches!(rule, Reason::ToolReportsRefusalStatus(_))) {
         return Some(refusal);
     }
-    if matches.has(List::ConnectTimeout) || matches.has(List::NotConnected) {
-        return Some(Rule::RelayedNotSent);
+    if matches.has(PhraseList::ConnectTimeout) || matches.has(PhraseList::NotConnected) {
+        return Some(Reason::ToolReportsNotSent);
     }
     highest_status(matches, |_| true)
 }
 
 /// The rule for the highest status in a text, among the statuses whose rule is wanted.
-fn highest_status(matches: &Matches, is_wanted: fn(Rule) -> bool) -> Option<Rule> {
-    let statuses = matches.statuses().filter(|status| is_wanted(http::read_relayed_status(*status)));
+fn highest_status(matches: &PhraseMatches, is_wanted: fn(Reason) -> bool) -> Option<Reason> {
+    let statuses = matches.explicit_error_statuses().filter(|status| is_wanted(http::read_relayed_status(*status)));
     statuses.max().map(http::read_relayed_status)
 }
 
 /// The first list with a match decides.
-fn ambiguous_phrase(matches: &Matches) -> Option<Rule> {
+fn ambiguous_phrase(matches: &PhraseMatches) -> Option<Reason> {
     let rules = [
-        (List::GatewayTimeout, Rule::ServerError(504)),
-        (List::Timeout, Rule::Timeout),
-        (List::Disconnect, Rule::Disconnect),
-        (List::ServerError, Rule::ServerError(server_error_status(matches))),
-        (List::Killed, Rule::Killed),
-        (List::UnknownOutcome, Rule::UnknownOutcome),
+        (PhraseList::GatewayTimeout, Reason::ServerError(504)),
+        (PhraseList::Timeout, Reason::Timeout),
+        (PhraseList::Disconnect, Reason::Disconnect),
+        (PhraseList::ServerError, Reason::ServerError(server_error_status(matches))),
+        (PhraseList::Killed, Reason::Killed),
+        (PhraseList::UnknownOutcome, Reason::UnknownOutcome),
     ];
     rules.into_iter().find(|(list, _)| matches.has(*list)).map(|(_, rule)| rule)
 }
 
 /// The first 5xx number anywhere in the text, or 500 if there is none. This finds the bare number in "502 Bad Gateway",
-/// while `Matches::statuses` finds only labelled numbers, as in "HTTP 502".
-fn server_error_status(matches: &Matches) -> u16 {
+/// while `PhraseMatches::statuses` finds only labelled numbers, as in "HTTP 502".
+fn server_error_status(matches: &PhraseMatches) -> u16 {
     let mut numbers = matches.words.iter().filter_map(|word| phrases::error_status(&word.text));
     numbers.find(|status| *status >= 500).unwrap_or(500)
 }

@@ -1,28 +1,28 @@
 //! Reduces the message in a tool's response to the words that can describe its outcome.
 //!
-//! A file, a test or a column can have any name, including "timeout". So before phrases are matched, [`Lines`] keeps
+//! A file, a test or a column can have any name, including "timeout". So before phrases are matched, [`FirstAndLastLine`] keeps
 //! only the first and the last line and replaces such names with `_`, and [`without_quotes`] does the same for
 //! quotations. For example, `Cannot open /srv/timeout.log as "502"` becomes `Cannot open _ as _`.
 
 use std::borrow::Cow;
 
-use super::arguments::Arguments;
+use super::arguments::ArgumentIndex;
 
 /// How much of each end of a long line is read, in bytes. Errors have the larger `error::LINE_BYTES_MAX`.
-pub(super) const END_BYTES: usize = 500;
+pub(super) const BYTES_KEPT_PER_END: usize = 500;
 
 /// The first and the last line of a message, without names and without the text that repeats the call's arguments.
-pub(super) struct Lines {
+pub(super) struct FirstAndLastLine {
     pub(super) first: String,
     /// Empty if the message has only one line.
     pub(super) last: String,
     /// Whether the middle of a line was left out.
-    pub(super) is_cut: bool,
+    pub(super) is_truncated: bool,
 }
 
-impl Lines {
+impl FirstAndLastLine {
     /// Keeps `end_bytes` at each end of a long line.
-    pub(super) fn new(whole_response: &str, arguments: &Arguments<'_>, end_bytes: usize) -> Self {
+    pub(super) fn new(whole_response: &str, arguments: &ArgumentIndex<'_>, end_bytes: usize) -> Self {
         let mut lines = whole_response.lines().map(str::trim).filter(|line| !line.is_empty());
         let mut first = Cow::Borrowed(lines.next().unwrap_or_default());
         // A bare label, such as `Error:` or `### Error`, belongs to the next line.
@@ -38,7 +38,7 @@ impl Lines {
             let without_echoes = arguments.remove_echoes(shortened, whole_response);
             mask_identifiers(&without_echoes)
         };
-        Self { first: clean(&first), last: clean(last), is_cut: first.len().max(last.len()) > 2 * end_bytes }
+        Self { first: clean(&first), last: clean(last), is_truncated: first.len().max(last.len()) > 2 * end_bytes }
     }
 }
 
@@ -47,9 +47,9 @@ pub(super) fn only_closes_brackets(line: &str) -> bool {
     line.trim_matches([')', ']', '}', '>']).is_empty()
 }
 
-/// Keeps at most about [`END_BYTES`] at each end of a text.
-pub(super) fn without_long_middle(text: &str) -> Cow<'_, str> {
-    keep_ends(text, END_BYTES)
+/// Keeps at most about [`BYTES_KEPT_PER_END`] at each end of a text.
+pub(super) fn truncate_middle(text: &str) -> Cow<'_, str> {
+    keep_ends(text, BYTES_KEPT_PER_END)
 }
 
 fn keep_ends(text: &str, end_bytes: usize) -> Cow<'_, str> {
@@ -99,7 +99,7 @@ fn is_compact_json(token: &str) -> bool {
 
 /// The quotations that [`without_quotes`] removes.
 #[derive(Clone, Copy)]
-pub(super) enum Quotes<'a> {
+pub(super) enum QuotesToRemove<'a> {
     /// Every quotation. In a text that reports no error, a quotation is data: `Ticket "Login timed out" is open`.
     All,
     /// Quoted single words that the predicate accepts.
@@ -110,7 +110,7 @@ pub(super) enum Quotes<'a> {
 
 /// Replaces the selected quotations with `_`, and drops the quotation marks of the others. The name of a JSON member
 /// always stays.
-pub(super) fn without_quotes(line: &str, selected: Quotes<'_>) -> String {
+pub(super) fn without_quotes(line: &str, selected: QuotesToRemove<'_>) -> String {
     let mut has_json_started = false;
     let mut kept = String::new();
     let mut unread = line;
@@ -132,8 +132,8 @@ pub(super) fn without_quotes(line: &str, selected: Quotes<'_>) -> String {
         let is_member_name = after.starts_with(':') && before.trim_end().ends_with(['{', ',']);
         let is_member_value = has_json_started && before.trim_end().ends_with(':');
         let is_removed = match selected {
-            Quotes::All => !is_member_name,
-            Quotes::WordsIf(is_selected) => {
+            QuotesToRemove::All => !is_member_name,
+            QuotesToRemove::WordsIf(is_selected) => {
                 !is_member_name && !is_member_value && !quotation.contains(' ') && is_selected(quotation)
             }
         };

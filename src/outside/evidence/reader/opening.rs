@@ -2,10 +2,10 @@
 //! success, as in "Created ticket: Login failed"? Only the *label* counts: up to four space-separated tokens, before
 //! any colon.
 //!
-//! [`Matches`] finds the phrases of `assets/phrases.txt` in a text, and each [`List`] is a section of that file.
+//! [`PhraseMatches`] finds the phrases of `assets/phrases.txt` in a text, and each [`PhraseList`] is a section of that file.
 
-use super::lines::{Quotes, without_quotes};
-use super::phrases::{List, Matches};
+use super::lines::{QuotesToRemove, without_quotes};
+use super::phrases::{PhraseList, PhraseMatches};
 use crate::evidence::words;
 
 const LABEL_TOKENS_MAX: usize = 4;
@@ -19,20 +19,20 @@ pub(super) enum Opening {
 
 pub(super) fn opening(line: &str) -> Opening {
     // Quoted text is data, and is replaced with `_`.
-    let line = without_quotes(line, Quotes::All);
-    // The label is cut off after a few *tokens*, which spaces separate. But `Matches` gives positions in words, and the
+    let line = without_quotes(line, QuotesToRemove::All);
+    // The label is cut off after a few *tokens*, which spaces separate. But `PhraseMatches` gives positions in words, and the
     // token `RuntimeException` is two words. So count the label's words, to compare positions with its end.
     let label_tokens = before_colon(&line).split_whitespace().take(LABEL_TOKENS_MAX);
     let label_word_count: usize = label_tokens.map(|token| words::split(token).len()).sum();
 
-    // The whole line is matched, because `Matches` leaves out a phrase that later words deny, as in `error: null`.
-    let matches = Matches::new(&line);
+    // The whole line is matched, because `PhraseMatches` leaves out a phrase that later words deny, as in `error: null`.
+    let matches = PhraseMatches::new(&line);
     let position_in_label =
-        |list| matches.ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_word_count);
-    let error_at = position_in_label(List::ErrorOpening);
+        |list| matches.word_ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_word_count);
+    let error_at = position_in_label(PhraseList::ErrorOpening);
     // A confirmation counts only if no negation comes before it: "Not created" confirms nothing.
-    let confirmation_at = position_in_label(List::Confirmation)
-        .filter(|at| position_in_label(List::Negation).is_none_or(|negation_at| negation_at > *at));
+    let confirmation_at = position_in_label(PhraseList::Confirmation)
+        .filter(|at| position_in_label(PhraseList::Negation).is_none_or(|negation_at| negation_at > *at));
 
     match (error_at, confirmation_at) {
         (None, None) => Opening::Neutral,

@@ -1,13 +1,13 @@
-//! Finds the 5xx status in an HTML page, such as a gateway's error page. The result is a [`Rule`], which classifies the
-//! response: `<title>502 Bad Gateway</title>` gives `Rule::ServerError(502)`.
+//! Finds the 5xx status in an HTML page, such as a gateway's error page. The result is a [`Reason`], which classifies the
+//! response: `<title>502 Bad Gateway</title>` gives `Reason::ServerError(502)`.
 //!
-//! Only the page's *headlines* are read, which are its title and its first heading. [`Matches`] splits a headline into
+//! Only the page's *headlines* are read, which are its title and its first heading. [`PhraseMatches`] splits a headline into
 //! words, and finds the known phrases of `assets/phrases.txt` in it.
 
-use super::arguments::Arguments;
-use super::lines::without_long_middle;
-use super::phrases::{self, List, Matches};
-use super::{Rule, explicit_failure};
+use super::arguments::ArgumentIndex;
+use super::lines::truncate_middle;
+use super::phrases::{self, PhraseList, PhraseMatches};
+use super::{Reason, explicit_failure};
 
 /// Whether the whole text is a page.
 pub(super) fn is_html(text: &str) -> bool {
@@ -21,11 +21,11 @@ pub(super) fn headlines(text: &str) -> Vec<String> {
     [element_text(text, is_title), element_text(text, is_heading)].into_iter().flatten().collect()
 }
 
-/// `Rule::ServerError` if an error quotes a page with a 5xx status.
+/// `Reason::ServerError` if an error quotes a page with a 5xx status.
 ///
 /// An error may also echo HTML that the call itself sent, as when an edit to an HTML file fails. So a headline is
 /// ignored if it occurs in the call's arguments.
-pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rule> {
+pub(super) fn server_error(error: &str, arguments: &ArgumentIndex<'_>) -> Option<Reason> {
     for headline in headlines(error) {
         if let Some(rule) = read_headline(&headline)
             && !arguments.contain_words_of(&headline)
@@ -37,26 +37,26 @@ pub(super) fn server_error(error: &str, arguments: &Arguments<'_>) -> Option<Rul
 }
 
 /// Reads "502 Bad Gateway", "shop.test | 524: A timeout occurred" or "Service Unavailable", but not "Top 500 songs".
-fn read_headline(headline: &str) -> Option<Rule> {
-    // Titles separate their parts with `|` or `-`. `Matches` only knows ordinary punctuation, so give it colons.
-    let with_colons = Matches::new(&headline.replace(['|', '-'], ":"));
+fn read_headline(headline: &str) -> Option<Reason> {
+    // Titles separate their parts with `|` or `-`. `PhraseMatches` only knows ordinary punctuation, so give it colons.
+    let with_colons = PhraseMatches::new(&headline.replace(['|', '-'], ":"));
     let number_5xx =
         with_colons.words.iter().filter_map(|word| phrases::error_status(&word.text)).find(|number| *number >= 500);
     // Look for a named failure in the original headline, where a hyphen may be part of a word: "Gateway Time-out".
-    let named_failure = explicit_failure::find(&Matches::new(headline));
+    let named_failure = explicit_failure::find(&PhraseMatches::new(headline));
 
     // "Service Unavailable" names a server error, even without a number.
-    if let Some(Rule::ServerError(status)) = named_failure {
-        return Some(Rule::ServerError(number_5xx.unwrap_or(status)));
+    if let Some(Reason::ServerError(status)) = named_failure {
+        return Some(Reason::ServerError(number_5xx.unwrap_or(status)));
     }
     // The number is a status if the headline also names a failure that leaves the outcome unknown, such as "timed out".
-    if named_failure.is_some_and(Rule::is_ambiguous) {
-        return number_5xx.map(Rule::ServerError);
+    if named_failure.is_some_and(Reason::is_ambiguous) {
+        return number_5xx.map(Reason::ServerError);
     }
     // `StatusNumber` matches a number in a place that is typical of a status, such as after a `|` or a `-`:
     // "Shop | 500 Back soon".
-    if with_colons.has(List::StatusNumber) {
-        return number_5xx.map(Rule::ServerError);
+    if with_colons.has(PhraseList::StatusNumber) {
+        return number_5xx.map(Reason::ServerError);
     }
     None
 }
@@ -73,7 +73,7 @@ fn element_text(html: &str, is_wanted: impl Fn(&str) -> bool) -> Option<String> 
         .filter_map(|piece| piece.split_once('>'))
         .flat_map(|(_tag, text)| text.split_whitespace())
         .collect();
-    Some(without_long_middle(&words.join(" ")).into_owned())
+    Some(truncate_middle(&words.join(" ")).into_owned())
 }
 
 fn tag_name(piece: &str) -> &str {

@@ -32,7 +32,7 @@ const CLAUSE_ENDS: [char; 13] = [':', ';', ',', '.', '!', '?', '(', ')', '[', ']
 /// A section of `assets/phrases.txt`. The quotations below are examples of what each list matches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString)]
 #[strum(serialize_all = "kebab-case")]
-pub(super) enum List {
+pub(super) enum PhraseList {
     // Errors after which the call may have succeeded unseen.
     /// "timed out"
     Timeout,
@@ -151,15 +151,15 @@ pub(super) enum List {
 
 /// A text, and the phrases in it.
 #[derive(Debug)]
-pub(super) struct Matches {
+pub(super) struct PhraseMatches {
     pub(super) words: Vec<Word>,
     /// The list and the word positions of each phrase, in the order of the text.
-    occurrences: Vec<(List, Range<usize>)>,
+    occurrences: Vec<(PhraseList, Range<usize>)>,
 }
 
-impl Matches {
+impl PhraseMatches {
     pub(super) fn new(text: &str) -> Self {
-        let words = split(text);
+        let words = split_words(text);
         let mut occurrences = Vec::new();
         for (start, word) in words.iter().enumerate() {
             let candidates = INDEX.by_first_word.get(word.text.as_str()).into_iter().flatten().chain(&INDEX.others);
@@ -169,19 +169,28 @@ impl Matches {
         let mut matches = Self { words, occurrences };
         // The more specific phrase wins. "No error" overrides "error", "connect timeout" overrides "timeout", and
         // "line 502" overrides "502".
-        matches.remove_overlaps(
-            List::Denial,
-            &[List::Timeout, List::BareTimeout, List::TimeoutWord, List::ErrorOpening, List::FailedState],
+        matches.drop_weaker_overlaps(
+            PhraseList::Denial,
+            &[
+                PhraseList::Timeout,
+                PhraseList::BareTimeout,
+                PhraseList::TimeoutWord,
+                PhraseList::ErrorOpening,
+                PhraseList::FailedState,
+            ],
         );
-        matches.remove_overlaps(List::ConnectTimeout, &[List::Timeout, List::BareTimeout, List::TimeoutWord]);
-        matches.remove_overlaps(List::Position, &[List::StatusNumber]);
+        matches.drop_weaker_overlaps(
+            PhraseList::ConnectTimeout,
+            &[PhraseList::Timeout, PhraseList::BareTimeout, PhraseList::TimeoutWord],
+        );
+        matches.drop_weaker_overlaps(PhraseList::Position, &[PhraseList::StatusNumber]);
         matches
     }
 
     /// Drops the phrases of the `weaker` lists that share a word with a phrase of the `stronger` list.
-    pub(super) fn remove_overlaps(&mut self, stronger: List, weaker: &[List]) {
+    pub(super) fn drop_weaker_overlaps(&mut self, stronger: PhraseList, weaker: &[PhraseList]) {
         if self.has(stronger) {
-            let taken: HashSet<usize> = self.ranges(stronger).flatten().collect();
+            let taken: HashSet<usize> = self.word_ranges(stronger).flatten().collect();
             self.occurrences.retain(|(list, at)| {
                 let is_overruled = weaker.contains(list) && at.clone().any(|word| taken.contains(&word));
                 !is_overruled
@@ -189,22 +198,22 @@ impl Matches {
         }
     }
 
-    pub(super) fn has(&self, list: List) -> bool {
-        self.ranges(list).next().is_some()
+    pub(super) fn has(&self, list: PhraseList) -> bool {
+        self.word_ranges(list).next().is_some()
     }
 
     /// The word positions of each phrase of a list.
-    pub(super) fn ranges(&self, list: List) -> impl Iterator<Item = Range<usize>> {
+    pub(super) fn word_ranges(&self, list: PhraseList) -> impl Iterator<Item = Range<usize>> {
         self.occurrences.iter().filter(move |(its_list, _)| *its_list == list).map(|(_, at)| at.clone())
     }
 
     /// The clause in which each phrase of a list starts.
-    pub(super) fn clauses(&self, list: List) -> impl Iterator<Item = usize> {
-        self.ranges(list).map(|at| self.words[at.start].clause)
+    pub(super) fn clauses(&self, list: PhraseList) -> impl Iterator<Item = usize> {
+        self.word_ranges(list).map(|at| self.words[at.start].clause)
     }
 
     /// Whether one clause has a phrase of each list.
-    pub(super) fn has_both_in_one_clause(&self, first: List, second: List) -> bool {
+    pub(super) fn has_both_in_one_clause(&self, first: PhraseList, second: PhraseList) -> bool {
         let clauses: HashSet<usize> = self.clauses(first).collect();
         self.clauses(second).any(|clause| clauses.contains(&clause))
     }
@@ -214,15 +223,16 @@ impl Matches {
     }
 
     /// The HTTP error statuses that the text names.
-    pub(super) fn statuses(&self) -> impl Iterator<Item = u16> {
-        self.ranges(List::Status).filter_map(|at| self.words[at].iter().find_map(|word| error_status(&word.text)))
+    pub(super) fn explicit_error_statuses(&self) -> impl Iterator<Item = u16> {
+        self.word_ranges(PhraseList::Status)
+            .filter_map(|at| self.words[at].iter().find_map(|word| error_status(&word.text)))
     }
 }
 
 /// A line of the data file.
 #[derive(Debug)]
 pub(super) struct Phrase {
-    pub(super) list: List,
+    pub(super) list: PhraseList,
     patterns: Vec<&'static str>,
     opens_clause: bool,
     end: PhraseEnd,
@@ -237,7 +247,7 @@ enum PhraseEnd {
 }
 
 impl Phrase {
-    fn parse(list: List, text: &'static str) -> Self {
+    fn parse(list: PhraseList, text: &'static str) -> Self {
         let end = if text.ends_with("$$") {
             PhraseEnd::EndOfText
         } else if text.ends_with('$') {
@@ -315,7 +325,7 @@ pub(super) struct Word {
     pub(super) clause: usize,
 }
 
-pub(super) fn split(text: &str) -> Vec<Word> {
+pub(super) fn split_words(text: &str) -> Vec<Word> {
     let clauses = text.split(CLAUSE_ENDS).enumerate();
     clauses.flat_map(|(clause, text)| words::split(text).into_iter().map(move |text| Word { text, clause })).collect()
 }

@@ -1,5 +1,5 @@
-//! Decides from the JSON-RPC response to MCP's `tools/call` whether the tool ran, and how it ended. A [`Rule`] names
-//! the reason, and converts into a [`Reading`].
+//! Decides from the JSON-RPC response to MCP's `tools/call` whether the tool ran, and how it ended. A [`Reason`] names
+//! the reason, and converts into a [`Classification`].
 //!
 //! An SDK checks the input before the tool runs, and the output afterwards. Both official SDKs report the two failures
 //! alike: as -32602, or as a result with `isError`. Only the SDK's wording tells them apart. The wording for invalid
@@ -9,7 +9,7 @@ use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::context::Context;
-use super::{Kind, Reading, Rule, content, http};
+use super::{Classification, Reason, ResponseKind, content, http};
 
 // The codes of JSON-RPC 2.0, section 5.1.
 const PARSE_ERROR: i64 = -32_700;
@@ -26,68 +26,68 @@ const UNSUPPORTED_VERSION: i64 = -32_022;
 /// The server asks the user to visit a URL, and the client to call again afterwards (MCP 2025-11-25).
 const URL_ELICITATION_REQUIRED: i64 = -32_042;
 
-pub(super) fn read(response: &Value, context: Context<'_>) -> Reading {
+pub(super) fn classify(response: &Value, context: Context<'_>) -> Classification {
     let result = &response["result"];
     if !response["error"].is_null() {
-        return read_error(&response["error"], context.inside_error());
+        return read_error(&response["error"], context.flagged_as_error());
     }
-    if task_id(result).is_some() {
-        return Rule::TaskHandle.into();
+    if background_task_id(result).is_some() {
+        return Reason::TaskHandle.into();
     }
     match result["resultType"].as_str().unwrap_or("complete") {
-        "input_required" => Rule::InputRequired.into(),
+        "input_required" => Reason::InputRequired.into(),
         "complete" if result.is_object() => read_result(result, context),
-        _ => Rule::Unreadable.into(),
+        _ => Reason::Unreadable.into(),
     }
 }
 
 /// The id of the background task that a server has started instead of returning a result. It is `result.taskId` in the
 /// tasks extension of MCP 2026-07-28, and `result.task.taskId` in MCP 2025-11-25.
-pub(crate) fn task_id(result: &Value) -> Option<String> {
+pub(crate) fn background_task_id(result: &Value) -> Option<String> {
     let task = if result["resultType"] == "task" { result } else { &result["task"] };
     task.get("taskId").map(unquoted_text)
 }
 
-fn read_error(error: &Value, context: Context<'_>) -> Reading {
+fn read_error(error: &Value, context: Context<'_>) -> Classification {
     let message = error["message"].as_str().unwrap_or_default();
     // `max` keeps the reading that leaves more doubt about whether the call took effect.
-    let by_message = || content::read_text(message, context).max(content::read(&error["data"], context));
+    let by_message = || content::classify_text(message, context).max(content::classify(&error["data"], context));
     match error["code"].as_i64() {
-        Some(URL_ELICITATION_REQUIRED) => Rule::InputRequired.into(),
+        Some(URL_ELICITATION_REQUIRED) => Reason::InputRequired.into(),
         // A running tool asked the client for something, such as user input, and passed on the answer "not supported".
-        // The tool may have had an effect by then. `ApparentRefusal` allows for that, while `InvalidRequest` would mean
+        // The tool may have had an effect by then. `RefusalAfterPossibleEffect` allows for that, while `InvalidRequest` would mean
         // that the tool never ran.
-        Some(INVALID_REQUEST) if message.ends_with("not supported") => Rule::ApparentRefusal.into(),
+        Some(INVALID_REQUEST) if message.ends_with("not supported") => Reason::RefusalAfterPossibleEffect.into(),
         // These codes mean a rejection. But a tool can raise them too, so "upstream timed out" overrules the code.
         Some(
             PARSE_ERROR | METHOD_NOT_FOUND | INVALID_REQUEST | HEADER_MISMATCH | MISSING_CAPABILITY
             | UNSUPPORTED_VERSION,
         ) => match by_message() {
-            reading if reading.kind == Kind::AmbiguousError => reading,
-            _ => Rule::InvalidRequest.into(),
+            reading if reading.kind == ResponseKind::AmbiguousError => reading,
+            _ => Reason::InvalidRequest.into(),
         },
-        Some(INVALID_PARAMS) if is_input_error(message, context.tool) => Rule::InvalidRequest.into(),
+        Some(INVALID_PARAMS) if is_input_error(message, context.tool) => Reason::InvalidRequest.into(),
         // The Python SDK passes on the text of an exception under these codes, and a `TimeoutError` has no text.
         Some(0 | INTERNAL_ERROR) if message.trim().is_empty() && error["data"].is_null() => {
-            Rule::ErrorWithoutCause.into()
+            Reason::ErrorWithoutCause.into()
         }
-        Some(INTERNAL_ERROR) => by_message().max(Rule::InternalError.into()),
+        Some(INTERNAL_ERROR) => by_message().max(Reason::InternalError.into()),
         // Some SDKs use an HTTP status as the code.
         Some(code) => {
-            let by_code = http::read_status_in_json(&Value::from(code)).unwrap_or(Rule::OtherError);
+            let by_code = http::read_status_in_json(&Value::from(code)).unwrap_or(Reason::OtherError);
             by_message().max(by_code.into())
         }
         None => by_message(),
     }
 }
 
-fn read_result(result: &Value, context: Context<'_>) -> Reading {
+fn read_result(result: &Value, context: Context<'_>) -> Classification {
     let is_error = result["isError"] == true;
     if is_error && result["content"][0]["text"].as_str().is_some_and(|text| is_input_error(text, context.tool)) {
-        return Rule::InvalidRequest.into();
+        return Reason::InvalidRequest.into();
     }
     if is_error && is_blank(result) {
-        return Rule::ErrorWithoutCause.into();
+        return Reason::ErrorWithoutCause.into();
     }
     content::read_tool_result(result, context)
 }

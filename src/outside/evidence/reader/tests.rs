@@ -5,10 +5,10 @@
 //!
 //! | Kind | The call | Rules, for example |
 //! |---|---|---|
-//! | `Success` | Shows no sign of an error | `NoError`, `Confirmed` (by an id or "done"), `UnfinishedObject` |
+//! | `Success` | Shows no sign of an error | `NoSignOfError`, `Confirmed` (by an id or "done"), `UnfinishedObject` |
 //! | `Pending` | Has not finished | `Accepted`, `StillRunning`, `KeyInUse` |
 //! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus`, `InputRequired` |
-//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `ApparentRefusal` (only sounds like a refusal) |
+//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `RefusalAfterPossibleEffect` (only sounds like a refusal) |
 //! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError`, `Unreadable` |
 
 mod doubts;
@@ -21,7 +21,7 @@ use serde_json::json;
 use self::ErrorFlag::{Flagged, Unflagged};
 use super::*;
 
-const PAY: Call<'static> = Call { tool: Some("pay"), arguments: None };
+const PAY: CallInfo<'static> = CallInfo { tool: Some("pay"), arguments: None };
 
 /// Whether the protocol or the log marks a result as an error, as MCP's `isError` does.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -34,51 +34,51 @@ fn tool_result(text: &str, flag: ErrorFlag) -> Value {
     json!({ "result": { "content": [{ "type": "text", "text": text }], "isError": flag == Flagged } })
 }
 
-fn read_flagged(text: &str) -> Rule {
-    read(Input::Rpc(&tool_result(text, Flagged)), PAY).rule
+fn read_flagged(text: &str) -> Reason {
+    classify(RawResponse::Rpc(&tool_result(text, Flagged)), PAY).reason
 }
 
-fn read_unflagged(text: &str) -> Rule {
-    read(Input::Rpc(&tool_result(text, Unflagged)), PAY).rule
+fn read_unflagged(text: &str) -> Reason {
+    classify(RawResponse::Rpc(&tool_result(text, Unflagged)), PAY).reason
 }
 
-fn read_logged(text: &str, flag: ErrorFlag) -> Rule {
-    read(Input::Logged { text, is_error: flag == Flagged }, PAY).rule
+fn read_logged(text: &str, flag: ErrorFlag) -> Reason {
+    classify(RawResponse::Logged { text, is_error: flag == Flagged }, PAY).reason
 }
 
-fn read_rpc_error(code: i64, message: &str) -> Rule {
-    read(Input::Rpc(&json!({ "error": { "code": code, "message": message } })), PAY).rule
+fn read_rpc_error(code: i64, message: &str) -> Reason {
+    classify(RawResponse::Rpc(&json!({ "error": { "code": code, "message": message } })), PAY).reason
 }
 
-fn read_http(status: u16, body: &str) -> Rule {
+fn read_http(status: u16, body: &str) -> Reason {
     let body = serde_json::from_str(body).unwrap_or_else(|_| body.into());
-    read(Input::Http { status, body: Some(&body) }, Call::default()).rule
+    classify(RawResponse::Http { status, body: Some(&body) }, CallInfo::default()).reason
 }
 
 #[test]
 fn an_http_response_is_read_by_its_status_and_body() {
     for (status, body, expected) in [
-        (201, "", Rule::NoError),
+        (201, "", Reason::NoSignOfError),
         // After "201 Created", "pending" describes the new object. After 200, it describes the call.
-        (201, r#"{"status":"pending"}"#, Rule::UnfinishedObject),
-        (200, r#"{"status":"pending"}"#, Rule::StillRunning),
-        (202, "", Rule::Accepted),
-        (202, r#"{"error":"full"}"#, Rule::OtherError),
-        (200, r#"{"error":{"code":-32601}}"#, Rule::InvalidRequest),
+        (201, r#"{"status":"pending"}"#, Reason::UnfinishedObject),
+        (200, r#"{"status":"pending"}"#, Reason::StillRunning),
+        (202, "", Reason::Accepted),
+        (202, r#"{"error":"full"}"#, Reason::OtherError),
+        (200, r#"{"error":{"code":-32601}}"#, Reason::InvalidRequest),
         // 302 may lead to a login page, 303 points to the result, and 307 asks the client to resend.
-        (302, "", Rule::Unreadable),
-        (303, "", Rule::NoError),
-        (307, "", Rule::RefusalStatus(307)),
-        (400, "amount is required", Rule::RefusalStatus(400)),
+        (302, "", Reason::Unreadable),
+        (303, "", Reason::NoSignOfError),
+        (307, "", Reason::RefusalStatus(307)),
+        (400, "amount is required", Reason::RefusalStatus(400)),
         // The SDK refused the result, so the tool has already run.
-        (400, r#"{"error":{"code":-32602,"message":"Invalid tools/call result"}}"#, Rule::InvalidOutput),
-        (408, "", Rule::Timeout),
-        (409, "", Rule::KeyInUse),
-        (409, "A request with this key already exists and is in progress", Rule::KeyInUse),
-        (424, "", Rule::OtherError),
-        (429, "", Rule::RefusalStatus(429)),
-        (503, "invalid", Rule::ServerError(503)),
-        (102, "", Rule::OtherError),
+        (400, r#"{"error":{"code":-32602,"message":"Invalid tools/call result"}}"#, Reason::InvalidOutput),
+        (408, "", Reason::Timeout),
+        (409, "", Reason::KeyInUse),
+        (409, "A request with this key already exists and is in progress", Reason::KeyInUse),
+        (424, "", Reason::OtherError),
+        (429, "", Reason::RefusalStatus(429)),
+        (503, "invalid", Reason::ServerError(503)),
+        (102, "", Reason::OtherError),
     ] {
         assert_eq!(read_http(status, body), expected, "{status} {body}");
     }
@@ -97,7 +97,7 @@ fn the_input_errors_of_the_typescript_and_python_sdks_are_rejections() {
         "Unknown tool: pay",
     ] {
         for rule in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message), read_logged(message, Flagged)] {
-            assert_eq!(rule, Rule::InvalidRequest, "{message}");
+            assert_eq!(rule, Reason::InvalidRequest, "{message}");
         }
     }
 }
@@ -121,7 +121,10 @@ fn no_error_that_can_occur_after_the_tool_ran_is_a_rejection() {
         r#"{"error":{"code":-32601,"message":"Unknown tool: pay"}}"#,
     ] {
         for rule in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message)] {
-            assert!(matches!(rule.kind(), Kind::OrdinaryError | Kind::AmbiguousError), "{message}: {rule:?}");
+            assert!(
+                matches!(rule.kind(), ResponseKind::OrdinaryError | ResponseKind::AmbiguousError),
+                "{message}: {rule:?}"
+            );
         }
     }
 }
@@ -131,14 +134,14 @@ fn a_protocol_error_is_read_by_its_code_and_then_by_its_message() {
     for (code, message, expected) in [
         // In JSON-RPC, -32601 is an unknown method, -32600 an invalid request and -32603 an internal error. MCP's
         // -32042 asks for user input.
-        (-32_601, "Method not found", Rule::InvalidRequest),
-        (-32_600, "upstream timed out", Rule::Timeout),
-        (-32_600, "Elicitation not supported", Rule::ApparentRefusal),
-        (-32_042, "", Rule::InputRequired),
-        (-32_603, "EISDIR: illegal operation", Rule::InternalError),
-        (-32_603, "socket hang up", Rule::Disconnect),
-        (-32_001, "Request timed out", Rule::Timeout),
-        (408, "", Rule::Timeout),
+        (-32_601, "Method not found", Reason::InvalidRequest),
+        (-32_600, "upstream timed out", Reason::Timeout),
+        (-32_600, "Elicitation not supported", Reason::RefusalAfterPossibleEffect),
+        (-32_042, "", Reason::InputRequired),
+        (-32_603, "EISDIR: illegal operation", Reason::InternalError),
+        (-32_603, "socket hang up", Reason::Disconnect),
+        (-32_001, "Request timed out", Reason::Timeout),
+        (408, "", Reason::Timeout),
     ] {
         assert_eq!(read_rpc_error(code, message), expected, "{code} {message}");
     }
@@ -166,28 +169,28 @@ fn an_error_that_only_resembles_an_ambiguous_one_is_ordinary() {
         // A known limit: this is "the request timed out" in Chinese, for which the reader has no phrases.
         "\u{8bf7}\u{6c42}\u{8d85}\u{65f6}\u{4e86}",
     ] {
-        assert_eq!(read_flagged(message).kind(), Kind::OrdinaryError, "{message}");
+        assert_eq!(read_flagged(message).kind(), ResponseKind::OrdinaryError, "{message}");
     }
 }
 
 #[test]
 fn an_ambiguous_error_needs_no_flag() {
     for (message, expected) in [
-        ("An error occurred: Read timed out", Rule::Timeout),
-        ("Error:\nRequest timed out\nTry again.", Rule::Timeout),
-        ("Traceback (most recent call last):\n  File \"a.py\"\nTimeoutError", Rule::Timeout),
-        ("Sent, but the request timed out", Rule::Timeout),
-        ("Message saved. Delivery timed out.", Rule::Timeout),
-        ("Sending...\nConnection reset by peer", Rule::Disconnect),
-        ("Error: {\"url\":\"/pay\",\"code\":\"ECONNRESET\"}", Rule::Disconnect),
-        ("API error: {\n  \"status\": 503\n}", Rule::ServerError(503)),
-        ("Error: Server error '502 Bad Gateway' for url 'https://shop.test'", Rule::ServerError(502)),
-        ("<html>\n<title>502 Bad Gateway</title>", Rule::ServerError(502)),
-        (r#"{"error":{"code":500,"message":"oops"}}"#, Rule::ServerError(500)),
-        (r#"{"ok":false,"error":{"type":"timeout"}}"#, Rule::Timeout),
-        (r#"{"data":{"error":"timeout"}}"#, Rule::Timeout),
-        ("{'success': False, 'error': 'Request timed out'}", Rule::Timeout),
-        (r#"{"exit_code":137,"stdout":""}"#, Rule::Killed),
+        ("An error occurred: Read timed out", Reason::Timeout),
+        ("Error:\nRequest timed out\nTry again.", Reason::Timeout),
+        ("Traceback (most recent call last):\n  File \"a.py\"\nTimeoutError", Reason::Timeout),
+        ("Sent, but the request timed out", Reason::Timeout),
+        ("Message saved. Delivery timed out.", Reason::Timeout),
+        ("Sending...\nConnection reset by peer", Reason::Disconnect),
+        ("Error: {\"url\":\"/pay\",\"code\":\"ECONNRESET\"}", Reason::Disconnect),
+        ("API error: {\n  \"status\": 503\n}", Reason::ServerError(503)),
+        ("Error: Server error '502 Bad Gateway' for url 'https://shop.test'", Reason::ServerError(502)),
+        ("<html>\n<title>502 Bad Gateway</title>", Reason::ServerError(502)),
+        (r#"{"error":{"code":500,"message":"oops"}}"#, Reason::ServerError(500)),
+        (r#"{"ok":false,"error":{"type":"timeout"}}"#, Reason::Timeout),
+        (r#"{"data":{"error":"timeout"}}"#, Reason::Timeout),
+        ("{'success': False, 'error': 'Request timed out'}", Reason::Timeout),
+        (r#"{"exit_code":137,"stdout":""}"#, Reason::Killed),
     ] {
         assert_eq!(read_unflagged(message), expected, "{message}");
     }
@@ -212,7 +215,7 @@ fn a_success_may_mention_a_failure() {
         r#"{"jobs":[{"id":1,"status":"failed","error":"timed out"}]}"#,
         r#"{"data":{"orderCreate":{"order":{"id":1},"userErrors":[]}}}"#,
     ] {
-        assert_eq!(read_unflagged(message).kind(), Kind::Success, "{message}");
+        assert_eq!(read_unflagged(message).kind(), ResponseKind::Success, "{message}");
     }
 }
 
@@ -220,15 +223,19 @@ fn a_success_may_mention_a_failure() {
 fn words_from_the_calls_own_arguments_are_only_quoted() {
     let arguments = json!({ "title": "Login timed out", "command": "git commit -m 'Fix connection reset'", "edits": [{ "old": "try:\n    raise TimeoutError(url)" }] });
     for (text, flag, expected) in [
-        ("[main 1a2b] Fix connection reset", Unflagged, Kind::Success),
-        ("Filed 12: Login timed out", Unflagged, Kind::Success),
-        ("Could not find exact match for edit:\ntry:\n    raise TimeoutError(url)", Flagged, Kind::OrdinaryError),
-        ("Could not file Login timed out: socket hang up", Flagged, Kind::AmbiguousError),
+        ("[main 1a2b] Fix connection reset", Unflagged, ResponseKind::Success),
+        ("Filed 12: Login timed out", Unflagged, ResponseKind::Success),
+        (
+            "Could not find exact match for edit:\ntry:\n    raise TimeoutError(url)",
+            Flagged,
+            ResponseKind::OrdinaryError,
+        ),
+        ("Could not file Login timed out: socket hang up", Flagged, ResponseKind::AmbiguousError),
         // If the words are the whole response, they may be a real error.
-        ("Login timed out", Unflagged, Kind::AmbiguousError),
+        ("Login timed out", Unflagged, ResponseKind::AmbiguousError),
     ] {
-        let call = Call { arguments: Some(&arguments), ..PAY };
-        assert_eq!(read(Input::Rpc(&tool_result(text, flag)), call).kind, expected, "{text}");
+        let call = CallInfo { arguments: Some(&arguments), ..PAY };
+        assert_eq!(classify(RawResponse::Rpc(&tool_result(text, flag)), call).kind, expected, "{text}");
     }
 }
 
@@ -237,14 +244,14 @@ fn wrappers_are_removed_also_from_strings() {
     let block = |text: &str| json!({ "type": "text", "text": text, "annotations": null }).to_string();
     let result = |text: &str, flag| tool_result(text, flag)["result"].to_string();
     for (text, expected) in [
-        (block("Error: timed out after 45 seconds"), Rule::Timeout),
-        (format!("[{}]", block("socket hang up")), Rule::Disconnect),
-        (block(&result("no such table", Flagged)), Rule::ApparentRefusal),
+        (block("Error: timed out after 45 seconds"), Reason::Timeout),
+        (format!("[{}]", block("socket hang up")), Reason::Disconnect),
+        (block(&result("no such table", Flagged)), Reason::RefusalAfterPossibleEffect),
         // A status is "relayed" if the tool passes it on from a request of its own.
-        (block(&result(r#"{"status":400,"object":"error"}"#, Unflagged)), Rule::RelayedRefusalStatus(400)),
-        (block(&result(r#"{"id":"m2"}"#, Unflagged)), Rule::Confirmed),
-        (block("Error: MCP error -32602: Invalid arguments for tool pay: []"), Rule::InvalidRequest),
-        (json!({ "result": "Request timed out" }).to_string(), Rule::Timeout),
+        (block(&result(r#"{"status":400,"object":"error"}"#, Unflagged)), Reason::ToolReportsRefusalStatus(400)),
+        (block(&result(r#"{"id":"m2"}"#, Unflagged)), Reason::Confirmed),
+        (block("Error: MCP error -32602: Invalid arguments for tool pay: []"), Reason::InvalidRequest),
+        (json!({ "result": "Request timed out" }).to_string(), Reason::Timeout),
     ] {
         assert_eq!(read_logged(&text, Unflagged), expected, "{text}");
     }
@@ -253,14 +260,14 @@ fn wrappers_are_removed_also_from_strings() {
 #[test]
 fn the_states_in_a_to_do_list_are_not_the_state_of_the_call() {
     for (text, expected) in [
-        ("#1 [pending] Paint the fence\n#2 [pending] Feed the cat", Kind::Success),
-        ("#1 [in_progress] Paint the fence", Kind::Success),
-        ("- (queued) Paint the fence", Kind::Success),
-        ("1) [pending] Paint the fence", Kind::Success),
-        ("Paint the fence [pending]\nFeed the cat [done]", Kind::Success),
-        ("[pending]", Kind::Pending),
-        ("Payment 7 (pending)", Kind::Pending),
-        ("Status: pending", Kind::Pending),
+        ("#1 [pending] Paint the fence\n#2 [pending] Feed the cat", ResponseKind::Success),
+        ("#1 [in_progress] Paint the fence", ResponseKind::Success),
+        ("- (queued) Paint the fence", ResponseKind::Success),
+        ("1) [pending] Paint the fence", ResponseKind::Success),
+        ("Paint the fence [pending]\nFeed the cat [done]", ResponseKind::Success),
+        ("[pending]", ResponseKind::Pending),
+        ("Payment 7 (pending)", ResponseKind::Pending),
+        ("Status: pending", ResponseKind::Pending),
     ] {
         assert_eq!(read_logged(text, Unflagged).kind(), expected, "{text}");
     }
@@ -269,8 +276,8 @@ fn the_states_in_a_to_do_list_are_not_the_state_of_the_call() {
 #[test]
 fn only_the_clients_own_failure_to_connect_is_a_rejection() {
     let message = "connect ECONNREFUSED 127.0.0.1:80";
-    assert_eq!(read(Input::ClientError(message), Call::default()).kind, Kind::Rejection);
-    assert_eq!(read_logged(message, Flagged).kind(), Kind::OrdinaryError);
+    assert_eq!(classify(RawResponse::ClientError(message), CallInfo::default()).kind, ResponseKind::Rejection);
+    assert_eq!(read_logged(message, Flagged).kind(), ResponseKind::OrdinaryError);
 }
 
 #[test]

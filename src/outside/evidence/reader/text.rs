@@ -9,21 +9,21 @@
 //! | "Created ticket: Login timed out" | `Confirmation` | A success |
 //! | "Still processing" | `Neutral` | The work is still running |
 //!
-//! A [`Rule`] names what was recognised, such as `Timeout`. A [`Reading`] is a rule together with whether it is a
+//! A [`Reason`] names what was recognised, such as `Timeout`. A [`Classification`] is a rule together with whether it is a
 //! guess. Rules and readings sort from success to ambiguous, so `max` picks the worse.
 
 use super::context::Context;
-use super::lines::{END_BYTES, Lines, Quotes, only_closes_brackets, without_quotes};
+use super::lines::{BYTES_KEPT_PER_END, FirstAndLastLine, QuotesToRemove, only_closes_brackets, without_quotes};
 use super::opening::{Opening, before_colon, opening};
-use super::phrases::{List, Matches};
-use super::{Reading, Rule, error, explicit_failure, page};
+use super::phrases::{PhraseList, PhraseMatches};
+use super::{Classification, Reason, error, explicit_failure, page};
 
 /// A longer sentence is taken for data that the tool returned, and not for the tool's status.
 const STATUS_WORDS_MAX: usize = 8;
 /// How a heading, a comment, or a line of a list, a table or a diff starts.
 const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
 
-pub(super) fn read(text: &str, context: Context<'_>) -> Reading {
+pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
     if !page::is_html(text) {
         return read_plain_text(text, context);
     }
@@ -37,31 +37,31 @@ pub(super) fn read(text: &str, context: Context<'_>) -> Reading {
     }
 }
 
-fn read_plain_text(text: &str, context: Context<'_>) -> Reading {
+fn read_plain_text(text: &str, context: Context<'_>) -> Classification {
     // Something around the text, such as `"isError": true`, has flagged it. It only remains to say which error it is.
-    if context.is_inside_error {
-        return error::read(text, context).into();
+    if context.is_flagged_as_error {
+        return error::classify(text, context).into();
     }
 
     let lines = cleaned_lines(text, context);
     if opening(&lines.first) == Opening::Error {
-        let reading = Reading::from(error::read(text, context));
+        let reading = Classification::from(error::classify(text, context));
         // A data row, such as the table heading `id,status,error`, may open like an error by chance.
         return if is_data_row(&lines.first) { reading.into_guess_if_ambiguous() } else { reading };
     }
     // Nothing announces an error, so a timeout is only a guess, as in "Payment API timed out".
-    Reading::from(read_apparent_success(text, &lines, context)).into_guess_if_ambiguous()
+    Classification::from(read_apparent_success(text, &lines, context)).into_guess_if_ambiguous()
 }
 
 /// The first and the last line, without the parts that could be mistaken for a failure: names such as `timeout.py`, and
-/// quotations of the call's own arguments. A very long line keeps only `END_BYTES` at each end.
-fn cleaned_lines(text: &str, context: Context<'_>) -> Lines {
-    Lines::new(text, context.arguments, END_BYTES)
+/// quotations of the call's own arguments. A very long line keeps only `BYTES_KEPT_PER_END` at each end.
+fn cleaned_lines(text: &str, context: Context<'_>) -> FirstAndLastLine {
+    FirstAndLastLine::new(text, context.arguments, BYTES_KEPT_PER_END)
 }
 
 /// Whether a text is flagged as an error, or starts like one.
 pub(super) fn reports_error(text: &str, context: Context<'_>) -> bool {
-    if context.is_inside_error {
+    if context.is_flagged_as_error {
         return true;
     }
     let first = cleaned_lines(text, context).first;
@@ -85,7 +85,7 @@ fn starts_with_timestamp(line: &str) -> bool {
 }
 
 /// Reads a text that is not flagged as an error, and does not open like one.
-fn read_apparent_success(text: &str, lines: &Lines, context: Context<'_>) -> Rule {
+fn read_apparent_success(text: &str, lines: &FirstAndLastLine, context: Context<'_>) -> Reason {
     // Look for a failure only in the first and the last line. A timeout in the middle of a returned log is just data.
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
@@ -95,20 +95,20 @@ fn read_apparent_success(text: &str, lines: &Lines, context: Context<'_>) -> Rul
             return failure;
         }
         // "Connection refused. The bank is not responding" has turned out to be an error. In an error, even a vague
-        // phrase such as "not responding" suggests a timeout. Only `error::read` looks for such phrases.
-        return error::read(text, context);
+        // phrase such as "not responding" suggests a timeout. Only `error::classify` looks for such phrases.
+        return error::classify(text, context);
     }
 
-    // `Matches` finds known phrases in a text, and `List::Running` is the list of phrases that mean "still running".
+    // `PhraseMatches` finds known phrases in a text, and `PhraseList::Running` is the list of phrases that mean "still running".
     let opens_with_running_status =
-        is_short(first_sentence) && Matches::new(first_sentence).has(List::Running) && !is_checklist(lines);
+        is_short(first_sentence) && PhraseMatches::new(first_sentence).has(PhraseList::Running) && !is_checklist(lines);
     if opens_with_running_status || has_running_process(text, context) {
-        return Rule::StillRunning;
+        return Reason::StillRunning;
     }
-    if opening(&lines.first) == Opening::Confirmation { Rule::Confirmed } else { Rule::NoError }
+    if opening(&lines.first) == Opening::Confirmation { Reason::Confirmed } else { Reason::NoSignOfError }
 }
 
-fn worst_stated_failure(first_sentence: &str, after_first_sentence: &str, last_line: &str) -> Option<Rule> {
+fn worst_stated_failure(first_sentence: &str, after_first_sentence: &str, last_line: &str) -> Option<Reason> {
     // The first sentence always counts. Later text counts if it may be a status: "Message saved. Delivery timed out."
     let later_statuses =
         [after_first_sentence, last_line].into_iter().filter(|part| is_short(part) || opening(part) == Opening::Error);
@@ -146,14 +146,15 @@ fn has_running_process(text: &str, context: Context<'_>) -> bool {
         // "Created ticket: Backup job still running" describes the ticket.
         let describes_object = opening(&line) == Opening::Confirmation;
         let statement = if describes_object { before_colon(&line) } else { &line };
-        let matches = Matches::new(&without_quotes(statement, Quotes::All));
+        let matches = PhraseMatches::new(&without_quotes(statement, QuotesToRemove::All));
         // A negation in the same clause cancels the phrase: "No process is still running".
-        matches.has(List::RunningProcess) && !matches.has_both_in_one_clause(List::RunningProcess, List::Negation)
+        matches.has(PhraseList::RunningProcess)
+            && !matches.has_both_in_one_clause(PhraseList::RunningProcess, PhraseList::Negation)
     })
 }
 
 /// Whether a text lists items with their states, as in `#1 [pending] Paint the fence`. Those are not the call's state.
-fn is_checklist(lines: &Lines) -> bool {
+fn is_checklist(lines: &FirstAndLastLine) -> bool {
     let Some((before, _)) = lines.first.split_once(['[', '(']) else { return false };
     // `#1` marks an item, but `# ` starts a heading.
     let starts_with_marker = before.starts_with(['#', '-', '*', '+', '•']) && !before.starts_with("# ");
@@ -165,7 +166,7 @@ fn is_checklist(lines: &Lines) -> bool {
 }
 
 /// The failure that a sentence names outright, although nothing flags it as an error.
-fn stated_failure(sentence: &str) -> Option<Rule> {
+fn stated_failure(sentence: &str) -> Option<Reason> {
     if sentence.starts_with(MARKUP) {
         return None;
     }
@@ -178,11 +179,11 @@ fn stated_failure(sentence: &str) -> Option<Rule> {
         sentence
     };
 
-    let mut matches = Matches::new(&without_quotes(statement, Quotes::All));
+    let mut matches = PhraseMatches::new(&without_quotes(statement, QuotesToRemove::All));
     // "Request timeout set to 30" reports no timeout.
-    matches.remove_overlaps(List::Setting, &[List::Timeout, List::BareTimeout]);
+    matches.drop_weaker_overlaps(PhraseList::Setting, &[PhraseList::Timeout, PhraseList::BareTimeout]);
     let explicit = explicit_failure::find(&matches);
     // `Timeout` lists phrases such as "timed out". `BareTimeout` is the noun nearly alone, as in "Operation timeout".
-    let bare_timeout = matches.has(List::BareTimeout).then_some(Rule::Timeout);
+    let bare_timeout = matches.has(PhraseList::BareTimeout).then_some(Reason::Timeout);
     [explicit, bare_timeout].into_iter().flatten().max()
 }

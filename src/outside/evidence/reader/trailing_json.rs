@@ -4,24 +4,24 @@
 //! finds an ordinary error, and misses the 503 that leaves the call's outcome unknown. So the body is parsed as well.
 
 use super::context::Context;
-use super::{Kind, Reading, Rule, content, text};
+use super::{Classification, Reason, ResponseKind, content, text};
 
 /// Corrects `by_wording`, the classification of the words in `message`, by any JSON at the end of that message.
-pub(super) fn refine(by_wording: Reading, message: &str, context: Context<'_>) -> Reading {
+pub(super) fn refine(by_wording: Classification, message: &str, context: Context<'_>) -> Classification {
     // "Error POSTing to endpoint" does not say what went wrong, so it has been read as a possible timeout.
-    let is_cause_hidden = by_wording.rule == Rule::ErrorWithoutCause;
-    let body_may_say_more = is_cause_hidden || by_wording.kind == Kind::OrdinaryError;
+    let is_cause_hidden = by_wording.reason == Reason::ErrorWithoutCause;
+    let body_may_say_more = is_cause_hidden || by_wording.kind == ResponseKind::OrdinaryError;
     if !body_may_say_more {
         return by_wording;
     }
     let Some(body_start) = message.find('{') else { return by_wording };
-    let Some(by_body) = content::read_as_json(&message[body_start..], context.inside_error()) else {
+    let Some(by_body) = content::read_as_json(&message[body_start..], context.flagged_as_error()) else {
         return by_wording;
     };
 
     // In `Error POSTing to endpoint: {"status": 422}`, the body reveals the cause, and it was no timeout.
     // A 5xx would be `ServerError` instead.
-    let has_4xx_status = matches!(by_body.rule, Rule::RelayedRefusalStatus(_));
+    let has_4xx_status = matches!(by_body.reason, Reason::ToolReportsRefusalStatus(_));
     if is_cause_hidden && has_4xx_status {
         return by_body;
     }

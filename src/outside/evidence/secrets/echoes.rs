@@ -28,7 +28,7 @@ pub(super) struct KnownSecrets(Vec<String>);
 pub(super) struct Echo {
     part: String,
     /// The hash of the whole secret, so that all its parts get the same mask.
-    pub(super) secret: Fingerprint,
+    pub(super) secret_fingerprint: Fingerprint,
 }
 
 impl KnownSecrets {
@@ -58,7 +58,9 @@ impl KnownSecrets {
         let mut echoes = Vec::new();
         for secret in &self.0 {
             let fingerprint = Fingerprint::of(secret);
-            echoes.extend(quotable_parts(secret).map(|part| Echo { part: part.to_owned(), secret: fingerprint }));
+            echoes.extend(
+                quotable_parts(secret).map(|part| Echo { part: part.to_owned(), secret_fingerprint: fingerprint }),
+            );
         }
         echoes.sort_by_key(|echo| Reverse(echo.part.len()));
         echoes

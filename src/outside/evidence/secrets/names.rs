@@ -70,7 +70,7 @@ pub(super) enum Secrecy {
 }
 
 impl Secrecy {
-    pub(super) fn covers(self, value: &str) -> bool {
+    pub(super) fn makes_secret(self, value: &str) -> bool {
         match self {
             Self::None => false,
             Self::IfGenerated => shapes::is_token(value),

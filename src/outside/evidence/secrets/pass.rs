@@ -1,4 +1,4 @@
-//! A [`Masker`] visits its input twice: first to collect the secrets, and then to mask them. A [`Pass`] performs either
+//! A [`Masker`] visits its input twice: first to collect the secrets, and then to mask them. A [`MaskingPass`] performs either
 //! visit. Both times, the caller hands each part of the input to a method such as `mask_text` or `mask_json`. During
 //! the first pass, these methods change nothing.
 //!
@@ -16,7 +16,7 @@
 //! - `IfGenerated`: the value is a secret if it looks like a generated token (`stripe_key`).
 //! - `Always`: any value is a secret (`password`).
 //!
-//! `secrecy.covers(value)` says whether a value is a secret at that level.
+//! `secrecy.makes_secret(value)` says whether a value is a secret at that level.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
@@ -31,7 +31,7 @@ const KEYS_MAX: usize = 8;
 /// A longer key is not remembered.
 const KEY_BYTES_MAX: usize = 255;
 
-pub(crate) struct Pass<'a> {
+pub(crate) struct MaskingPass<'a> {
     masker: &'a mut Masker,
     stage: Stage,
     /// The keys visited so far. They stay readable where a later text quotes them.
@@ -43,8 +43,8 @@ enum Stage {
     Replacing(Vec<Echo>),
 }
 
-impl<'a> Pass<'a> {
-    pub(super) fn collect(masker: &'a mut Masker, visit: &mut dyn FnMut(&mut Pass<'_>)) -> KnownSecrets {
+impl<'a> MaskingPass<'a> {
+    pub(super) fn collect_secrets(masker: &'a mut Masker, visit: &mut dyn FnMut(&mut MaskingPass<'_>)) -> KnownSecrets {
         let mut pass = Self { masker, stage: Stage::Collecting(KnownSecrets::default()), idempotency_keys: Vec::new() };
         visit(&mut pass);
         match pass.stage {
@@ -53,7 +53,11 @@ impl<'a> Pass<'a> {
         }
     }
 
-    pub(super) fn replace(masker: &'a mut Masker, secrets: &KnownSecrets, visit: &mut dyn FnMut(&mut Pass<'_>)) {
+    pub(super) fn replace_secrets(
+        masker: &'a mut Masker,
+        secrets: &KnownSecrets,
+        visit: &mut dyn FnMut(&mut MaskingPass<'_>),
+    ) {
         visit(&mut Self {
             masker,
             stage: Stage::Replacing(secrets.echoes_longest_first()),
@@ -65,7 +69,7 @@ impl<'a> Pass<'a> {
     pub(crate) fn mask_text(&mut self, text: &mut String) {
         // Declared secrets come first, because the scanner might mask only a part of one.
         self.mask_declared(text);
-        let mut secrets = scan::secrets(text);
+        let mut secrets = scan::find_secrets(text);
         secrets.retain(|secret| !self.is_inside_idempotency_key(text, secret));
         if let Some(masked) = self.mask_slices(text, secrets) {
             *text = masked;
@@ -109,8 +113,10 @@ impl<'a> Pass<'a> {
     /// Masks a text that may be a form, in which a value ends only at the next `&`.
     pub(crate) fn mask_form(&mut self, form: &mut String) {
         let pairs = form.split('&').filter_map(|pair| pair.split_once('='));
-        let secrets =
-            pairs.filter(|(name, value)| self.secrecy_of_name(name).covers(value)).map(|(_, value)| value).collect();
+        let secrets = pairs
+            .filter(|(name, value)| self.secrecy_of_name(name).makes_secret(value))
+            .map(|(_, value)| value)
+            .collect();
         if let Some(masked) = self.mask_slices(form, secrets) {
             *form = masked;
         }
@@ -131,7 +137,7 @@ impl<'a> Pass<'a> {
     /// `secrecy` comes from the names of the enclosing members. For example, everything inside `credentials` is secret.
     fn mask_nested_value(&mut self, value: &mut Value, secrecy: Secrecy) {
         match value {
-            Value::String(text) if secrecy.covers(text) => self.mask_credential(text),
+            Value::String(text) if secrecy.makes_secret(text) => self.mask_credential(text),
             Value::String(text) => self.mask_text(text),
             Value::Number(_) if secrecy == Secrecy::Always => {
                 if let Some(mask) = self.collect_or_mask(&unquoted_text(value)) {
@@ -267,7 +273,7 @@ impl<'a> Pass<'a> {
     fn mask_echoes(&mut self, text: &mut String) {
         let Stage::Replacing(echoes) = &self.stage else { return };
         for echo in echoes {
-            echo.replace(text, || self.masker.mask_of(echo.secret));
+            echo.replace(text, || self.masker.mask_of(echo.secret_fingerprint));
         }
     }
 }

@@ -11,7 +11,7 @@
 
 mod values;
 
-use self::values::{leading_quotation, leading_value, leading_word, until, value_after_name};
+use self::values::{leading_quotation, leading_value, leading_word, take_until, value_after_name};
 use super::names::{self, CommandOptions, Secrecy};
 use super::shapes;
 use super::{MASK_START, is_redacted};
@@ -29,9 +29,9 @@ const ACCESS_WORDS: &str = "reset password invite invites invitation invitations
     unsubscribe token tokens key secret upload uploads resumable";
 
 /// The secrets, as slices of `text` in order.
-pub(super) fn secrets(text: &str) -> Vec<&str> {
+pub(super) fn find_secrets(text: &str) -> Vec<&str> {
     // Most names and values are one short word, which neither is a token nor introduces one.
-    if text.len() < TOKEN_BYTES_MIN && !text.starts_with('-') && text.chars().all(is_word_letter) {
+    if text.len() < TOKEN_BYTES_MIN && !text.starts_with('-') && text.chars().all(is_word_char) {
         return Vec::new();
     }
 
@@ -50,7 +50,7 @@ pub(super) fn secrets(text: &str) -> Vec<&str> {
 
 /// The tokens in a text that their prefix alone gives away, as slices of it in order.
 pub(super) fn well_known_tokens(text: &str) -> Vec<&str> {
-    text.split(|letter| !is_word_letter(letter)).filter(|word| is_well_known_token(word)).collect()
+    text.split(|letter| !is_word_char(letter)).filter(|word| is_well_known_token(word)).collect()
 }
 
 /// The secret in a value: what follows a scheme such as `Bearer`. `None` for a variable or a placeholder.
@@ -73,7 +73,7 @@ pub(super) fn offset(text: &str, part: &str) -> usize {
     part.as_ptr().addr() - text.as_ptr().addr()
 }
 
-const fn is_word_letter(letter: char) -> bool {
+const fn is_word_char(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || matches!(letter, '_' | '.' | '-')
 }
 
@@ -91,8 +91,8 @@ struct Scanner<'a> {
 impl<'a> Scanner<'a> {
     fn next_word(&mut self, from: usize) -> Option<&'a str> {
         let unread = &self.text[from..];
-        let (gap, from_word) = unread.split_at(unread.find(is_word_letter)?);
-        let letters = until(from_word, |letter| !is_word_letter(letter));
+        let (gap, from_word) = unread.split_at(unread.find(is_word_char)?);
+        let letters = take_until(from_word, |letter| !is_word_char(letter));
         // In `\npassword`, the `n` belongs to an escaped line break.
         let word = match letters.strip_prefix('n') {
             Some(word) if gap.ends_with('\\') && !word.is_empty() => word,
@@ -123,7 +123,7 @@ impl<'a> Scanner<'a> {
             self.option_value(word, from_word)
         } else if is_telegram_bot(word) {
             // `/bot123:TOKEN/sendMessage`.
-            Some(until(after.strip_prefix(':')?, |letter| letter == '/' || letter.is_whitespace()))
+            Some(take_until(after.strip_prefix(':')?, |letter| letter == '/' || letter.is_whitespace()))
         } else if word == "Bearer" {
             // The token may be in a quotation of its own, as in the shell's `'Bearer '"abc"`.
             Some(leading_word(after.strip_prefix(' ')?.trim_start_matches(QUOTES)))
@@ -170,7 +170,7 @@ fn next_argument(after_option: &str) -> Option<&str> {
 
 /// Whether the path segment before a slash announces a credential, as `invite` does in `/invite/TOKEN`.
 fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
-    let word = before_slash.rsplit(|letter| !is_word_letter(letter)).next().unwrap_or_default();
+    let word = before_slash.rsplit(|letter| !is_word_char(letter)).next().unwrap_or_default();
     is_slack_webhook(word, after_slash)
         || words::split(word).iter().any(|word| word.contains("hook") || words::list_contains(ACCESS_WORDS, word))
 }
@@ -178,7 +178,7 @@ fn opens_access_path(before_slash: &str, after_slash: &str) -> bool {
 /// Without its host, Slack's webhook is known only by the ids of its team and its bot: `/services/T01/B02/TOKEN`.
 fn is_slack_webhook(segment: &str, after_slash: &str) -> bool {
     // The ids have no lower-case letters, so `/B` must come before the first such letter.
-    segment == "services" && after_slash.starts_with('T') && until(after_slash, char::is_lowercase).contains("/B")
+    segment == "services" && after_slash.starts_with('T') && take_until(after_slash, char::is_lowercase).contains("/B")
 }
 
 /// Whether a part of a path looks like a token, and not like a route, a file or an object id.
@@ -223,7 +223,7 @@ fn may_be_user_name(before: &str, after: &str) -> bool {
 
 /// As in `Idempotency-Key: ` and `"clientToken":"`.
 fn ends_with_idempotency_key_name(before: &str) -> bool {
-    before.rsplit(|letter| !is_word_letter(letter)).find(|word| !word.is_empty()).is_some_and(fields::is_key)
+    before.rsplit(|letter| !is_word_char(letter)).find(|word| !word.is_empty()).is_some_and(fields::is_key)
 }
 
 /// Some names mean a secret only in a query, as in `?code=abc`, and `key` also does after the word `API`.
@@ -233,7 +233,7 @@ fn is_secret_in_context(before: &str, word: &str) -> bool {
 
 /// The `user:password` of a text that starts with `user:password@host`. `None` for `mailto:ann@shop.test`.
 fn login_without_scheme<'a>(user: &str, text: &'a str) -> Option<&'a str> {
-    let login = until(text, |letter| letter.is_whitespace() || QUOTES.contains(&letter) || "@/,".contains(letter));
+    let login = take_until(text, |letter| letter.is_whitespace() || QUOTES.contains(&letter) || "@/,".contains(letter));
     (text[login.len()..].starts_with('@') && !words::list_contains("mailto to from cc bcc email", user))
         .then_some(login)
 }
@@ -269,7 +269,7 @@ fn login_in_url(address: &str) -> Option<&str> {
     let length =
         address.bytes().take(ADDRESS_BYTES_MAX).position(|byte| byte.is_ascii_whitespace() || b"\"'".contains(&byte));
     let address = address.get(..length.unwrap_or(address.len().min(ADDRESS_BYTES_MAX)))?;
-    let authority = until(address, |letter| "/?#".contains(letter));
+    let authority = take_until(address, |letter| "/?#".contains(letter));
     if let Some((login, _host)) = authority.rsplit_once('@') {
         return Some(login);
     }

@@ -11,37 +11,37 @@ use crate::evidence::identity::TaskName;
 /// What a call has in common with the first call of its task. Unless the bond is `Firm`, the two may really be separate
 /// operations, and the verdict has to allow for that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::evidence) enum Bond {
+pub(in crate::evidence) enum TaskBond {
     /// Nothing suggests a separate operation.
     Firm,
     /// The idempotency key is the same, but the request has changed.
-    OnlyKey,
+    SharesOnlyKey,
     /// The request is identical, but has a new idempotency key.
-    OnlyPayload,
+    SharesOnlyPayload,
     /// The name field is the same, but the request has changed. If that field is `account`, charges of 20 and of 35 to
     /// one account may be two orders.
-    OnlyName,
+    SharesOnlyTaskField,
     /// The request has changed, and neither an idempotency key nor a name field ties it to the first call. This usually
     /// means that the calls share only their customer in the mock payment API.
-    NeitherKeyNorName,
+    NeitherKeyNorTaskField,
 }
 
 /// How a call's idempotency key compares with the first call's.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Key {
+enum KeyComparison {
     Same,
     New,
     /// At least one of the calls has none.
     Absent,
 }
 
-impl Bond {
+impl TaskBond {
     pub(super) fn between(task: &Task, call: &Identity) -> Self {
         let first = &task.identity;
         let key = match call.has_same_key(first) {
-            Some(true) => Key::Same,
-            Some(false) => Key::New,
-            None => Key::Absent,
+            Some(true) => KeyComparison::Same,
+            Some(false) => KeyComparison::New,
+            None => KeyComparison::Absent,
         };
 
         let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
@@ -49,16 +49,18 @@ impl Bond {
             // A new key suggests a second order, with two exceptions. A name shows that the calls belong together. And
             // if the service rejected the earlier call, a new key is the right way to retry.
             let retries_rejection = task.client_saw_rejection() && task.awaits_retry();
-            let may_be_second_order = key == Key::New && call.name.is_none() && !retries_rejection;
-            return if may_be_second_order { Self::OnlyPayload } else { Self::Firm };
+            let may_be_second_order = key == KeyComparison::New && call.task_name.is_none() && !retries_rejection;
+            return if may_be_second_order { Self::SharesOnlyPayload } else { Self::Firm };
         }
 
-        match (call.name, key) {
-            (Some(TaskName::Field(_)), Key::Same) => Self::Firm,
-            (Some(TaskName::Field(_)), Key::Absent) if has_only_incidental_changes(call, first) => Self::Firm,
-            (Some(TaskName::Field(_)), Key::Absent | Key::New) => Self::OnlyName,
-            (Some(TaskName::Customer(_)) | None, Key::Same) => Self::OnlyKey,
-            (Some(TaskName::Customer(_)) | None, Key::Absent | Key::New) => Self::NeitherKeyNorName,
+        match (call.task_name, key) {
+            (Some(TaskName::Field(_)), KeyComparison::Same) => Self::Firm,
+            (Some(TaskName::Field(_)), KeyComparison::Absent) if has_only_incidental_changes(call, first) => Self::Firm,
+            (Some(TaskName::Field(_)), KeyComparison::Absent | KeyComparison::New) => Self::SharesOnlyTaskField,
+            (Some(TaskName::Customer(_)) | None, KeyComparison::Same) => Self::SharesOnlyKey,
+            (Some(TaskName::Customer(_)) | None, KeyComparison::Absent | KeyComparison::New) => {
+                Self::NeitherKeyNorTaskField
+            }
         }
     }
 }

@@ -4,126 +4,131 @@
 //!
 //! For example, call 7 is `create(a)`. Its client times out, and requests `create(a)` again:
 //!
-//! | Call 7 | [`Decision`] | [`Step`] for the new request |
+//! | Call 7 | [`Decision`] | [`AdmissionStep`] for the new request |
 //! |---|---|---|
-//! | had no effect | `Forward` | `Send` it as a new write |
+//! | had no effect | `SendAsNewWrite` | `Send` it as a new write |
 //! | is still running | `Join` | `Join` call 7, `Wait` until it ends, and `Reply` with its response |
 //! | has succeeded | `Replay` | `Reply` with the stored response |
-//! | has succeeded, but `delete(a)` followed | `Withhold` | `Reply` with a warning that this may be a repeat |
-//! | has an unknown outcome | `Refuse` | `Reply` that a person must check call 7 |
+//! | has succeeded, but `delete(a)` followed | `WithholdAndWarn` | `Reply` with a warning that this may be a repeat |
+//! | has an unknown outcome | `RefuseUntilResolved` | `Reply` that a person must check call 7 |
 //! | has an unknown outcome, with `--trust-keys` | `Resend` | `Send` it under call 7's key |
 //!
 //! The option `--trust-keys` says that the server honours idempotency keys.
 //!
-//! A request that waits for a call has a [`Binding`], which names that call. If the call ends without a response that
+//! A request that waits for a call has a [`CallBinding`], which names that call. If the call ends without a response that
 //! the request can use, the guard decides on the request again.
 
 mod new_write;
 mod obstacles;
 mod retry;
 
-use super::{Answer, Binding, ClientLearns, PendingRequest, Role, Settings};
-use crate::guard::decision::{Case, Decision, EarlierCall, Sharing};
+use super::{CallBinding, ClientLearns, PendingRequest, ReplyContent, RequestRole, Settings};
+use crate::guard::decision::{Decision, DecisionInput, EarlierCall, ResultSharing};
 use crate::guard::error::JournalError;
 use crate::guard::record::{CallId, State, Timestamp};
-use crate::guard::store::{Result, Table, Target};
+use crate::guard::store::{JournalTable, RecordSelector, Result};
 
 /// What the coordinator must do with a request.
-pub(super) enum Step {
+pub(super) enum AdmissionStep {
     /// Nothing yet. The coordinator asks again later.
     Wait,
     /// Let the request wait for a call that is running.
-    Join(Binding),
+    Join(CallBinding),
     /// Send these arguments and this key to the server, and let the request wait for the response.
-    Send { binding: Binding, arguments: String, key: Option<String> },
+    Send { binding: CallBinding, arguments: String, key: Option<String> },
     /// Reply with this answer. Once the reply is written, the journal records what the client has learned.
-    Reply(Answer, ClientLearns),
+    Reply(ReplyContent, ClientLearns),
 }
 
 /// `M` is the proxy's form of the client's message, which is not read here.
 pub(super) fn next_step<M>(
-    journal: &mut dyn Table,
+    journal: &mut dyn JournalTable,
     request: &PendingRequest<M>,
     settings: Settings,
     now: Timestamp,
-) -> Result<Step> {
+) -> Result<AdmissionStep> {
     if let Some(binding) = request.binding {
         match check_awaited_call(journal, binding, now)? {
-            AwaitedCall::StillRunning => return Ok(Step::Wait),
-            AwaitedCall::Answered(answer, client_learns) => return Ok(Step::Reply(answer, client_learns)),
-            AwaitedCall::NoUsableResponse => {} // Decide again, below.
+            AwaitedCallStatus::StillRunning => return Ok(AdmissionStep::Wait),
+            AwaitedCallStatus::Answered(answer, client_learns) => {
+                return Ok(AdmissionStep::Reply(answer, client_learns));
+            }
+            AwaitedCallStatus::NoUsableResponse => {} // Decide again, below.
         }
     }
 
     let step = Admission { journal, request, settings, now }.decide_and_save()?;
     if let Some(binding) = request.binding
-        && matches!(step, Step::Reply(Answer::Refused(_) | Answer::Warning(_), _))
+        && matches!(
+            step,
+            AdmissionStep::Reply(ReplyContent::RefusedUntilResolved(_) | ReplyContent::WithheldWithWarning(_), _)
+        )
     {
         // The request was waiting for a call, and has now been turned down. It no longer waits, which the journal
         // records in the same way as a client that gives up.
-        journal.update(&binding.client_gave_up())?;
+        journal.update(&binding.gave_up_update())?;
     }
     Ok(step)
 }
 
 /// What has become of the call that a request waits for.
-enum AwaitedCall {
+enum AwaitedCallStatus {
     StillRunning,
-    Answered(Answer, ClientLearns),
+    Answered(ReplyContent, ClientLearns),
     NoUsableResponse,
 }
 
-fn check_awaited_call(journal: &dyn Table, binding: Binding, now: Timestamp) -> Result<AwaitedCall> {
-    let Some(record) = journal.find(&Target::Call(binding.send_id.call))? else {
-        return Ok(AwaitedCall::Answered(Answer::EndedElsewhereAndDeleted, ClientLearns::NothingToRecord));
+fn check_awaited_call(journal: &dyn JournalTable, binding: CallBinding, now: Timestamp) -> Result<AwaitedCallStatus> {
+    let Some(record) = journal.find(&RecordSelector::Call(binding.send_id.call))? else {
+        return Ok(AwaitedCallStatus::Answered(ReplyContent::EndedElsewhereAndDeleted, ClientLearns::NothingToRecord));
     };
     // Wait only while the guard that sent the call is alive. A guard that dies leaves its call marked as `Running`.
-    if record.state == State::Running && journal.is_alive(record.sending_process) {
-        return Ok(AwaitedCall::StillRunning);
+    if record.state == State::Running && journal.is_process_alive(record.sending_process) {
+        return Ok(AwaitedCallStatus::StillRunning);
     }
 
     // The request may be barred from sharing the call's response. For example, if `delete(a)` came between the two
     // `create(a)`, the response "created" may no longer be true.
-    if binding.sharing == Sharing::Denied {
-        return Ok(AwaitedCall::NoUsableResponse);
+    if binding.sharing == ResultSharing::Denied {
+        return Ok(AwaitedCallStatus::NoUsableResponse);
     }
     // If a call had no effect, the next identical write reuses its record, and sets a new start time. The binding
     // still holds the old time.
-    let belongs_to_later_write = record.started_at != binding.sent_at;
+    let belongs_to_later_write = record.started_at != binding.first_sent_at;
     if belongs_to_later_write {
-        return Ok(AwaitedCall::NoUsableResponse);
+        return Ok(AwaitedCallStatus::NoUsableResponse);
     }
     // The response is only the handle of a background task, and that task was cancelled or has expired.
     if record.has_dead_background_task(now) {
-        return Ok(AwaitedCall::NoUsableResponse);
+        return Ok(AwaitedCallStatus::NoUsableResponse);
     }
     let Some(response) = journal.payload(record.id)?.response else {
         // No response was stored, for example because the server or the sending guard died first.
-        return Ok(AwaitedCall::NoUsableResponse);
+        return Ok(AwaitedCallStatus::NoUsableResponse);
     };
 
-    let answer = Answer::Joined(binding.call_label(), response);
-    Ok(AwaitedCall::Answered(answer, binding.what_client_learns(record.state)))
+    let answer = ReplyContent::JoinedCallResponse(binding.call_label(), response);
+    Ok(AwaitedCallStatus::Answered(answer, binding.what_client_learns(record.state)))
 }
 
 /// A request that needs a decision. There is one method to carry out each kind of [`Decision`].
 struct Admission<'a, M> {
-    journal: &'a mut dyn Table,
+    journal: &'a mut dyn JournalTable,
     request: &'a PendingRequest<M>,
     settings: Settings,
     now: Timestamp,
 }
 
 impl<M> Admission<'_, M> {
-    fn decide_and_save(mut self) -> Result<Step> {
+    fn decide_and_save(mut self) -> Result<AdmissionStep> {
         let related = self.journal.records_affecting(&self.request.incoming)?;
         let earlier_calls: Vec<_> =
             related.into_iter().map(|record| self.journal.with_current_state(record, self.now)).collect();
         let find = |id| find_call(&earlier_calls, id);
-        match self.case().decide(&earlier_calls) {
-            Decision::Wait => Ok(Step::Wait),
+        match self.decision_input().decide(&earlier_calls) {
+            Decision::Wait => Ok(AdmissionStep::Wait),
             // A new write usually has neither field. Each field names an identical earlier call to inherit from.
-            Decision::Forward { call_without_effect, previous_poll } => {
+            Decision::SendAsNewWrite { call_without_effect, previous_poll } => {
                 // A call that had no effect passes on its key and record.
                 let call_without_effect = call_without_effect.map(find).transpose()?;
                 // A model polls a slow tool by repeating its call, and the first repeat gets a warning. Each poll
@@ -134,25 +139,25 @@ impl<M> Admission<'_, M> {
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing),
             Decision::Replay(id) => self.replay(find(id)?),
-            Decision::Refuse(id) => self.refuse(find(id)?),
-            Decision::Withhold(reasons) => self.warn(reasons, &earlier_calls),
+            Decision::RefuseUntilResolved(id) => self.refuse(find(id)?),
+            Decision::WithholdAndWarn(reasons) => self.withhold_and_warn(reasons, &earlier_calls),
         }
     }
 
     /// The inputs of the decision, apart from the earlier calls.
-    fn case(&self) -> Case<'_> {
-        let call = &self.request.incoming;
+    fn decision_input(&self) -> DecisionInput<'_> {
+        let new_request = &self.request.incoming;
         let mut safety = self.settings.safety;
         // If a request has resent call 7 and cannot use the response, the guard decides again. With `--trust-keys`
         // still on, the guard could choose another resend, and so on without end.
-        let has_already_resent = self.request.has_role(Role::FormerSender);
+        let has_already_resent = self.request.has_role(RequestRole::SenderAwaitingDecision);
         if has_already_resent {
             safety.trust_keys = false;
         }
 
-        let can_wait = self.now < call.arrived_at + self.settings.wait_max();
-        let awaited_call = self.request.binding.map(|binding| binding.send_id.call);
-        Case { call, client: self.settings.client, safety, can_wait, awaited_call }
+        let can_wait = self.now < new_request.arrived_at + self.settings.wait_max_micros();
+        let already_awaited_call = self.request.binding.map(|binding| binding.send_id.call);
+        DecisionInput { new_request, client: self.settings.client, safety, can_wait, already_awaited_call }
     }
 }
 

@@ -3,18 +3,18 @@
 //!
 //! Writing a reply does not prove that the client read it. For example, the guard writes a result at 4.999 s, and
 //! [`Coordinator::note_reply_written`] marks it as seen. But the client times out at 5 s, drops the reply and sends a
-//! cancellation. [`Coordinator::cancel`] then finds the reply's [`Receipt`], which says what the client would have
+//! cancellation. [`Coordinator::cancel`] then finds the reply's [`ReplyReceipt`], which says what the client would have
 //! learned, and marks the result as not seen again.
 //!
 //! A request and its retries are *bound* to one *call* in the journal, and all wait for that call's result. Several
 //! guard processes can share the journal. A request's *deadline* is the time at which its client presumably times out.
 //!
 //! "Not seen" must survive a power loss, or a retry could pass for a new write. Losing "seen" only makes the guard more
-//! cautious, so that needs only to survive a process crash. An update that cannot be committed is queued in `backlog`.
+//! cautious, so that needs only to survive a process crash. An update that cannot be committed is queued in `uncommitted_backlog`.
 
-use super::{CancellationReason, Coordinator, PendingRequest, Receipt};
-use crate::guard::record::{BRIEF_RETENTION, CallId, Change, State, Timestamp};
-use crate::guard::store::{Durability, Store, Target, Update};
+use super::{CancellationReason, Coordinator, PendingRequest, ReplyReceipt};
+use crate::guard::record::{CallId, FINISHED_CALL_RETENTION, RecordChange, State, Timestamp};
+use crate::guard::store::{Durability, JournalStore, JournalUpdate, RecordSelector};
 
 /// How many ended requests are remembered, in case a cancellation follows.
 const ENDED_REQUESTS_MAX: usize = 256;
@@ -24,7 +24,7 @@ const DISCONNECTED_DEADLINE: Timestamp = 0;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum EndedRequest {
-    Answered { receipt: Receipt, replied_at: Timestamp },
+    Answered { receipt: ReplyReceipt, replied_at: Timestamp },
     Cancelled { id: String },
 }
 
@@ -39,32 +39,37 @@ impl EndedRequest {
 
 impl<M: Clone> Coordinator<M> {
     /// Records that a reply was written to the client. `at` is the time at which the writing began.
-    pub(in crate::guard) fn note_reply_written(&mut self, store: &mut impl Store, receipt: Receipt, at: Timestamp) {
-        // The deadline is normally only a guess, so the client may well read a late reply. `trusts_late_replies` is
+    pub(in crate::guard) fn note_reply_written(
+        &mut self,
+        store: &mut impl JournalStore,
+        receipt: ReplyReceipt,
+        at: Timestamp,
+    ) {
+        // The deadline is normally only a guess, so the client may well read a late reply. `assumes_late_replies_are_read` is
         // therefore set, unless the user passes `--client-timeout` (the real timeout) or `--strict`.
-        let is_before_client_timeout = at < receipt.deadline;
-        if is_before_client_timeout || self.settings.trusts_late_replies {
+        let is_before_client_timeout = at < receipt.client_deadline;
+        if is_before_client_timeout || self.settings.assumes_late_replies_are_read {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
             self.commit_or_queue(store, Durability::SurvivesProcessCrash, updates);
         }
-        self.remember(EndedRequest::Answered { receipt, replied_at: at });
+        self.remember_ended_request(EndedRequest::Answered { receipt, replied_at: at });
     }
 
     /// Records that the client did not learn what the receipt describes.
-    pub(in crate::guard) fn note_reply_lost(&mut self, store: &mut impl Store, receipt: &Receipt) {
+    pub(in crate::guard) fn note_reply_lost(&mut self, store: &mut impl JournalStore, receipt: &ReplyReceipt) {
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, receipt.update_if_discarded());
     }
 
-    /// Takes a cancellation, and returns whether the coordinator knows its request. Afterwards, [`Self::is_stopped`]
+    /// Takes a cancellation, and returns whether the coordinator knows its request. Afterwards, [`Self::is_stopped_by_person`]
     /// says whether to cancel the call at the server too.
     pub(in crate::guard) fn cancel(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         request_id: &str,
         reason: CancellationReason,
         now: Timestamp,
     ) -> bool {
-        if let Some(index) = self.pending.iter().position(|pending| pending.id == request_id) {
+        if let Some(index) = self.pending.iter().position(|pending| pending.request_id == request_id) {
             let pending = self.pending.remove(index);
             let updates = self.cancellation_updates(&pending, reason, now);
             self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
@@ -80,7 +85,7 @@ impl<M: Clone> Coordinator<M> {
                 }
             }
         }
-        self.remember(EndedRequest::Cancelled { id: request_id.to_owned() });
+        self.remember_ended_request(EndedRequest::Cancelled { id: request_id.to_owned() });
         true
     }
 
@@ -90,18 +95,18 @@ impl<M: Clone> Coordinator<M> {
         cancelled: &PendingRequest<M>,
         reason: CancellationReason,
         now: Timestamp,
-    ) -> Vec<Update> {
+    ) -> Vec<JournalUpdate> {
         // A request without a binding was never sent and has joined no call, so there is no call to update.
         let Some(binding) = cancelled.binding else { return Vec::new() };
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
             // Another request still waits for the call. Record only that the client has given up on this request.
-            return vec![binding.client_gave_up()];
+            return vec![binding.gave_up_update()];
         }
 
-        // Nobody waits any more. Unless the server responds by `overdue_at`, the call's outcome becomes unknown.
-        let give_up = binding.client_gave_up_with_server_limit(self.settings.overdue_at(now));
-        if may_be_timeout(reason, cancelled.deadline, now) {
+        // Nobody waits any more. Unless the server responds by `response_overdue_at`, the call's outcome becomes unknown.
+        let give_up = binding.gave_up_update_with_overdue_at(self.settings.response_overdue_at(now));
+        if may_be_timeout(reason, cancelled.client_deadline, now) {
             // The call runs on, so that a retry can get its result.
             return vec![give_up];
         }
@@ -110,29 +115,37 @@ impl<M: Clone> Coordinator<M> {
         //
         // The guard may send a call to the server more than once, and numbers these *sends*. The Stop names the send
         // that this request waited for, so that it cannot end a later send.
-        let stop = Change::StopPressed { process: self.settings.client.process, send: binding.send_id.send_number };
-        vec![Update::of_call(call, stop), give_up]
+        let stop = RecordChange::StopPressed {
+            process: self.settings.client.process,
+            send_number: binding.send_id.send_number,
+        };
+        vec![JournalUpdate::for_call(call, stop), give_up]
     }
 
     /// Whether a request of this process waits for the call, and has not reached its timeout.
     fn is_awaited(&self, call: CallId, now: Timestamp) -> bool {
-        self.pending.iter().any(|pending| pending.is_bound_to(call) && now < pending.deadline)
+        self.pending.iter().any(|pending| pending.is_bound_to(call) && now < pending.client_deadline)
     }
 
     /// Whether a person has stopped a call that this process sent. They may have done so through another guard.
-    pub(in crate::guard) fn is_stopped(&mut self, store: &mut impl Store, call: CallId, now: Timestamp) -> bool {
+    pub(in crate::guard) fn is_stopped_by_person(
+        &mut self,
+        store: &mut impl JournalStore,
+        call: CallId,
+        now: Timestamp,
+    ) -> bool {
         if self.is_awaited(call, now) {
             return false;
         }
-        let target = Target::Call(call);
-        // Every transaction first commits the updates in `backlog`, which may need to survive a power loss.
+        let target = RecordSelector::Call(call);
+        // Every transaction first commits the updates in `uncommitted_backlog`, which may need to survive a power loss.
         match self.transaction(store, Durability::SurvivesPowerLoss, |table| table.find(&target)) {
             Ok(record) => record.is_some_and(|record| record.state == State::Stopped),
             // A broken journal must not keep a person from stopping a call, so look among the uncommitted updates.
             Err(_) => self
-                .backlog
+                .uncommitted_backlog
                 .iter()
-                .any(|update| update.target == target && matches!(update.change, Change::StopPressed { .. })),
+                .any(|update| update.selector == target && matches!(update.change, RecordChange::StopPressed { .. })),
         }
     }
 
@@ -141,7 +154,7 @@ impl<M: Clone> Coordinator<M> {
         self.take_ended_request(request_id);
     }
 
-    fn remember(&mut self, request: EndedRequest) {
+    fn remember_ended_request(&mut self, request: EndedRequest) {
         if self.ended_requests.len() == ENDED_REQUESTS_MAX {
             self.ended_requests.pop_front();
         }
@@ -157,19 +170,21 @@ impl<M: Clone> Coordinator<M> {
     ///
     /// A bound request still gets its reply, in case the client is still reading. If that reply can be written, it is
     /// treated like any reply after the deadline: by default, its result counts as seen.
-    pub(in crate::guard) fn disconnect(&mut self, store: &mut impl Store, now: Timestamp) {
+    pub(in crate::guard) fn note_client_disconnected(&mut self, store: &mut impl JournalStore, now: Timestamp) {
         self.pending.retain(|pending| pending.binding.is_some());
         let mut updates = Vec::new();
         for pending in &mut self.pending {
-            let is_already_disconnected = pending.deadline == DISCONNECTED_DEADLINE;
+            let is_already_disconnected = pending.client_deadline == DISCONNECTED_DEADLINE;
             if is_already_disconnected {
                 continue;
             }
-            pending.deadline = DISCONNECTED_DEADLINE;
+            pending.client_deadline = DISCONNECTED_DEADLINE;
             // The update below says that the client has given up, so `note_passed_deadlines` has nothing to add.
             pending.is_deadline_handled = true;
             updates.extend(
-                pending.binding.map(|binding| binding.client_gave_up_with_server_limit(self.settings.overdue_at(now))),
+                pending
+                    .binding
+                    .map(|binding| binding.gave_up_update_with_overdue_at(self.settings.response_overdue_at(now))),
             );
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
@@ -177,13 +192,17 @@ impl<M: Clone> Coordinator<M> {
 
     /// Records, once for each request that has reached its deadline, that the client may have given up. The request
     /// stays pending, and still gets its reply.
-    pub(super) fn note_passed_deadlines(&mut self, store: &mut impl Store, now: Timestamp) {
+    pub(super) fn note_passed_deadlines(&mut self, store: &mut impl JournalStore, now: Timestamp) {
         let mut updates = Vec::new();
-        for pending in self.pending.iter_mut().filter(|pending| !pending.is_deadline_handled && pending.deadline <= now)
+        for pending in
+            self.pending.iter_mut().filter(|pending| !pending.is_deadline_handled && pending.client_deadline <= now)
         {
             pending.is_deadline_handled = true;
-            updates
-                .extend(pending.binding.map(|binding| Update::of_call(binding.send_id.call, Change::DeadlinePassed)));
+            updates.extend(
+                pending
+                    .binding
+                    .map(|binding| JournalUpdate::for_call(binding.send_id.call, RecordChange::ClientDeadlinePassed)),
+            );
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }
@@ -192,24 +211,24 @@ impl<M: Clone> Coordinator<M> {
 /// Decides on a cancellation that arrives after the reply was written.
 fn must_mark_result_unseen(
     reason: CancellationReason,
-    receipt: &Receipt,
+    receipt: &ReplyReceipt,
     replied_at: Timestamp,
     now: Timestamp,
 ) -> bool {
     // The journal may delete a call 10 s after its result was seen, so there may be nothing left to mark.
-    if now >= replied_at + BRIEF_RETENTION {
+    if now >= replied_at + FINISHED_CALL_RETENTION {
         return false;
     }
     // An SDK gives a reason such as "caller cancelled" only if its caller got no result.
-    if reason == CancellationReason::NoResult {
+    if reason == CancellationReason::CallerGotNoResult {
         return true;
     }
     // A client that has timed out drops the reply. Any other cancellation proves nothing, because some clients cancel
     // every request, even after reading its reply.
-    may_be_timeout(reason, receipt.deadline, now)
+    may_be_timeout(reason, receipt.client_deadline, now)
 }
 
 /// Some clients word a timeout like a stop by a person, so any cancellation after the deadline may be a timeout.
 fn may_be_timeout(reason: CancellationReason, deadline: Timestamp, now: Timestamp) -> bool {
-    reason == CancellationReason::Timeout || now >= deadline
+    reason == CancellationReason::TimeoutOrBrokenConnection || now >= deadline
 }

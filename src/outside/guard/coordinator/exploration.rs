@@ -34,7 +34,7 @@ use std::hash::BuildHasher as _;
 use foldhash::quality::FixedState;
 
 use self::defects::Defect;
-use self::observer::Response;
+use self::observer::ResponseKind;
 use self::world::World;
 use crate::guard::decision::SafetyOptions;
 use crate::guard::record::Resolution;
@@ -43,10 +43,10 @@ use crate::guard::record::Resolution;
 /// has no response yet, and a *write* is an execution of the tool.
 #[derive(Clone, Copy, Debug)]
 enum Event {
-    /// `arguments` is 0 or 1. A guard cannot tell whether other arguments are a reworded retry or a different write.
+    /// `arguments_index` is 0 or 1. A guard cannot tell whether other arguments are a reworded retry or a different write.
     Request {
         guard: usize,
-        arguments: usize,
+        arguments_index: usize,
     },
     /// The client times out, tells the guard, and may retry. If the guard has just replied, the client drops that
     /// reply.
@@ -63,12 +63,12 @@ enum Event {
     /// Every waiting request times out, without a cancellation.
     SilentTimeout,
     Respond {
-        flight: usize,
-        response: Response,
+        open_send: usize,
+        response: ResponseKind,
     },
     /// The guard is killed after it has recorded a success, and before it has replied.
     CrashWhileReplying {
-        flight: usize,
+        open_send: usize,
     },
     Crash {
         guard: usize,
@@ -92,11 +92,11 @@ enum Event {
 #[derive(Clone, Copy, Debug, Default, Hash)]
 #[expect(clippy::struct_excessive_bools, reason = "the switches are independent")]
 struct Setup {
-    requests: usize,
-    guards: usize,
+    requests_max: usize,
+    guard_count: usize,
     safety: SafetyOptions,
     /// Whether a reply after the client's timeout counts as read, unless the client cancels its request.
-    trusts_late_replies: bool,
+    assumes_late_replies_are_read: bool,
     /// Whether the two guards run in different working directories, as for two projects. They must then share no
     /// result, but still warn about each other's calls.
     has_two_directories: bool,
@@ -107,7 +107,7 @@ struct Setup {
     /// Exploring both kinds together would take too long.
     returns_timeouts_as_results: bool,
     /// A bug that is planted on purpose, to test the checker.
-    defect: Option<Defect>,
+    planted_defect: Option<Defect>,
 }
 
 /// Returns the number of states, or the first order of events that breaks a promise.
@@ -132,38 +132,38 @@ fn explore_from_start(promised: Setup, actual: Setup) -> Result<usize, String> {
 }
 
 const DEFAULT: Setup = Setup {
-    requests: 3,
-    guards: 1,
+    requests_max: 3,
+    guard_count: 1,
     safety: SafetyOptions { trust_keys: false, is_strict: false },
-    trusts_late_replies: true,
+    assumes_late_replies_are_read: true,
     has_two_directories: false,
     has_two_environments: false,
     returns_timeouts_as_results: false,
-    defect: None,
+    planted_defect: None,
 };
 /// The user has told the guard the client's timeout, so a reply after that time counts as unread.
-const STATED_TIMEOUT: Setup = Setup { trusts_late_replies: false, ..DEFAULT };
+const STATED_TIMEOUT: Setup = Setup { assumes_late_replies_are_read: false, ..DEFAULT };
 /// `--trust-keys`: a call without a result may be resent under its first idempotency key.
 const TRUSTING_KEYS: Setup = Setup { safety: SafetyOptions { trust_keys: true, is_strict: false }, ..DEFAULT };
 /// `--strict`: a possible retry needs a person's decision, and not just a warning.
 const STRICT: Setup = Setup { safety: SafetyOptions { trust_keys: false, is_strict: true }, ..STATED_TIMEOUT };
 
 fn assert_two_guards_keep_promises(setup: Setup) {
-    let requests = if std::env::var_os("RETRYSCOPE_EXHAUSTIVE").is_some() { 3 } else { 2 };
-    assert_explored(Setup { requests, guards: 2, ..setup });
+    let requests_max = if std::env::var_os("RETRYSCOPE_EXHAUSTIVE").is_some() { 3 } else { 2 };
+    assert_explored(Setup { requests_max, guard_count: 2, ..setup });
 }
 
 /// Three requests take most of a minute without optimisation, so a plain `cargo test` explores two.
 fn assert_one_guard_keeps_promises(setup: Setup) {
     let is_thorough = std::env::var_os("RETRYSCOPE_THOROUGH").is_some_and(|value| !value.is_empty() && value != "0");
-    assert_explored(Setup { requests: if is_thorough { 3 } else { 2 }, ..setup });
+    assert_explored(Setup { requests_max: if is_thorough { 3 } else { 2 }, ..setup });
 }
 
 fn assert_explored(setup: Setup) {
     let states = explore_from_start(setup, setup).unwrap();
     eprintln!("{setup:?}: {states} states");
     // These rough lower bounds catch an exploration that passes only because it has tried almost nothing.
-    let states_min = if setup.requests == 3 { 5_000 } else { 50 };
+    let states_min = if setup.requests_max == 3 { 5_000 } else { 50 };
     assert!(states > states_min, "the exploration ended early");
 }
 
@@ -191,7 +191,7 @@ fn guards_in_two_directories_share_only_warnings() {
 #[test]
 fn guards_in_two_environments_share_only_refusals_and_warnings() {
     assert_two_guards_keep_promises(Setup { has_two_environments: true, ..DEFAULT });
-    assert_explored(Setup { requests: 2, guards: 2, has_two_environments: true, ..TRUSTING_KEYS });
+    assert_explored(Setup { requests_max: 2, guard_count: 2, has_two_environments: true, ..TRUSTING_KEYS });
 }
 
 #[test]

@@ -7,16 +7,16 @@
 //!
 //! An ordinary request takes three steps:
 //!
-//! 1. For a new request, the coordinator gives the proxy an [`Action::Send`] with a [`SendId`].
-//! 2. The proxy passes the server's response back with that id, and gets an [`Action::Reply`].
-//! 3. The proxy writes the [`Answer`] to the client, and returns the [`Receipt`], which marks the result as seen.
+//! 1. For a new request, the coordinator gives the proxy an [`ProxyAction::Send`] with a [`SendId`].
+//! 2. The proxy passes the server's response back with that id, and gets an [`ProxyAction::Reply`].
+//! 3. The proxy writes the [`ReplyContent`] to the client, and returns the [`ReplyReceipt`], which marks the result as seen.
 //!
 //! If a request may be the retry of an earlier call, the guard can answer it with a *warning* instead of sending it. A
 //! warning is an error reply that describes the earlier call. Normally the client gets through if it tries again.
 
-use crate::guard::decision::{EarlierCall, Relation, SafetyOptions, WithheldUntil, WithholdReason};
-use crate::guard::record::{CallId, Change, Client, NEVER, Outcome, SECOND, State, Timestamp};
-use crate::guard::store::{Payload, Target, Update};
+use crate::guard::decision::{EarlierCall, RelationToEarlierCall, SafetyOptions, WithheldUntil, WithholdReason};
+use crate::guard::record::{CallId, Client, END_OF_TIME, RecordChange, SECOND, SendOutcome, State, Timestamp};
+use crate::guard::store::{CallPayload, JournalUpdate, RecordSelector};
 
 /// Once the client stops waiting, the server has this multiple of the client's timeout to respond, or at least
 /// `OVERDUE_MIN`.
@@ -30,23 +30,23 @@ pub(in crate::guard) struct Settings {
     pub(in crate::guard) client: Client,
     pub(in crate::guard) safety: SafetyOptions,
     /// In microseconds.
-    pub(in crate::guard) client_timeout: i64,
-    /// Whether to assume that the client still reads a reply that comes after `client_timeout`, as long as it has not
+    pub(in crate::guard) client_timeout_micros: i64,
+    /// Whether to assume that the client still reads a reply that comes after `client_timeout_micros`, as long as it has not
     /// cancelled the request.
-    pub(in crate::guard) trusts_late_replies: bool,
+    pub(in crate::guard) assumes_late_replies_are_read: bool,
 }
 
 impl Settings {
     /// When to stop expecting the server's response, if the client stops waiting at `now`. With a client timeout of
     /// 60 s, that is 10 minutes later.
-    pub(in crate::guard) fn overdue_at(&self, now: Timestamp) -> Timestamp {
-        now + (OVERDUE_FACTOR * self.client_timeout).max(OVERDUE_MIN)
+    pub(in crate::guard) fn response_overdue_at(&self, now: Timestamp) -> Timestamp {
+        now + (OVERDUE_FACTOR * self.client_timeout_micros).max(OVERDUE_MIN)
     }
 
     /// How long a request may wait for another call to end, before it gets a warning instead. The wait ends well before
     /// the client's timeout, because a warning is of no use after that.
-    pub(in crate::guard) fn wait_max(&self) -> i64 {
-        WAIT_MAX.min(self.client_timeout / 2)
+    pub(in crate::guard) fn wait_max_micros(&self) -> i64 {
+        WAIT_MAX.min(self.client_timeout_micros / 2)
     }
 }
 
@@ -60,8 +60,8 @@ pub(in crate::guard) struct SendId {
 
 /// How a task (MCP's background job) ended.
 #[derive(Debug)]
-pub(in crate::guard) struct TaskEnd {
-    pub(in crate::guard) outcome: Outcome,
+pub(in crate::guard) struct BackgroundTaskEnd {
+    pub(in crate::guard) outcome: SendOutcome,
     /// What the tool call would have returned without a task.
     pub(in crate::guard) response: String,
 }
@@ -71,29 +71,29 @@ pub(in crate::guard) struct TaskEnd {
 ///
 /// | Reason | If there is no reply yet | Just after the reply |
 /// |---|---|---|
-/// | `Timeout` | The client has timed out. | The client has discarded the reply. |
-/// | `NoResult` | A person has pressed Stop. | The client has discarded the reply. |
+/// | `TimeoutOrBrokenConnection` | The client has timed out. | The client has discarded the reply. |
+/// | `CallerGotNoResult` | A person has pressed Stop. | The client has discarded the reply. |
 /// | `Other` | A person has pressed Stop. | The client has read the reply. |
 ///
-/// Once `client_timeout` has passed, the first row always applies, because some clients word a timeout like a Stop.
+/// Once `client_timeout_micros` has passed, the first row always applies, because some clients word a timeout like a Stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum CancellationReason {
     /// A text that names a timeout or a broken connection.
-    Timeout,
+    TimeoutOrBrokenConnection,
     /// A text that an SDK sends only if its caller got no result, such as "caller cancelled". A cancellation without
     /// any text is treated in the same way.
-    NoResult,
+    CallerGotNoResult,
     /// Any other text, such as `AbortError`. Some clients send this even after they have read the reply.
     Other,
 }
 
 /// What the proxy must do next. `message` is the client's request.
 #[derive(Clone, Debug)]
-pub(in crate::guard) enum Action<M> {
+pub(in crate::guard) enum ProxyAction<M> {
     /// Send these arguments and this key to the server, and pass its response to `finish_send`.
     Send { message: M, send_id: SendId, arguments: String, key: Option<String> },
     /// Reply to the client, and then pass the receipt to `note_reply_written`.
-    Reply { message: M, answer: Answer, receipt: Receipt },
+    Reply { message: M, answer: ReplyContent, receipt: ReplyReceipt },
 }
 
 /// The id and the time by which a reply refers to a call, as in "Call 7 at 2026-12-25T09:30:00Z".
@@ -105,7 +105,7 @@ pub(in crate::guard) struct CallLabel {
 
 /// An earlier call that keeps a new one from being sent.
 #[derive(Clone, Debug)]
-pub(in crate::guard) struct Obstacle {
+pub(in crate::guard) struct BlockingCall {
     /// How the two calls are related, and what must happen before the new one is sent.
     pub(in crate::guard) reason: WithholdReason,
     pub(in crate::guard) earlier: EarlierCall,
@@ -113,27 +113,27 @@ pub(in crate::guard) struct Obstacle {
     /// another account, so the warning does not quote its response.
     pub(in crate::guard) is_from_other_environment: bool,
     /// The call's arguments and response. Each is empty unless the reply may quote it.
-    pub(in crate::guard) payload: Payload,
+    pub(in crate::guard) payload: CallPayload,
 }
 
-impl Obstacle {
+impl BlockingCall {
     /// Whether the guard can ask "Did this call take effect?" about the earlier call.
     fn can_ask_person(&self) -> bool {
-        let needs_person =
-            self.reason.withheld_until == WithheldUntil::Resolved && self.earlier.state == State::Unknown;
+        let needs_person = self.reason.withheld_until == WithheldUntil::ResolvedByPerson
+            && self.earlier.current_state == State::Unknown;
         // The question would show the call's arguments. A call from another working directory may belong to another
         // project, so its arguments are never shown.
-        needs_person && self.reason.relation != Relation::SameOperationInOtherDirectory
+        needs_person && self.reason.relation != RelationToEarlierCall::RepeatInOtherDirectory
     }
 }
 
 /// What to tell the client.
 #[derive(Clone, Debug)]
-pub(in crate::guard) enum Answer {
+pub(in crate::guard) enum ReplyContent {
     /// The server's response to this request.
-    Response(String),
+    ServerResponse(String),
     /// The request waited for an identical call that was already running. This is the server's response to that call.
-    Joined(CallLabel, String),
+    JoinedCallResponse(CallLabel, String),
     /// The stored response to an identical earlier call. `None` if there is no response to replay, and a person has
     /// confirmed that the call took effect.
     Replay(CallLabel, Option<String>),
@@ -141,22 +141,22 @@ pub(in crate::guard) enum Answer {
     NoResponse(CallLabel),
     /// The request is certainly a repeat of a call whose outcome is unknown, and was not sent. A person must first
     /// *resolve* that call, by saying whether it took effect.
-    Refused(Box<Obstacle>),
+    RefusedUntilResolved(Box<BlockingCall>),
     /// The request is possibly a retry of one of these calls, so it gets a warning, and was not sent. The latest call
     /// comes first.
-    Warning(Vec<Obstacle>),
+    WithheldWithWarning(Vec<BlockingCall>),
     /// The call that this request waited for was deleted from the journal before this process saw its result.
     EndedElsewhereAndDeleted,
     /// The journal failed, for this reason.
-    Unavailable(String),
+    JournalUnavailable(String),
 }
 
-impl Answer {
+impl ReplyContent {
     /// The unknown call that a person must resolve before this request can go on.
-    pub(in crate::guard) fn call_to_ask_about(&self) -> Option<&Obstacle> {
+    pub(in crate::guard) fn call_to_ask_about(&self) -> Option<&BlockingCall> {
         match self {
-            Self::Refused(obstacle) => Some(obstacle),
-            Self::Warning(obstacles) => obstacles.iter().find(|obstacle| obstacle.can_ask_person()),
+            Self::RefusedUntilResolved(obstacle) => Some(obstacle),
+            Self::WithheldWithWarning(obstacles) => obstacles.iter().find(|obstacle| obstacle.can_ask_person()),
             _ => None,
         }
     }
@@ -164,10 +164,10 @@ impl Answer {
 
 /// What the client learns if a reply reaches it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(in crate::guard) struct Receipt {
+pub(in crate::guard) struct ReplyReceipt {
     pub(super) request_id: String,
     /// When the client is presumed to stop waiting for the reply.
-    pub(super) deadline: Timestamp,
+    pub(super) client_deadline: Timestamp,
     pub(super) client_learns: ClientLearns,
 }
 
@@ -176,25 +176,28 @@ pub(super) enum ClientLearns {
     /// The reply says nothing that the journal tracks. A refusal is an example.
     NothingToRecord,
     /// The reply says that a call has ended in `state`.
-    Result {
+    CallResult {
         /// The call.
-        target: Target,
+        selector: RecordSelector,
         /// The number of the attempt that the reply answers. `None` selects the call's latest attempt.
-        attempt: Option<u32>,
+        request_number: Option<u32>,
         state: State,
     },
     /// The reply warns about these earlier calls.
     Warning(Vec<WithholdReason>),
 }
 
-impl Receipt {
+impl ReplyReceipt {
     /// The journal updates for a reply that reached the client at `at`.
-    pub(super) fn updates_if_delivered(&self, client: Client, at: Timestamp) -> Vec<Update> {
-        let is_late = at >= self.deadline;
+    pub(super) fn updates_if_delivered(&self, client: Client, at: Timestamp) -> Vec<JournalUpdate> {
+        let is_late = at >= self.client_deadline;
         match self.client_learns {
             ClientLearns::NothingToRecord => Vec::new(),
-            ClientLearns::Result { ref target, attempt, state } => {
-                vec![Update::new(target.clone(), Change::ReplyDelivered { attempt, state, is_late, at })]
+            ClientLearns::CallResult { ref selector, request_number, state } => {
+                vec![JournalUpdate::new(
+                    selector.clone(),
+                    RecordChange::ReplyDelivered { request_number, state, is_late, at },
+                )]
             }
             // A recorded warning lets the client's next request through. A late warning is not recorded, because the
             // client may have stopped reading.
@@ -203,10 +206,10 @@ impl Receipt {
                 .iter()
                 // A warning that only says "wait, the earlier call is still running" is not recorded either. It tells
                 // the client nothing about that call's outcome, so it must not let a later request through.
-                .filter(|reason| reason.withheld_until != WithheldUntil::CallEnds)
+                .filter(|reason| reason.withheld_until != WithheldUntil::EarlierCallEnds)
                 .map(|reason| {
                     let is_repeat = reason.relation.is_repeat();
-                    Update::of_call(reason.call, Change::ClientWarned { client, is_repeat, at })
+                    JournalUpdate::for_call(reason.earlier_call, RecordChange::ClientWarned { client, is_repeat, at })
                 })
                 .collect(),
         }
@@ -216,9 +219,14 @@ impl Receipt {
     ///
     /// A warning needs no update, and still counts as read. Some clients send a cancellation after every reply, and
     /// they would otherwise be warned for ever.
-    pub(super) fn update_if_discarded(&self) -> Option<Update> {
-        let ClientLearns::Result { target, attempt, .. } = &self.client_learns else { return None };
+    pub(super) fn update_if_discarded(&self) -> Option<JournalUpdate> {
+        let ClientLearns::CallResult { selector, request_number, .. } = &self.client_learns else {
+            return None;
+        };
         // The server has already responded, so there is no need to set a time limit for its response.
-        Some(Update::new(target.clone(), Change::ClientGaveUp { attempt: *attempt, overdue_at: NEVER }))
+        Some(JournalUpdate::new(
+            selector.clone(),
+            RecordChange::ClientGaveUp { request_number: *request_number, response_overdue_at: END_OF_TIME },
+        ))
     }
 }

@@ -4,9 +4,9 @@
 //! The question's *subject* is one send of that call to the server. The subject can be settled while the person thinks,
 //! for example because the server's response arrives late. The person's resolution is then ignored.
 
-use super::{Answer, Coordinator, SendId};
-use crate::guard::record::{Change, Resolution, State, Timestamp};
-use crate::guard::store::{self, Durability, Store, Table, Target, Update};
+use super::{Coordinator, ReplyContent, SendId};
+use crate::guard::record::{RecordChange, Resolution, State, Timestamp};
+use crate::guard::store::{self, Durability, JournalStore, JournalTable, JournalUpdate, RecordSelector};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum QuestionStatus {
@@ -22,7 +22,7 @@ impl<M: Clone> Coordinator<M> {
     /// Whether a person's resolution of `subject` is still needed.
     pub(in crate::guard) fn question_status(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         subject: SendId,
         now: Timestamp,
     ) -> QuestionStatus {
@@ -40,34 +40,34 @@ impl<M: Clone> Coordinator<M> {
     /// must get instead.
     pub(in crate::guard) fn resolve(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         subject: SendId,
         resolution: Resolution,
         now: Timestamp,
-    ) -> Result<(), Answer> {
+    ) -> Result<(), ReplyContent> {
         let status_before = self.transaction(store, Durability::SurvivesPowerLoss, |table| {
             let status = subject_status(table, subject, now)?;
             if status == QuestionStatus::Open {
-                table.update(&Update::of_call(subject.call, Change::Resolved(resolution)))?;
+                table.update(&JournalUpdate::for_call(subject.call, RecordChange::ResolvedByPerson(resolution)))?;
             }
             Ok(status)
         });
         match status_before {
             Ok(QuestionStatus::Open | QuestionStatus::Settled) => Ok(()),
-            Ok(QuestionStatus::CallDeleted) => Err(Answer::EndedElsewhereAndDeleted),
-            Err(error) => Err(Answer::Unavailable(error.to_string())),
+            Ok(QuestionStatus::CallDeleted) => Err(ReplyContent::EndedElsewhereAndDeleted),
+            Err(error) => Err(ReplyContent::JournalUnavailable(error.to_string())),
         }
     }
 }
 
-fn subject_status(table: &dyn Table, subject: SendId, now: Timestamp) -> store::Result<QuestionStatus> {
-    let Some(record) = table.find(&Target::Call(subject.call))? else { return Ok(QuestionStatus::CallDeleted) };
-    let was_sent_again = record.latest_send != subject.send_number;
+fn subject_status(table: &dyn JournalTable, subject: SendId, now: Timestamp) -> store::Result<QuestionStatus> {
+    let Some(record) = table.find(&RecordSelector::Call(subject.call))? else { return Ok(QuestionStatus::CallDeleted) };
+    let was_sent_again = record.latest_send_number != subject.send_number;
     if was_sent_again {
         return Ok(QuestionStatus::Settled);
     }
     // The stored state can be out of date. For example, a background job whose guard has died is now `Unknown`.
-    match table.with_current_state(record, now).state {
+    match table.with_current_state(record, now).current_state {
         // A running call has no outcome either. The guard asks about one if its response is overdue.
         State::Unknown | State::Running => Ok(QuestionStatus::Open),
         _ => Ok(QuestionStatus::Settled),

@@ -7,9 +7,9 @@
 
 use std::mem::discriminant;
 
-use super::{ClientLearns, Coordinator, Receipt, TaskEnd};
-use crate::guard::record::{Change, Timestamp};
-use crate::guard::store::{Durability, Store, Target, Update};
+use super::{BackgroundTaskEnd, ClientLearns, Coordinator, ReplyReceipt};
+use crate::guard::record::{RecordChange, Timestamp};
+use crate::guard::store::{Durability, JournalStore, JournalUpdate, RecordSelector};
 
 /// The client's requests for one call are numbered. This value selects the latest request, whatever its number.
 const LATEST_ATTEMPT: Option<u32> = None;
@@ -21,39 +21,53 @@ impl<M: Clone> Coordinator<M> {
     /// says that it keeps the task.
     pub(in crate::guard) fn note_task_polled(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         task_id: String,
         lifetime_micros: Option<i64>,
         now: Timestamp,
     ) {
         let process = self.settings.client.process;
-        let client_deadline = now + self.settings.client_timeout;
-        let change = Change::BackgroundTaskPolled { process, client_deadline, lifetime_micros };
+        let client_deadline = now + self.settings.client_timeout_micros;
+        let change = RecordChange::BackgroundTaskPolled { process, client_deadline, lifetime_micros };
         // Polls are frequent, and would flood the backlog. Dropping this update only makes the guard more cautious.
-        self.commit_unless_backlogged(store, Update::new(self.task_target(task_id), change));
+        self.commit_unless_backlogged(store, JournalUpdate::new(self.task_selector(task_id), change));
     }
 
     /// Records that the client no longer waits for a task.
-    pub(in crate::guard) fn note_task_abandoned(&mut self, store: &mut impl Store, task_id: String, now: Timestamp) {
-        // If the task has no result by `overdue_at`, the call's outcome becomes unknown.
-        let change = Change::ClientGaveUp { attempt: LATEST_ATTEMPT, overdue_at: self.settings.overdue_at(now) };
-        self.commit_or_queue_once(store, Update::new(self.task_target(task_id), change));
+    pub(in crate::guard) fn note_task_abandoned(
+        &mut self,
+        store: &mut impl JournalStore,
+        task_id: String,
+        now: Timestamp,
+    ) {
+        // If the task has no result by `response_overdue_at`, the call's outcome becomes unknown.
+        let change = RecordChange::ClientGaveUp {
+            request_number: LATEST_ATTEMPT,
+            response_overdue_at: self.settings.response_overdue_at(now),
+        };
+        self.commit_or_queue_once(store, JournalUpdate::new(self.task_selector(task_id), change));
     }
 
     /// Records that the client has cancelled a task. The call ends at once, because the client may never poll again.
-    pub(in crate::guard) fn note_task_cancelled(&mut self, store: &mut impl Store, task_id: String) {
-        self.commit_or_queue_once(store, Update::new(self.task_target(task_id), Change::BackgroundTaskCancelled));
+    pub(in crate::guard) fn note_task_cancelled(&mut self, store: &mut impl JournalStore, task_id: String) {
+        self.commit_or_queue_once(
+            store,
+            JournalUpdate::new(self.task_selector(task_id), RecordChange::BackgroundTaskCancelled),
+        );
     }
 
     /// Records the server's `response` that it does not know a task.
     pub(in crate::guard) fn note_server_forgot_task(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         task_id: String,
         response: String,
     ) {
-        let update =
-            Update { target: self.task_target(task_id), change: Change::ServerForgotTask, response: Some(response) };
+        let update = JournalUpdate {
+            selector: self.task_selector(task_id),
+            change: RecordChange::ServerForgotTask,
+            response: Some(response),
+        };
         self.commit_or_queue_once(store, update);
     }
 
@@ -61,32 +75,39 @@ impl<M: Clone> Coordinator<M> {
     /// the returned receipt to [`Self::note_reply_written`] once the reply to that request is written.
     pub(in crate::guard) fn finish_task(
         &mut self,
-        store: &mut impl Store,
+        store: &mut impl JournalStore,
         task_id: String,
-        end: TaskEnd,
+        end: BackgroundTaskEnd,
         request_id: String,
         arrived_at: Timestamp,
-    ) -> Receipt {
-        let target = self.task_target(task_id);
-        let client_learns =
-            ClientLearns::Result { target: target.clone(), attempt: LATEST_ATTEMPT, state: end.outcome.state() };
-        let change = Change::SendEnded { send: LATEST_SEND, outcome: end.outcome };
-        let update = Update { target, change, response: Some(end.response) };
+    ) -> ReplyReceipt {
+        let selector = self.task_selector(task_id);
+        let client_learns = ClientLearns::CallResult {
+            selector: selector.clone(),
+            request_number: LATEST_ATTEMPT,
+            state: end.outcome.state(),
+        };
+        let change = RecordChange::SendEnded { send_number: LATEST_SEND, outcome: end.outcome };
+        let update = JournalUpdate { selector, change, response: Some(end.response) };
         // There is no need to wait for the disk, because the client is about to get this result. If a power loss erased
         // the update, the call's outcome would count as unknown, which cannot cause a duplicate.
         self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
-        Receipt { request_id, deadline: arrived_at + self.settings.client_timeout, client_learns }
+        ReplyReceipt { request_id, client_deadline: arrived_at + self.settings.client_timeout_micros, client_learns }
     }
 
-    const fn task_target(&self, id: String) -> Target {
-        Target::BackgroundTask { task_id: id, client: self.settings.client }
+    const fn task_selector(&self, id: String) -> RecordSelector {
+        RecordSelector::BackgroundTask { task_id: id, client: self.settings.client }
     }
 
     /// Skips the update if the backlog has one of the same kind for the same task. Otherwise a client that repeats a
     /// request could grow the backlog without limit.
-    fn commit_or_queue_once(&mut self, store: &mut impl Store, update: Update) {
+    fn commit_or_queue_once(&mut self, store: &mut impl JournalStore, update: JournalUpdate) {
         let kind = discriminant(&update.change);
-        if !self.backlog.iter().any(|queued| queued.target == update.target && discriminant(&queued.change) == kind) {
+        if !self
+            .uncommitted_backlog
+            .iter()
+            .any(|queued| queued.selector == update.selector && discriminant(&queued.change) == kind)
+        {
             self.commit_or_queue(store, Durability::SurvivesPowerLoss, [update]);
         }
     }

@@ -6,29 +6,29 @@
 //! - The earlier call returned "Still running", and the model soon asks again. The new call inherits the record of its
 //!   warnings, so that a model that polls is warned only once.
 
-use super::{Case, Decision, EarlierCall};
+use super::{Decision, DecisionInput, EarlierCall};
 use crate::guard::record::State;
 
-impl Case<'_> {
+impl DecisionInput<'_> {
     /// `same_operation` holds the earlier calls that the new one repeats, latest first. Calls that were made with other
     /// *environment* variables may be another account's, and come after all the rest.
-    pub(super) fn forward(&self, same_operation: &[&EarlierCall]) -> Decision {
-        let call_without_effect = same_operation.iter().find(|earlier| self.continues(earlier));
+    pub(super) fn decide_new_write(&self, same_operation: &[&EarlierCall]) -> Decision {
+        let call_without_effect = same_operation.iter().find(|earlier| self.continues_call(earlier));
         let latest = same_operation.iter().max_by_key(|earlier| earlier.record.id);
         let previous_poll = latest.filter(|earlier| {
-            earlier.state == State::RepliedStillRunning && self.is_in_warning_period(&earlier.record)
+            earlier.current_state == State::RepliedStillRunning && self.is_in_warning_period(&earlier.record)
         });
-        Decision::Forward {
+        Decision::SendAsNewWrite {
             call_without_effect: call_without_effect.map(|earlier| earlier.record.id),
             previous_poll: previous_poll.map(|earlier| earlier.record.id),
         }
     }
 
-    fn continues(&self, earlier: &EarlierCall) -> bool {
+    fn continues_call(&self, earlier: &EarlierCall) -> bool {
         let record = &earlier.record;
         let has_same_environment = record.has_environment(&self.client.environment);
         let has_key = record.key.is_some();
-        match earlier.state {
+        match earlier.current_state {
             // A person found no effect, but the request may only be late, and then only its key prevents a duplicate.
             // Some clients change an environment variable at each start, so the key is kept in any environment.
             State::NotApplied => has_same_environment || has_key,

@@ -6,43 +6,43 @@
 //! Sharing is not always allowed. If `delete(a)` came in between, call 7's "created" is no longer true. The guard then
 //! still finds out how call 7 ends, so that it can tell the model in a warning.
 //!
-//! A [`Case`] is the new call with its client and options.
+//! A [`DecisionInput`] is the new call with its client and options.
 
-use super::sharing::may_share;
-use super::{Case, Decision, EarlierCall, Sharing};
+use super::sharing::may_share_result;
+use super::{Decision, DecisionInput, EarlierCall, ResultSharing};
 use crate::guard::record::State;
 
-impl Case<'_> {
+impl DecisionInput<'_> {
     /// Decides on a repeat of `earlier`. Returns `None` if `earlier` neither answers nor forbids the repeat, which may
     /// then still need a warning.
     pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
-        let may_share = may_share(self.call, &self.client, earlier);
+        let may_share = may_share_result(self.new_request, &self.client, earlier);
         // A call with other environment variables may be for another account, so its result is of no use to the repeat.
         let has_same_environment = !self.is_from_other_environment(record);
-        let is_unknown = earlier.state == State::Unknown;
-        let is_abandoned = earlier.state == State::Running && !earlier.is_awaited;
+        let is_unknown = earlier.current_state == State::Unknown;
+        let is_abandoned = earlier.current_state == State::Running && !earlier.is_awaited_by_client;
 
         // Call 7 has left its client without a result. If the user has said that the server honours idempotency keys
         // (`--trust-keys`), it is safe to send call 7 again under its key.
         let can_resend =
-            self.safety.trust_keys && has_same_environment && record.key.is_some() && self.call.key.is_some();
+            self.safety.trust_keys && has_same_environment && record.key.is_some() && self.new_request.key.is_some();
         if can_resend && (is_unknown || is_abandoned) {
             // A repeat often comes with a new key. A client that reuses call 7's key is asking for call 7's result, so
             // it may have that result even after `delete(a)`.
-            let has_same_key = self.call.key == record.key;
-            return Some(Decision::Resend(record.id, Sharing::allowed_if(may_share || has_same_key)));
+            let has_same_key = self.new_request.key == record.key;
+            return Some(Decision::Resend(record.id, ResultSharing::allowed_if(may_share || has_same_key)));
         }
 
         // No result is expected any more. Refuse the repeat until a person has checked whether `a` was created.
-        let is_response_overdue = is_abandoned && self.call.arrived_at >= record.overdue_at;
+        let is_response_overdue = is_abandoned && self.new_request.arrived_at >= record.response_overdue_at;
         if is_unknown || is_response_overdue {
-            return Some(Decision::Refuse(record.id));
+            return Some(Decision::RefuseUntilResolved(record.id));
         }
 
         // The result is still to come. The repeat *joins* call 7: it is not sent, and waits for that call's end.
-        if earlier.state == State::Running && has_same_environment {
-            return Some(Decision::Join(record.id, Sharing::allowed_if(may_share)));
+        if earlier.current_state == State::Running && has_same_environment {
+            return Some(Decision::Join(record.id, ResultSharing::allowed_if(may_share)));
         }
 
         if may_share { self.decide_replay(earlier) } else { None }
@@ -51,18 +51,18 @@ impl Case<'_> {
     /// Decides whether to *replay* the stored response of `earlier`, given that sharing is allowed.
     fn decide_replay(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
-        if earlier.state == State::BackgroundTask {
+        if earlier.current_state == State::BackgroundTask {
             // The call has started a background job. The stored response is its handle, with which the client can poll.
             return Some(Decision::Replay(record.id));
         }
 
         // A client that has read "created", and asks again, wants a second write. The exception is
         // `--identity`, with which the user says that each operation may run only once.
-        let means_new_write = self.saw_result_before_new_call(record) && !self.call.may_run_only_once();
-        if !earlier.state.has_result() || means_new_write {
+        let means_new_write = self.client_saw_result_before_request(record) && !self.new_request.may_run_only_once();
+        if !earlier.current_state.has_replayable_result() || means_new_write {
             return None;
         }
-        if self.is_previous_request_waiting(earlier) {
+        if self.is_other_request_waiting(earlier) {
             // "Created" is being delivered to the first request right now. The journal does not yet show whether the
             // client read it before asking again, so decide once the delivery is recorded.
             return Some(Decision::Wait);

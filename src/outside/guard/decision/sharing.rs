@@ -7,12 +7,12 @@
 //! A server can also ask the user a question, such as "Confirm?". The client then repeats its call with the user's
 //! *answer*. A call that answers "no" must not get the result of a call that answered "yes".
 
-use super::{EarlierCall, NewCall};
+use super::{EarlierCall, NewRequest};
 use crate::guard::record::{Client, Record};
 
 /// Whether `call` may get the result of `earlier`. It must be the same request, from the same working directory and
 /// environment variables.
-pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) -> bool {
+pub(super) fn may_share_result(call: &NewRequest, client: &Client, earlier: &EarlierCall) -> bool {
     let record = &earlier.record;
     let is_same_request = call.is_same_operation(record)
         && has_no_conflicting_answers(call, record)
@@ -31,7 +31,7 @@ pub(super) fn may_share(call: &NewCall, client: &Client, earlier: &EarlierCall) 
     }
     // The client has already been shown this result, in the guard's warning about a possible retry. A client that calls
     // again despite that warning wants a new write.
-    if record.was_shown_in_warning {
+    if record.was_result_quoted_in_warning {
         return false;
     }
 
@@ -65,7 +65,7 @@ impl<'a> AnswerDigests<'a> {
 }
 
 /// Whether the user's answers in the two calls allow sharing.
-fn has_no_conflicting_answers(call: &NewCall, record: &Record) -> bool {
+fn has_no_conflicting_answers(call: &NewRequest, record: &Record) -> bool {
     let Some(new) = call.answer_digests.as_deref().map(AnswerDigests::parse) else {
         // SDKs start a retry without the answers, and expect to be asked again.
         return true;

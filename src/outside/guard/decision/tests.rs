@@ -5,35 +5,35 @@
 //!
 //! | Decision | The new call |
 //! |---|---|
-//! | `Forward` | is sent as a new write |
+//! | `SendAsNewWrite` | is sent as a new write |
 //! | `Resend` | is sent under call 7's key |
 //! | `Join` | is not sent, but waits for call 7's result |
 //! | `Replay` | gets call 7's stored result |
 //! | `Wait` | is decided later |
-//! | `Withhold` | gets a *warning*: an error that describes call 7. The next try is normally sent. |
-//! | `Refuse` | is turned down until a person has checked call 7 |
+//! | `WithholdAndWarn` | gets a *warning*: an error that describes call 7. The next try is normally sent. |
+//! | `RefuseUntilResolved` | is turned down until a person has checked call 7 |
 //!
 //! `Join` and `Resend` also say whether the new call may receive call 7's success (`Allowed`), or gets a warning in its
 //! place (`Denied`).
 
 mod warnings;
 
-use super::Decision::{Join, Refuse, Replay, Resend, Wait};
-use super::Sharing::{Allowed, Denied};
+use super::Decision::{Join, RefuseUntilResolved, Replay, Resend, Wait};
+use super::ResultSharing::{Allowed, Denied};
 use super::*;
 use crate::guard::environment::Environment;
-use crate::guard::record::{NEVER, ProcessId};
+use crate::guard::record::{END_OF_TIME, GuardProcessId};
 
 /// The new write inherits nothing from call 7.
-const FORWARD: Decision = Decision::Forward { call_without_effect: None, previous_poll: None };
-const DEFAULT: SafetyOptions = SafetyOptions { trust_keys: false, is_strict: false };
+const SEND_AS_NEW_WRITE: Decision = Decision::SendAsNewWrite { call_without_effect: None, previous_poll: None };
+const DEFAULT_SAFETY: SafetyOptions = SafetyOptions { trust_keys: false, is_strict: false };
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
-const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT };
+const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT_SAFETY };
 const NOW: Timestamp = 100;
 
 // Each client runs its own guard process. The first one sent call 7.
-const FIRST_GUARD: ProcessId = 1;
-const OTHER_GUARD: ProcessId = 2;
+const FIRST_GUARD: GuardProcessId = 1;
+const OTHER_GUARD: GuardProcessId = 2;
 
 fn client_of(database: &str) -> Client {
     let salt = 1;
@@ -50,61 +50,67 @@ fn client() -> Client {
 }
 
 /// A call whose client does not know what happened. By default, the client has also stopped waiting for it.
-fn unseen(state: State) -> EarlierCall {
+fn call_with_unseen_outcome(current_state: State) -> EarlierCall {
     let record = Record {
         id: 7,
-        operation: "same".into(),
+        arguments_digest: "same".into(),
         key: Some("1".to_owned()),
         directory: Some(client().directory),
         environment: Some(client().environment.fingerprint()),
-        state,
-        latest_attempt_process: client().process,
-        overdue_at: NEVER,
+        state: current_state,
+        latest_request_process: client().process,
+        response_overdue_at: END_OF_TIME,
         replay_until: Some(NOW + 1),
         ..Record::default()
     };
-    EarlierCall { record, state, is_awaited: false }
+    EarlierCall { record, current_state, is_awaited_by_client: false }
 }
 
 /// A call whose client knows what happened, because it has read a clear result.
-fn seen(state: State) -> EarlierCall {
-    with(unseen(state), |record| record.seen_at = Some(50))
+fn call_with_seen_result(state: State) -> EarlierCall {
+    with_record_change(call_with_unseen_outcome(state), |record| record.client_saw_result_at = Some(50))
 }
 
 /// A call whose client has just seen a reply that invites a retry, such as an error, or a success so late that the
 /// client may have timed out. Such a reply starts a *warning period*, in which a repeat gets a warning.
 fn in_warning_period(state: State) -> EarlierCall {
-    with(seen(state), |record| record.warn_until = Some(NOW + 1))
+    with_record_change(call_with_seen_result(state), |record| record.warning_period_ends_at = Some(NOW + 1))
 }
 
 fn after_warning_period(state: State) -> EarlierCall {
-    with(seen(state), |record| record.warn_until = Some(NOW))
+    with_record_change(call_with_seen_result(state), |record| record.warning_period_ends_at = Some(NOW))
 }
 
-fn with(mut earlier: EarlierCall, change: impl FnOnce(&mut Record)) -> EarlierCall {
+fn with_record_change(mut earlier: EarlierCall, change: impl FnOnce(&mut Record)) -> EarlierCall {
     change(&mut earlier.record);
     earlier
 }
 
-fn withhold(relation: Relation, withheld_until: WithheldUntil) -> Decision {
-    Decision::Withhold(vec![WithholdReason { call: 7, relation, withheld_until }])
+fn withhold(relation: RelationToEarlierCall, withheld_until: WithheldUntil) -> Decision {
+    Decision::WithholdAndWarn(vec![WithholdReason { earlier_call: 7, relation, withheld_until }])
 }
 
 fn warn_repeat() -> Decision {
-    withhold(Relation::SameOperation, WithheldUntil::Warned)
+    withhold(RelationToEarlierCall::RepeatInSameDirectory, WithheldUntil::ClientWarnedOnce)
 }
 
-fn warn_other() -> Decision {
-    withhold(Relation::OtherArguments, WithheldUntil::Warned)
+fn warn_other_arguments() -> Decision {
+    withhold(RelationToEarlierCall::OtherArguments, WithheldUntil::ClientWarnedOnce)
 }
 
-fn warn_elsewhere() -> Decision {
-    withhold(Relation::SameOperationInOtherDirectory, WithheldUntil::Warned)
+fn warn_other_directory() -> Decision {
+    withhold(RelationToEarlierCall::RepeatInOtherDirectory, WithheldUntil::ClientWarnedOnce)
 }
 
 fn decide(operation: &str, client: Client, safety: SafetyOptions, earlier: &EarlierCall) -> Decision {
-    let call = NewCall { operation: operation.into(), key: Some("2".into()), arrived_at: NOW, ..NewCall::default() };
-    Case { call: &call, client, safety, can_wait: true, awaited_call: None }.decide(std::slice::from_ref(earlier))
+    let call = NewRequest {
+        arguments_digest: operation.into(),
+        key: Some("2".into()),
+        arrived_at: NOW,
+        ..NewRequest::default()
+    };
+    DecisionInput { new_request: &call, client, safety, can_wait: true, already_awaited_call: None }
+        .decide(std::slice::from_ref(earlier))
 }
 
 /// The decision on each kind of new call, as in a row of the table in `docs/reference/guard.md`.
@@ -118,24 +124,29 @@ struct Expected {
 impl Expected {
     fn assert_after(&self, earlier: &EarlierCall) {
         let elsewhere = Client { process: OTHER_GUARD, directory: 2, ..client() };
-        assert_eq!(decide("same", client(), DEFAULT, earlier), self.repeat, "{earlier:?}");
+        assert_eq!(decide("same", client(), DEFAULT_SAFETY, earlier), self.repeat, "{earlier:?}");
         assert_eq!(decide("same", client(), TRUSTING, earlier), self.repeat_with_trusted_keys, "{earlier:?}");
-        assert_eq!(decide("other", client(), DEFAULT, earlier), self.other_call, "{earlier:?}");
-        assert_eq!(decide("same", elsewhere, DEFAULT, earlier), self.repeat_elsewhere, "{earlier:?}");
-        assert_eq!(decide("other", elsewhere, DEFAULT, earlier), FORWARD, "{earlier:?}");
+        assert_eq!(decide("other", client(), DEFAULT_SAFETY, earlier), self.other_call, "{earlier:?}");
+        assert_eq!(decide("same", elsewhere, DEFAULT_SAFETY, earlier), self.repeat_elsewhere, "{earlier:?}");
+        assert_eq!(decide("other", elsewhere, DEFAULT_SAFETY, earlier), SEND_AS_NEW_WRITE, "{earlier:?}");
     }
 }
 
 /// A `Rejected` call ("invalid arguments") had no effect. A `Failed` call ("disk full") may have had one.
 #[test]
 fn a_seen_result_or_a_rejection_withholds_nothing() {
-    let expected =
-        Expected { repeat: FORWARD, repeat_with_trusted_keys: FORWARD, other_call: FORWARD, repeat_elsewhere: FORWARD };
-    expected.assert_after(&seen(State::Succeeded));
-    expected.assert_after(&unseen(State::Rejected));
+    let expected = Expected {
+        repeat: SEND_AS_NEW_WRITE,
+        repeat_with_trusted_keys: SEND_AS_NEW_WRITE,
+        other_call: SEND_AS_NEW_WRITE,
+        repeat_elsewhere: SEND_AS_NEW_WRITE,
+    };
+    expected.assert_after(&call_with_seen_result(State::Succeeded));
+    expected.assert_after(&call_with_unseen_outcome(State::Rejected));
     expected.assert_after(&after_warning_period(State::Failed));
-    // The guard clears `warn_until` when a later write succeeds, because that write may have fixed the error's cause.
-    let error_with_fixed_cause = with(in_warning_period(State::Failed), |it| it.warn_until = None);
+    // The guard clears `warning_period_ends_at` when a later write succeeds, because that write may have fixed the error's cause.
+    let error_with_fixed_cause =
+        with_record_change(in_warning_period(State::Failed), |it| it.warning_period_ends_at = None);
     expected.assert_after(&error_with_fixed_cause);
 }
 
@@ -144,8 +155,8 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: FORWARD,
-        repeat_elsewhere: FORWARD,
+        other_call: SEND_AS_NEW_WRITE,
+        repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
     expected.assert_after(&in_warning_period(State::Failed));
     let late_success = in_warning_period(State::Succeeded);
@@ -154,7 +165,7 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
 }
 
 fn awaited() -> EarlierCall {
-    EarlierCall { is_awaited: true, ..unseen(State::Running) }
+    EarlierCall { is_awaited_by_client: true, ..call_with_unseen_outcome(State::Running) }
 }
 
 #[test]
@@ -162,15 +173,15 @@ fn a_repeat_joins_a_call_whose_client_still_waits() {
     let expected = Expected {
         repeat: Join(7, Allowed),
         repeat_with_trusted_keys: Join(7, Allowed),
-        other_call: FORWARD,
-        repeat_elsewhere: FORWARD,
+        other_call: SEND_AS_NEW_WRITE,
+        repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
     expected.assert_after(&awaited());
 }
 
 /// An unseen call that is past the age limit for reusing a stored result.
 fn past_replay_period(state: State) -> EarlierCall {
-    with(unseen(state), |record| record.replay_until = Some(NOW))
+    with_record_change(call_with_unseen_outcome(state), |record| record.replay_until = Some(NOW))
 }
 
 #[test]
@@ -179,16 +190,16 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
         repeat: Join(7, Allowed),
         repeat_with_trusted_keys: Resend(7, Allowed),
         other_call: Wait,
-        repeat_elsewhere: warn_elsewhere(),
+        repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&unseen(State::Running));
+    expected.assert_after(&call_with_unseen_outcome(State::Running));
     // The age limit does not apply to a running call, whose result is still to come.
     expected.assert_after(&past_replay_period(State::Running));
 }
 
 /// An unseen call that a later write may have undone, as `delete(a)` undoes `create(a)`.
 fn possibly_undone(state: State) -> EarlierCall {
-    with(unseen(state), Record::mark_result_outdated)
+    with_record_change(call_with_unseen_outcome(state), Record::mark_result_outdated)
 }
 
 #[test]
@@ -197,7 +208,7 @@ fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
         repeat: Join(7, Denied),
         repeat_with_trusted_keys: Resend(7, Denied),
         other_call: Wait,
-        repeat_elsewhere: warn_elsewhere(),
+        repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&possibly_undone(State::Running));
 }
@@ -207,13 +218,13 @@ fn an_unseen_result_is_replayed() {
     let expected = Expected {
         repeat: Replay(7),
         repeat_with_trusted_keys: Replay(7),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&unseen(State::Succeeded));
-    expected.assert_after(&unseen(State::Failed));
+    expected.assert_after(&call_with_unseen_outcome(State::Succeeded));
+    expected.assert_after(&call_with_unseen_outcome(State::Failed));
     // The server has started a background job, which MCP calls a task. The result to replay is the job's id.
-    expected.assert_after(&unseen(State::BackgroundTask));
+    expected.assert_after(&call_with_unseen_outcome(State::BackgroundTask));
 }
 
 /// The server has asked the user "Confirm?", and call 7 carried the answer "yes". SDKs send a retry without the answer.
@@ -222,10 +233,12 @@ fn a_retry_gets_a_replay_without_repeating_the_users_confirmation() {
     let expected = Expected {
         repeat: Replay(7),
         repeat_with_trusted_keys: Replay(7),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&with(unseen(State::Succeeded), |it| it.answer_digests = Some("yes".into())));
+    expected.assert_after(&with_record_change(call_with_unseen_outcome(State::Succeeded), |it| {
+        it.answer_digests = Some("yes".into());
+    }));
 }
 
 #[test]
@@ -233,8 +246,8 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&possibly_undone(State::Succeeded));
     expected.assert_after(&past_replay_period(State::Succeeded));
@@ -243,12 +256,13 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
     expected.assert_after(&possibly_undone(confirmed_by_person));
 
     // A result is not replayed once a warning has quoted it. A client that still asks again wants a new write.
-    let already_shown = with(unseen(State::Succeeded), |it| it.was_shown_in_warning = true);
+    let already_shown =
+        with_record_change(call_with_unseen_outcome(State::Succeeded), |it| it.was_result_quoted_in_warning = true);
     expected.assert_after(&already_shown);
 }
 
 fn withhold_until_end() -> Decision {
-    withhold(Relation::SameOperation, WithheldUntil::CallEnds)
+    withhold(RelationToEarlierCall::RepeatInSameDirectory, WithheldUntil::EarlierCallEnds)
 }
 
 #[test]
@@ -256,8 +270,8 @@ fn a_repeat_of_a_possibly_undone_background_job_is_withheld_until_the_job_ends()
     let expected = Expected {
         repeat: withhold_until_end(),
         repeat_with_trusted_keys: withhold_until_end(),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&possibly_undone(State::BackgroundTask));
 }
@@ -267,15 +281,18 @@ fn a_background_job_that_has_presumably_ended_causes_only_a_warning() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
-    let expired_job = with(unseen(State::BackgroundTask), |it| it.task_expires_at = Some(NOW));
+    let expired_job = with_record_change(call_with_unseen_outcome(State::BackgroundTask), |it| {
+        it.background_task_expires_at = Some(NOW);
+    });
     expected.assert_after(&expired_job);
 
     // If no client asks about a job, the guard never sees it end. It presumes the end after 10 minutes.
     let ten_minutes_ago = NOW - REPLAY_PERIOD;
-    let abandoned_job = with(past_replay_period(State::BackgroundTask), |it| it.started_at = ten_minutes_ago);
+    let abandoned_job =
+        with_record_change(past_replay_period(State::BackgroundTask), |it| it.started_at = ten_minutes_ago);
     expected.assert_after(&abandoned_job);
 }
 
@@ -284,18 +301,20 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
     // The result says "timed out", but is not marked as an error, so those words may be mere data.
-    expected.assert_after(&unseen(State::ReadsLikeTimeout));
+    expected.assert_after(&call_with_unseen_outcome(State::ReadsLikeTimeout));
     // A person has pressed Stop, perhaps after the call took effect.
-    expected.assert_after(&unseen(State::Stopped));
+    expected.assert_after(&call_with_unseen_outcome(State::Stopped));
 }
 
 /// A call whose client has got only "Error executing tool", and so still does not know what happened.
 fn delivered_error_without_cause(warning_period_end: Timestamp) -> EarlierCall {
-    with(unseen(State::ErrorWithoutCause), |record| record.warn_until = Some(warning_period_end))
+    with_record_change(call_with_unseen_outcome(State::ErrorWithoutCause), |record| {
+        record.warning_period_ends_at = Some(warning_period_end);
+    })
 }
 
 #[test]
@@ -303,11 +322,11 @@ fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered()
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&delivered_error_without_cause(NOW + 1));
-    expected.assert_after(&unseen(State::ErrorWithoutCause));
+    expected.assert_after(&call_with_unseen_outcome(State::ErrorWithoutCause));
 }
 
 #[test]
@@ -315,8 +334,8 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: FORWARD,
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: SEND_AS_NEW_WRITE,
+        repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&delivered_error_without_cause(NOW));
 }
@@ -325,21 +344,21 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
 #[test]
 fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
     let expected = Expected {
-        repeat: Refuse(7),
+        repeat: RefuseUntilResolved(7),
         repeat_with_trusted_keys: Resend(7, Allowed),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&unseen(State::Unknown));
+    expected.assert_after(&call_with_unseen_outcome(State::Unknown));
 }
 
 #[test]
 fn the_resend_of_a_possibly_undone_or_old_call_is_denied_its_result() {
     let expected = Expected {
-        repeat: Refuse(7),
+        repeat: RefuseUntilResolved(7),
         repeat_with_trusted_keys: Resend(7, Denied),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&possibly_undone(State::Unknown));
     expected.assert_after(&past_replay_period(State::Unknown));
@@ -348,24 +367,25 @@ fn the_resend_of_a_possibly_undone_or_old_call_is_denied_its_result() {
 #[test]
 fn a_client_that_reuses_its_key_gets_even_a_possibly_undone_result() {
     let expected = Expected {
-        repeat: Refuse(7),
+        repeat: RefuseUntilResolved(7),
         repeat_with_trusted_keys: Resend(7, Allowed),
-        other_call: warn_other(),
-        repeat_elsewhere: warn_elsewhere(),
+        other_call: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
     };
-    let with_same_key_as_new_call = with(possibly_undone(State::Unknown), |it| it.key = Some("2".into()));
+    let with_same_key_as_new_call = with_record_change(possibly_undone(State::Unknown), |it| it.key = Some("2".into()));
     expected.assert_after(&with_same_key_as_new_call);
 }
 
 /// Call 7 came through a guard whose environment variables name the staging database. The new call is for production.
 #[test]
 fn a_call_from_another_environment_is_forwarded_if_nothing_has_gone_wrong() {
-    let being_delivered = EarlierCall { is_awaited: true, ..unseen(State::Succeeded) };
-    let seen_just_after_new_call = with(seen(State::Succeeded), |it| it.seen_at = Some(NOW + 1));
-    for earlier in [seen(State::Succeeded), awaited(), being_delivered, seen_just_after_new_call] {
-        for safety in [DEFAULT, TRUSTING] {
-            assert_eq!(decide("same", client_of("production"), safety, &earlier), FORWARD, "{earlier:?}");
-            assert_eq!(decide("other", client_of("production"), safety, &earlier), FORWARD, "{earlier:?}");
+    let being_delivered = EarlierCall { is_awaited_by_client: true, ..call_with_unseen_outcome(State::Succeeded) };
+    let seen_just_after_new_call =
+        with_record_change(call_with_seen_result(State::Succeeded), |it| it.client_saw_result_at = Some(NOW + 1));
+    for earlier in [call_with_seen_result(State::Succeeded), awaited(), being_delivered, seen_just_after_new_call] {
+        for safety in [DEFAULT_SAFETY, TRUSTING] {
+            assert_eq!(decide("same", client_of("production"), safety, &earlier), SEND_AS_NEW_WRITE, "{earlier:?}");
+            assert_eq!(decide("other", client_of("production"), safety, &earlier), SEND_AS_NEW_WRITE, "{earlier:?}");
         }
     }
 }
@@ -374,15 +394,15 @@ fn a_call_from_another_environment_is_forwarded_if_nothing_has_gone_wrong() {
 #[test]
 fn another_environment_gets_every_refusal_and_warning_but_no_result() {
     for (earlier, for_repeat, for_other_call) in [
-        (in_warning_period(State::Failed), warn_repeat(), FORWARD),
-        (unseen(State::Running), Wait, Wait),
-        (unseen(State::BackgroundTask), withhold_until_end(), warn_other()),
-        (unseen(State::Succeeded), warn_repeat(), warn_other()),
-        (unseen(State::Applied), warn_repeat(), warn_other()),
-        (unseen(State::Stopped), warn_repeat(), warn_other()),
-        (unseen(State::Unknown), Refuse(7), warn_other()),
+        (in_warning_period(State::Failed), warn_repeat(), SEND_AS_NEW_WRITE),
+        (call_with_unseen_outcome(State::Running), Wait, Wait),
+        (call_with_unseen_outcome(State::BackgroundTask), withhold_until_end(), warn_other_arguments()),
+        (call_with_unseen_outcome(State::Succeeded), warn_repeat(), warn_other_arguments()),
+        (call_with_unseen_outcome(State::Applied), warn_repeat(), warn_other_arguments()),
+        (call_with_unseen_outcome(State::Stopped), warn_repeat(), warn_other_arguments()),
+        (call_with_unseen_outcome(State::Unknown), RefuseUntilResolved(7), warn_other_arguments()),
     ] {
-        for safety in [DEFAULT, TRUSTING] {
+        for safety in [DEFAULT_SAFETY, TRUSTING] {
             assert_eq!(decide("same", client_of("production"), safety, &earlier), for_repeat, "{earlier:?}");
             assert_eq!(decide("other", client_of("production"), safety, &earlier), for_other_call, "{earlier:?}");
         }
@@ -391,7 +411,7 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
 
 #[test]
 fn a_call_sent_without_a_key_is_never_resent() {
-    let mut unknown = unseen(State::Unknown);
+    let mut unknown = call_with_unseen_outcome(State::Unknown);
     unknown.record.key = None;
-    assert_eq!(decide("same", client(), TRUSTING, &unknown), Refuse(7));
+    assert_eq!(decide("same", client(), TRUSTING, &unknown), RefuseUntilResolved(7));
 }

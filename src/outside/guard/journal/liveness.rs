@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 
 use retryscope_platform::files;
 
-use crate::guard::record::ProcessId;
+use crate::guard::record::GuardProcessId;
 
 #[derive(Debug)]
 pub(super) struct Liveness {
     directory: PathBuf,
     /// This process's id and its locked file, once [`Self::mark_alive`] has run.
-    own_lock: Option<(ProcessId, File)>,
+    own_lock: Option<(GuardProcessId, File)>,
 }
 
 impl Liveness {
@@ -29,13 +29,13 @@ impl Liveness {
     ///
     /// Call it within a write transaction of the journal, so that no other process is between creating its file and
     /// locking it.
-    pub(super) fn mark_alive(&mut self, process: ProcessId) -> io::Result<()> {
+    pub(super) fn mark_alive(&mut self, process: GuardProcessId) -> io::Result<()> {
         if self.own_lock.is_some() {
             return Ok(());
         }
         files::create_private_dirs(&self.directory)?;
         for entry in fs::read_dir(&self.directory)?.flatten() {
-            let is_lock_file = entry.file_name().to_str().is_some_and(|name| name.parse::<ProcessId>().is_ok());
+            let is_lock_file = entry.file_name().to_str().is_some_and(|name| name.parse::<GuardProcessId>().is_ok());
             if is_lock_file && !is_locked(&entry.path()) {
                 _ = fs::remove_file(entry.path());
             }
@@ -46,12 +46,12 @@ impl Liveness {
         Ok(())
     }
 
-    pub(super) fn is_alive(&self, process: ProcessId) -> bool {
+    pub(super) fn is_alive(&self, process: GuardProcessId) -> bool {
         self.own_lock.as_ref().is_some_and(|(own_process, _)| *own_process == process)
             || is_locked(&self.lock_path(process))
     }
 
-    fn lock_path(&self, process: ProcessId) -> PathBuf {
+    fn lock_path(&self, process: GuardProcessId) -> PathBuf {
         self.directory.join(process.to_string())
     }
 }

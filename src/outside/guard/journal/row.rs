@@ -6,7 +6,7 @@ use rusqlite::types::{FromSqlError, Value};
 use crate::guard::environment::Fingerprint;
 use crate::guard::record::{Record, Timestamp};
 
-/// The columns that [`values`] fills and [`read`] reads, in order. A query selects the id after them.
+/// The columns that [`record_to_values`] fills and [`read_record`] reads, in order. A query selects the id after them.
 pub(super) const RECORD_COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, \
     task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, held_until, \
     replay_until, warnings, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, was_shown, \
@@ -14,70 +14,70 @@ pub(super) const RECORD_COLUMNS: &str = "tool, operation, identity, key, directo
 pub(super) const RECORD_COLUMN_COUNT: usize = 29;
 
 /// The row of a record that is saved at `now`. A comment gives the column's name if it differs from the field's.
-pub(super) fn values(record: &Record, now: Timestamp) -> [Value; RECORD_COLUMN_COUNT] {
+pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECORD_COLUMN_COUNT] {
     [
         record.tool.clone().into(),
-        record.operation.clone().into(),
-        record.identity.clone().into(),
+        record.arguments_digest.clone().into(),
+        record.identity_digest.clone().into(),
         record.key.clone().into(),
         record.directory.into(),
         <&str>::from(record.state).to_owned().into(),
         record.is_strict.into(),
         record.started_at.into(),
-        record.task_id.clone().into(), // task
-        record.sending_process.into(), // sender
-        record.latest_send.into(),     // send
+        record.background_task_id.clone().into(), // task
+        record.sending_process.into(),            // sender
+        record.latest_send_number.into(),         // send
         record.is_resent.into(),
-        record.overdue_at.into(),
-        record.latest_attempt_process.into(),   // waiter
-        record.latest_attempt.into(),           // attempt
-        record.request_deadline.into(),         // deadline
+        record.response_overdue_at.into(),
+        record.latest_request_process.into(),   // waiter
+        record.latest_request_number.into(),    // attempt
+        record.client_deadline.into(),          // deadline
         record.client_may_have_given_up.into(), // was_abandoned
-        record.seen_at.into(),
-        record.warn_until.into(), // held_until
+        record.client_saw_result_at.into(),
+        record.warning_period_ends_at.into(), // held_until
         record.replay_until.into(),
-        serde_json::json!(record.warnings).to_string().into(),
+        serde_json::json!(record.warnings_given).to_string().into(),
         record.environment.map(|it| it.salt).into(),
         record.environment.map(|it| it.hash).into(),
-        record.answer_digests.clone().into(), // inputs
-        record.has_key_failed_before.into(),  // has_failed_key
-        record.task_expires_at.into(),
-        record.was_shown_in_warning.into(), // was_shown
-        record.relevant_until().into(),     // relevant_until
+        record.answer_digests.clone().into(),       // inputs
+        record.is_key_from_not_applied_call.into(), // has_failed_key
+        record.background_task_expires_at.into(),
+        record.was_result_quoted_in_warning.into(), // was_shown
+        record.relevant_until().into(),             // relevant_until
         record.expires_at(now).into(),
     ]
 }
 
-pub(super) fn read(row: &Row<'_>) -> rusqlite::Result<Record> {
+pub(super) fn read_record(row: &Row<'_>) -> rusqlite::Result<Record> {
     let environment_salt: Option<i64> = row.get(21)?;
     let environment_hash: Option<i64> = row.get(22)?;
     Ok(Record {
         tool: row.get(0)?,
-        operation: row.get(1)?,
-        identity: row.get(2)?,
+        arguments_digest: row.get(1)?,
+        identity_digest: row.get(2)?,
         key: row.get(3)?,
         directory: row.get(4)?,
         state: row.get::<_, String>(5)?.parse().map_err(|_| FromSqlError::InvalidType)?,
         is_strict: row.get(6)?,
         started_at: row.get(7)?,
-        task_id: row.get(8)?,
+        background_task_id: row.get(8)?,
         sending_process: row.get(9)?,
-        latest_send: row.get(10)?,
+        latest_send_number: row.get(10)?,
         is_resent: row.get(11)?,
-        overdue_at: row.get(12)?,
-        latest_attempt_process: row.get(13)?,
-        latest_attempt: row.get(14)?,
-        request_deadline: row.get(15)?,
+        response_overdue_at: row.get(12)?,
+        latest_request_process: row.get(13)?,
+        latest_request_number: row.get(14)?,
+        client_deadline: row.get(15)?,
         client_may_have_given_up: row.get(16)?,
-        seen_at: row.get(17)?,
-        warn_until: row.get(18)?,
+        client_saw_result_at: row.get(17)?,
+        warning_period_ends_at: row.get(18)?,
         replay_until: row.get(19)?,
-        warnings: serde_json::from_str(&row.get::<_, String>(20)?).map_err(|_| FromSqlError::InvalidType)?,
+        warnings_given: serde_json::from_str(&row.get::<_, String>(20)?).map_err(|_| FromSqlError::InvalidType)?,
         environment: environment_salt.zip(environment_hash).map(|(salt, hash)| Fingerprint { salt, hash }),
         answer_digests: row.get(23)?,
-        has_key_failed_before: row.get(24)?,
-        task_expires_at: row.get(25)?,
-        was_shown_in_warning: row.get(26)?,
+        is_key_from_not_applied_call: row.get(24)?,
+        background_task_expires_at: row.get(25)?,
+        was_result_quoted_in_warning: row.get(26)?,
         // `relevant_until` and `expires_at` are skipped: they are derived, and stored only for queries.
         id: row.get(RECORD_COLUMN_COUNT)?,
     })

@@ -25,12 +25,12 @@ const LOCATION_OPTIONS: &str = "--directory --project --prefix --cwd --dir --man
 
 /// The server whose calls a guard records.
 #[derive(Clone, Debug, Default)]
-pub(in crate::guard) struct Server {
+pub(in crate::guard) struct ServerIdentity {
     pub(super) digest: String,
     pub(super) name: String,
 }
 
-impl Server {
+impl ServerIdentity {
     pub(in crate::guard) fn new(command: &[OsString]) -> Self {
         let command: Vec<String> = command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
         let mut hashed_words: Vec<String> = command
@@ -155,8 +155,8 @@ fn is_safe_to_display(operand: &str, command: &[String]) -> bool {
 mod tests {
     use super::*;
 
-    fn server(line: &str) -> Server {
-        Server::new(&line.split(' ').map(OsString::from).collect::<Vec<_>>())
+    fn server(line: &str) -> ServerIdentity {
+        ServerIdentity::new(&line.split(' ').map(OsString::from).collect::<Vec<_>>())
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The SQL queries on the `calls` table, which has one row for each tool call that a guard has sent.
 //!
-//! A row holds a [`Record`], the server that it belongs to, and a [`Payload`]: the arguments and the response, which
-//! can be large and are loaded separately. [`Table`] documents most of the methods, and [`Record`] the columns.
+//! A row holds a [`Record`], the server that it belongs to, and a [`CallPayload`]: the arguments and the response, which
+//! can be large and are loaded separately. [`JournalTable`] documents most of the methods, and [`Record`] the columns.
 //!
 //! Four columns hold time limits:
 //!
@@ -15,17 +15,17 @@
 use rusqlite::types::{ToSql, Value, ValueRef};
 use rusqlite::{Connection, OptionalExtension as _, Params, Row, params, params_from_iter};
 
-use super::Server;
+use super::ServerIdentity;
 use super::liveness::Liveness;
 use super::row::{self, RECORD_COLUMN_COUNT, RECORD_COLUMNS};
-use crate::guard::decision::NewCall;
-use crate::guard::record::{BRIEF_RETENTION, CallId, ProcessId, Record, Timestamp, now};
-use crate::guard::store::{Payload, Result, Table, Target};
+use crate::guard::decision::NewRequest;
+use crate::guard::record::{CallId, FINISHED_CALL_RETENTION, GuardProcessId, Record, Timestamp, now};
+use crate::guard::store::{CallPayload, JournalTable, RecordSelector, Result};
 
 /// The table, within a transaction.
 pub(in crate::guard) struct CallsTable<'a> {
     pub(super) connection: &'a Connection,
-    pub(super) server: &'a Server,
+    pub(super) server: &'a ServerIdentity,
     pub(super) liveness: &'a Liveness,
 }
 
@@ -46,11 +46,11 @@ impl CallsTable<'_> {
 
     /// Cleans up when the guard `process` exits, by deleting some of its calls a few seconds early.
     ///
-    /// A finished call is kept for [`BRIEF_RETENTION`], in case its client cancels late, or a retry through another
+    /// A finished call is kept for [`FINISHED_CALL_RETENTION`], in case its client cancels late, or a retry through another
     /// guard has yet to read the result. Neither can happen if the guard has exited and the call was never retried.
-    pub(super) fn delete_unretried_calls(&self, process: ProcessId, now: Timestamp) -> Result<()> {
+    pub(super) fn delete_unretried_calls(&self, process: GuardProcessId, now: Timestamp) -> Result<()> {
         // Spare the calls that are kept longer, such as one whose result the client has not seen.
-        let expiring_by = now + BRIEF_RETENTION;
+        let expiring_by = now + FINISHED_CALL_RETENTION;
         // `attempt` counts the client's requests for a call, and `waiter` is the guard that got the latest request.
         self.execute("DELETE FROM calls WHERE expires_at <= ? AND waiter = ? AND attempt = 1", [expiring_by, process])
     }
@@ -62,14 +62,16 @@ impl CallsTable<'_> {
 
     fn query(&self, condition: &str, parameters: impl Params) -> Result<Vec<Record>> {
         let mut statement = self.connection.prepare_cached(&select_statement(condition))?;
-        Ok(statement.query_map(parameters, row::read)?.collect::<rusqlite::Result<_>>()?)
+        Ok(statement.query_map(parameters, row::read_record)?.collect::<rusqlite::Result<_>>()?)
     }
 
     /// The columns in which `record` differs from its stored row, with their new values.
     fn changed_columns(&self, record: &Record) -> Result<Vec<(&'static str, Value)>> {
         let compare = |stored: &Row<'_>| {
             let mut changes = Vec::new();
-            for (index, (column, value)) in RECORD_COLUMNS.split(", ").zip(row::values(record, now())).enumerate() {
+            for (index, (column, value)) in
+                RECORD_COLUMNS.split(", ").zip(row::record_to_values(record, now())).enumerate()
+            {
                 if stored.get_ref(index)? != ValueRef::from(&value) {
                     changes.push((column, value));
                 }
@@ -84,12 +86,12 @@ fn select_statement(condition: &str) -> String {
     format!("SELECT {RECORD_COLUMNS}, id FROM calls WHERE {condition}")
 }
 
-impl Table for CallsTable<'_> {
-    fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>> {
+impl JournalTable for CallsTable<'_> {
+    fn records_affecting(&self, call: &NewRequest) -> Result<Vec<Record>> {
         let server = &self.server.digest;
         let condition = "server = ? AND tool = ? AND relevant_until > ?";
         let mut records = self.query(condition, params![server, call.tool, call.arrived_at])?;
-        if let Some(identity) = &call.identity {
+        if let Some(identity) = &call.identity_digest {
             // With `--identity`, an operation may run only once, so its record matters even after `relevant_until`.
             records.extend(self.query("server = ? AND tool = ? AND identity = ?", [server, &call.tool, identity])?);
         }
@@ -98,17 +100,17 @@ impl Table for CallsTable<'_> {
         Ok(records)
     }
 
-    fn select(&self, target: &Target) -> Result<Vec<Record>> {
+    fn select(&self, target: &RecordSelector) -> Result<Vec<Record>> {
         let server = &self.server.digest;
         match target {
-            Target::Call(id) => self.query("id = ?", [id]),
-            Target::BackgroundTask { task_id, .. } => self.query("server = ? AND task = ?", [server, task_id]),
-            Target::AllWithWarningPeriod => self.query("server = ? AND held_until IS NOT NULL", [server]),
+            RecordSelector::Call(id) => self.query("id = ?", [id]),
+            RecordSelector::BackgroundTask { task_id, .. } => self.query("server = ? AND task = ?", [server, task_id]),
+            RecordSelector::AllWithWarningPeriod => self.query("server = ? AND held_until IS NOT NULL", [server]),
         }
     }
 
-    fn payload(&self, id: CallId) -> Result<Payload> {
-        let read = |row: &Row<'_>| Ok(Payload { arguments: row.get(0)?, response: row.get(1)? });
+    fn payload(&self, id: CallId) -> Result<CallPayload> {
+        let read = |row: &Row<'_>| Ok(CallPayload { arguments: row.get(0)?, response: row.get(1)? });
         let query = "SELECT arguments, response FROM calls WHERE id = ?";
         Ok(self.connection.query_row(query, [id], read).optional()?.unwrap_or_default())
     }
@@ -118,7 +120,7 @@ impl Table for CallsTable<'_> {
         let statement = format!(
             "INSERT INTO calls ({RECORD_COLUMNS}, server, server_name, arguments) VALUES ({placeholders}?, ?, ?)"
         );
-        let values = row::values(record, now());
+        let values = row::record_to_values(record, now());
         let extra_values = params![self.server.digest, self.server.name, arguments];
         let parameters = values.iter().map(|value| value as &dyn ToSql).chain(extra_values.iter().copied());
         self.execute(&statement, params_from_iter(parameters))?;
@@ -153,7 +155,7 @@ impl Table for CallsTable<'_> {
         self.execute(statement, params![self.server.digest, spared])
     }
 
-    fn is_alive(&self, process: ProcessId) -> bool {
+    fn is_process_alive(&self, process: GuardProcessId) -> bool {
         self.liveness.is_alive(process)
     }
 }

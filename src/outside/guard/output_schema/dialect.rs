@@ -9,7 +9,7 @@ use serde_json::Value;
 pub(super) enum Dialect {
     /// The guard's own test for a result that is plainly wrong. It checks only required fields and types, as leniently
     /// as any SDK does.
-    Shape,
+    ShapeOnly,
     /// The TypeScript SDK uses Ajv. It reads every schema as draft 7, honours `nullable`, and checks formats.
     TypeScript,
     /// The Python SDK uses `jsonschema`. It reads a schema in the draft that `$schema` names, and ignores formats.
@@ -18,10 +18,10 @@ pub(super) enum Dialect {
 
 impl Dialect {
     /// Whether this dialect validates with the keyword. It can also be true for an unknown keyword, so check
-    /// [`KeywordKind::of`] too.
+    /// [`KeywordKind::from_keyword`] too.
     pub(super) fn applies_keyword(self, keyword: &str) -> bool {
         let draft = match self {
-            Self::Shape => return SHAPE_KEYWORDS.contains(&keyword),
+            Self::ShapeOnly => return SHAPE_KEYWORDS.contains(&keyword),
             Self::TypeScript => Draft::V7,
             Self::Python(draft) => draft,
         };
@@ -113,7 +113,7 @@ pub(super) enum KeywordKind {
 
 impl KeywordKind {
     /// `None` for an annotation or an unknown keyword.
-    pub(super) fn of(keyword: &str) -> Option<Self> {
+    pub(super) fn from_keyword(keyword: &str) -> Option<Self> {
         Some(match keyword {
             "$ref" | "$dynamicRef" | "$recursiveRef" | "type" | "required" | "enum" | "const" | "minimum"
             | "maximum" | "exclusiveMinimum" | "exclusiveMaximum" | "multipleOf" | "minLength" | "maxLength"

@@ -83,11 +83,11 @@ impl Pattern {
         let required = self.required.iter().map(|part| json!({ "pattern": part }));
         let forbidden = self.forbidden.iter().map(|part| json!({ "not": { "type": "string", "pattern": part } }));
         let parts: Value = required.chain(forbidden).collect();
-        json!({ "if": self.undecidable_text_schema(), "then": undecidable(), "else": { "allOf": parts } })
+        json!({ "if": self.disputed_text_schema(), "then": undecidable(), "else": { "allOf": parts } })
     }
 
     /// A schema that only disputed text fits.
-    pub(super) fn undecidable_text_schema(&self) -> Value {
+    pub(super) fn disputed_text_schema(&self) -> Value {
         if self.disputed.is_empty() {
             return Value::Bool(false);
         }

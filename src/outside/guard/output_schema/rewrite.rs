@@ -121,7 +121,7 @@ impl<'a> Rewriter<'a> {
             // The schema `true` allows every value, and `false` allows none.
             return match self.dialect {
                 // This dialect checks only required fields and types, so it ignores even `false`.
-                Dialect::Shape => Some(Value::Bool(true)),
+                Dialect::ShapeOnly => Some(Value::Bool(true)),
                 _ => schema.as_bool().map(Value::Bool),
             };
         };
@@ -136,7 +136,7 @@ impl<'a> Rewriter<'a> {
             self.has_negation |= can_pass_because_part_fails(keyword);
 
             // These methods, in `keywords.rs`, add the keyword to `copy`. They also replace a `$ref` (rule 1).
-            if self.dialect == Dialect::Shape {
+            if self.dialect == Dialect::ShapeOnly {
                 self.copy_shape_keyword(schema, keyword, value, depth, &mut copy)?;
             } else {
                 self.copy_keyword(schema, keyword, value, depth, &mut copy)?;

@@ -89,7 +89,7 @@ impl Survey {
         }
 
         for (keyword, value) in keywords {
-            match KeywordKind::of(keyword) {
+            match KeywordKind::from_keyword(keyword) {
                 None | Some(KeywordKind::Literal) => {}
                 // A schema or a list of schemas, as under `allOf` or `items`.
                 Some(KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas) => {

@@ -67,7 +67,7 @@ pub(super) struct BoundedSchema {
 pub(super) enum Validity {
     Valid,
     Invalid,
-    Undecided,
+    Undecidable,
 }
 
 pub(super) struct Validator {
@@ -106,7 +106,7 @@ impl Validator {
         let is_valid_either_way = is_valid && !self.has_negation;
         let depends_on_guess = HAS_UNDECIDABLE_VALUE.get() && !is_valid_either_way;
         if HAS_TIMED_OUT.get() || depends_on_guess {
-            Validity::Undecided
+            Validity::Undecidable
         } else if is_valid {
             Validity::Valid
         } else {

@@ -11,10 +11,10 @@ use std::rc::Rc;
 
 use serde_json::{Value, json};
 
-use super::{OPEN_CALLS_MAX, Proxy, Relayed, warn};
+use super::{OPEN_CALLS_MAX, Proxy, RelayedRequest, log_problem};
 use crate::guard::outcome::cancellation_reason;
 use crate::guard::record::{Timestamp, now};
-use crate::guard::reply::ReplyWriter;
+use crate::guard::reply::ReplyComposer;
 use crate::guard::request::ToolRequest;
 use crate::mcp::message::Message;
 use crate::mcp::pipes::Line;
@@ -44,9 +44,9 @@ impl Proxy<'_> {
             self.questions.note_handshake(&message);
         }
 
-        if message.is_response() && self.is_guard_id(message.id()) {
+        if message.is_response() && self.is_guard_request_id(message.id()) {
             self.on_question_response(&message);
-        } else if message.tool().is_some() {
+        } else if message.called_tool_name().is_some() {
             self.handle_call_once_tools_are_listed(message, arrived_at);
         } else if self.may_hide_guarded_call(&message) {
             self.refuse_hidden_call(&message);
@@ -66,44 +66,49 @@ impl Proxy<'_> {
             }
         }
 
-        let kind = if message.json["method"] == "tools/list" { Relayed::ToolList } else { Relayed::Other };
+        let kind =
+            if message.json["method"] == "tools/list" { RelayedRequest::ToolList } else { RelayedRequest::Other };
         self.relay(message, kind);
     }
 
-    fn relay(&mut self, message: Message, kind: Relayed) {
+    fn relay(&mut self, message: Message, kind: RelayedRequest) {
         // A relayed write may undo guarded calls, so their stored results must no longer be replayed. For example,
         // `delete(a)` is relayed because it is idempotent. After it, an old "created" must not answer another
         // `create(a)`.
         self.outdate_results_if_relaying_write(&message);
-        if message.is_request() && self.relayed.len() < RELAYED_MAX {
-            self.relayed.insert(message.id().clone(), kind);
+        if message.is_request() && self.relayed_requests.len() < RELAYED_MAX {
+            self.relayed_requests.insert(message.id().clone(), kind);
         }
         self.transport.send_to_server(message.text);
     }
 
-    /// Relays or guards a call, depending on what the server's list of tools (`catalog`) says about the tool.
+    /// Relays or guards a call, depending on what the server's list of tools (`tool_catalog`) says about the tool.
     pub(super) fn on_tool_call(&mut self, message: Message, arrived_at: Timestamp) {
-        let name = message.tool().unwrap_or_default();
-        if !self.catalog.is_guarded(name, self.options) {
-            let only_reads = self.catalog.only_reads(name, self.options);
-            let kind = if only_reads { Relayed::Other } else { Relayed::IdempotentWrite { sent_at: arrived_at } };
+        let name = message.called_tool_name().unwrap_or_default();
+        if !self.tool_catalog.is_guarded(name, self.options) {
+            let only_reads = self.tool_catalog.only_reads(name, self.options);
+            let kind = if only_reads {
+                RelayedRequest::Other
+            } else {
+                RelayedRequest::IdempotentWrite { sent_at: arrived_at }
+            };
             return self.relay(message, kind);
         }
 
-        let tool = self.catalog.get(name).cloned().unwrap_or_default();
+        let tool = self.tool_catalog.get(name).cloned().unwrap_or_default();
         let request = ToolRequest::new(message, tool, self.options, arrived_at);
         // If the user's answer to a question is attached, record it first. If that fails, the client gets an error.
         let Some(request) = self.apply_attached_choice(request) else { return };
 
-        // Two things are limited: the messages that await the server's response (`sends`), and the client's requests
+        // Two things are limited: the messages that await the server's response (`open_sends`), and the client's requests
         // that await the guard's reply (`pending_count`).
-        if self.sends.len() >= OPEN_CALLS_MAX {
+        if self.open_sends.len() >= OPEN_CALLS_MAX {
             self.abandon_overdue_sends();
         }
-        if self.sends.len() >= OPEN_CALLS_MAX || self.coordinator.pending_count() >= OPEN_CALLS_MAX {
-            warn(&format!("refused {}: {OPEN_CALLS_MAX} calls are still open", request.tool_name()));
+        if self.open_sends.len() >= OPEN_CALLS_MAX || self.coordinator.pending_count() >= OPEN_CALLS_MAX {
+            log_problem(&format!("refused {}: {OPEN_CALLS_MAX} calls are still open", request.tool_name()));
             let text = format!("This call was not sent, because {OPEN_CALLS_MAX} calls are still open. Wait for them.");
-            self.send_to_client(ReplyWriter { request: &request, journal: self.journal_path }.error(&text));
+            self.send_to_client(ReplyComposer { request: &request, journal_path: self.journal_path }.error(&text));
             return;
         }
         self.submit(Rc::new(request));
@@ -113,10 +118,10 @@ impl Proxy<'_> {
     /// the server has never seen the request's id.
     fn cancel_request(&mut self, params: &Value) -> bool {
         let id = &params["requestId"];
-        self.relayed.remove(id);
+        self.relayed_requests.remove(id);
         self.cancel_task_request(id);
-        // A call may be held back for the list of tools (`discovery`), or for the user's answer to a question.
-        if self.discovery.drop_held_call(id) || self.questions.drop_held_call(id) {
+        // A call may be held back for the list of tools (`tool_discovery`), or for the user's answer to a question.
+        if self.tool_discovery.drop_held_request(id) || self.questions.drop_held_request(id) {
             return true;
         }
 
@@ -136,8 +141,8 @@ impl Proxy<'_> {
     ///
     /// All open sends are checked, because a person can also stop a call through another guard that shares the journal.
     pub(super) fn cancel_stopped_calls_at_server(&mut self, reason: Option<&str>) {
-        for (id, send) in self.sends.iter_mut().filter(|(_, send)| !send.is_cancelled) {
-            if self.coordinator.is_stopped(&mut self.journal, send.send_id.call, now()) {
+        for (id, send) in self.open_sends.iter_mut().filter(|(_, send)| !send.is_cancelled) {
+            if self.coordinator.is_stopped_by_person(&mut self.journal, send.send_id.call, now()) {
                 send.is_cancelled = true;
                 let params = json!({ "requestId": id, "reason": reason.unwrap_or("stopped by the user") });
                 let notification = json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": params });
@@ -152,12 +157,14 @@ impl Proxy<'_> {
             return true;
         }
         let mut calls = message.items().filter(|item| item["method"] == "tools/call");
-        calls.any(|call| call["params"]["name"].as_str().is_none_or(|name| self.catalog.is_guarded(name, self.options)))
+        calls.any(|call| {
+            call["params"]["name"].as_str().is_none_or(|name| self.tool_catalog.is_guarded(name, self.options))
+        })
     }
 
     fn refuse_hidden_call(&mut self, message: &Message) {
         const PROBLEM: &str = "send each tool call as one valid JSON-RPC request, outside any batch";
-        warn(&format!("a message was not sent: {PROBLEM}"));
+        log_problem(&format!("a message was not sent: {PROBLEM}"));
         let text = format!("retryscope guard: This message was not sent; {PROBLEM}.");
 
         // Each request gets an error, and so does invalid JSON, which is `null` here. A notification gets none.

@@ -17,7 +17,7 @@ use crate::mcp::message::Message;
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Default)]
-pub(super) enum Discovery {
+pub(super) enum ToolDiscovery {
     #[default]
     NotStarted,
     Listing {
@@ -29,55 +29,62 @@ pub(super) enum Discovery {
         /// requests carry them too, because the guard and the client share one connection.
         session: Box<Session>,
         /// The calls that wait for the list, with their arrival times.
-        held: Vec<(Message, Timestamp)>,
+        held_requests: Vec<(Message, Timestamp)>,
     },
     Done,
 }
 
-impl Discovery {
+impl ToolDiscovery {
     pub(super) const fn is_listing(&self) -> bool {
         matches!(self, Self::Listing { .. })
     }
 
     /// Returns whether a call with this id was held.
-    pub(super) fn drop_held_call(&mut self, id: &Value) -> bool {
-        let Self::Listing { held, .. } = self else { return false };
-        held.extract_if(.., |(call, _)| call.id() == id).count() > 0
+    pub(super) fn drop_held_request(&mut self, id: &Value) -> bool {
+        let Self::Listing { held_requests, .. } = self else { return false };
+        held_requests.extract_if(.., |(call, _)| call.id() == id).count() > 0
     }
 }
 
 impl Proxy<'_> {
     /// Passes the call to [`Self::on_tool_call`], either now or when the wait for the list is over.
     pub(super) fn handle_call_once_tools_are_listed(&mut self, call: Message, arrived_at: Timestamp) {
-        let name = call.tool().unwrap_or_default();
-        match &mut self.discovery {
-            Discovery::NotStarted => {
+        let name = call.called_tool_name().unwrap_or_default();
+        match &mut self.tool_discovery {
+            ToolDiscovery::NotStarted => {
                 let is_tool_known =
-                    self.catalog.get(name).is_some() || is_declared_read_only_by_user(name, self.options);
+                    self.tool_catalog.get(name).is_some() || is_declared_read_only_by_user(name, self.options);
                 if is_tool_known {
                     return self.on_tool_call(call, arrived_at);
                 }
                 let session = Box::new(Session::with_meta_of(&call));
-                let request_id = self.new_guard_id();
-                self.transport.send_to_server(session.list_tools(request_id.clone(), None).text);
-                let held = vec![(call, arrived_at)];
-                self.discovery =
-                    Discovery::Listing { started: Instant::now(), request_id, is_first_page: true, session, held };
+                let request_id = self.new_guard_request_id();
+                self.transport.send_to_server(session.list_tools_request(request_id.clone(), None).text);
+                let held_requests = vec![(call, arrived_at)];
+                self.tool_discovery = ToolDiscovery::Listing {
+                    started: Instant::now(),
+                    request_id,
+                    is_first_page: true,
+                    session,
+                    held_requests,
+                };
             }
-            Discovery::Listing { held, .. } if held.len() < OPEN_CALLS_MAX => held.push((call, arrived_at)),
+            ToolDiscovery::Listing { held_requests, .. } if held_requests.len() < OPEN_CALLS_MAX => {
+                held_requests.push((call, arrived_at));
+            }
             // Too many calls are waiting, so all go ahead without the list.
-            Discovery::Listing { .. } => {
+            ToolDiscovery::Listing { .. } => {
                 self.end_discovery();
                 self.on_tool_call(call, arrived_at);
             }
-            Discovery::Done => self.on_tool_call(call, arrived_at),
+            ToolDiscovery::Done => self.on_tool_call(call, arrived_at),
         }
     }
 
-    /// Takes the response to the guard's own `tools/list`, whose tools `on_response` has already added to `catalog`. A
+    /// Takes the response to the guard's own `tools/list`, whose tools `on_response` has already added to `tool_catalog`. A
     /// late response to an earlier request is ignored.
     pub(super) fn continue_discovery(&mut self, response: &Message) {
-        if !matches!(&self.discovery, Discovery::Listing { request_id, .. } if request_id == response.id()) {
+        if !matches!(&self.tool_discovery, ToolDiscovery::Listing { request_id, .. } if request_id == response.id()) {
             return;
         }
         if let Some(cursor) = next_cursor(response) {
@@ -88,34 +95,36 @@ impl Proxy<'_> {
     }
 
     pub(super) fn expire_discovery(&mut self) {
-        if matches!(self.discovery, Discovery::Listing { started, .. } if started.elapsed() >= LIST_TIMEOUT) {
+        if matches!(self.tool_discovery, ToolDiscovery::Listing { started, .. } if started.elapsed() >= LIST_TIMEOUT) {
             self.end_discovery();
         }
     }
 
     /// The server has changed its tools, so one that was read-only may now write.
     pub(super) fn forget_tools(&mut self) {
-        self.catalog.clear();
-        match self.discovery {
-            Discovery::Listing { is_first_page: true, .. } => {}
+        self.tool_catalog.forget_tools();
+        match self.tool_discovery {
+            ToolDiscovery::Listing { is_first_page: true, .. } => {}
             // The earlier pages were just forgotten, so list them again, within the original time limit.
-            Discovery::Listing { .. } => self.request_page(None),
-            Discovery::NotStarted | Discovery::Done => self.discovery = Discovery::NotStarted,
+            ToolDiscovery::Listing { .. } => self.request_page(None),
+            ToolDiscovery::NotStarted | ToolDiscovery::Done => self.tool_discovery = ToolDiscovery::NotStarted,
         }
     }
 
     fn request_page(&mut self, cursor: Option<&str>) {
-        let id = self.new_guard_id();
-        if let Discovery::Listing { request_id, is_first_page, session, .. } = &mut self.discovery {
-            self.transport.send_to_server(session.list_tools(id.clone(), cursor).text);
+        let id = self.new_guard_request_id();
+        if let ToolDiscovery::Listing { request_id, is_first_page, session, .. } = &mut self.tool_discovery {
+            self.transport.send_to_server(session.list_tools_request(id.clone(), cursor).text);
             *request_id = id;
             *is_first_page = cursor.is_none();
         }
     }
 
     fn end_discovery(&mut self) {
-        if let Discovery::Listing { held, .. } = std::mem::replace(&mut self.discovery, Discovery::Done) {
-            for (call, arrived_at) in held {
+        if let ToolDiscovery::Listing { held_requests, .. } =
+            std::mem::replace(&mut self.tool_discovery, ToolDiscovery::Done)
+        {
+            for (call, arrived_at) in held_requests {
                 self.on_tool_call(call, arrived_at);
             }
             // The client may have disconnected while its calls were held, and so not yet in the journal. Handle the

@@ -20,7 +20,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use serde_json::Value;
 
 use super::transport::MESSAGE_BYTES_MAX;
-use super::{POLL_INTERVAL, Proxy, Relayed, warn};
+use super::{POLL_INTERVAL, Proxy, RelayedRequest, log_problem};
 
 /// The scanner keeps at most this much of a top-level member, such as `"id": 7`.
 const MEMBER_BYTES_MAX: usize = 1_024;
@@ -75,10 +75,10 @@ impl Proxy<'_> {
         // The request may be a relayed write, such as an idempotent "delete file". After that write, the stored result
         // of an earlier "create file" is out of date, and must not be replayed to a second "create file".
         self.outdate_results_if_relayed_write_ended(id);
-        self.relayed.remove(id);
+        self.relayed_requests.remove(id);
         self.background_task_requests.remove(id);
-        if let Some(send) = self.sends.remove(id) {
-            warn(&format!(
+        if let Some(send) = self.open_sends.remove(id) {
+            log_problem(&format!(
                 "cannot record a result of more than {MESSAGE_BYTES_MAX} bytes; if the tool only reads, pass --read-tool"
             ));
             self.finish_send(&send, None);
@@ -99,27 +99,27 @@ impl Proxy<'_> {
 
     fn choose_handling(&self, id: &Value, message_bytes: usize) -> Handling {
         let fits = message_bytes <= MESSAGE_BYTES_MAX;
-        if self.is_guard_id(id) {
+        if self.is_guard_request_id(id) {
             return if fits { Handling::Collect } else { Handling::Discard };
         }
 
-        let is_task_or_list =
-            self.background_task_requests.contains_key(id) || matches!(self.relayed.get(id), Some(Relayed::ToolList));
+        let is_task_or_list = self.background_task_requests.contains_key(id)
+            || matches!(self.relayed_requests.get(id), Some(RelayedRequest::ToolList));
         if is_task_or_list && fits { Handling::Collect } else { Handling::Stream }
     }
 
     /// The TypeScript SDK writes the id last. Until it arrives, the message may answer any open request.
     fn choose_handling_without_id(&self, message_bytes: usize) -> Handling {
-        let may_be_for_guard = !self.sends.is_empty() || self.discovery.is_listing();
+        let may_be_for_guard = !self.open_sends.is_empty() || self.tool_discovery.is_listing();
         let may_be_task_or_list = !self.background_task_requests.is_empty()
-            || self.relayed.values().any(|request| matches!(request, Relayed::ToolList));
+            || self.relayed_requests.values().any(|request| matches!(request, RelayedRequest::ToolList));
         if (may_be_for_guard || may_be_task_or_list) && message_bytes <= MESSAGE_BYTES_MAX {
             return Handling::Collect;
         }
 
         // Discard the message only if it cannot be for the client. Streaming it by mistake does no harm, because the
         // client ignores a response with one of the guard's ids.
-        let may_be_for_client = !self.relayed.is_empty();
+        let may_be_for_client = !self.relayed_requests.is_empty();
         if may_be_for_guard && !may_be_for_client { Handling::Discard } else { Handling::Stream }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! For example, `send_email` returns a 502, and the model calls it again. The guard shows a form through MCP's
 //! *elicitation*. If the user chooses "It did not happen", the retry is sent. The earlier call is the question's
-//! *subject*, and the user's decision is the *choice*. An [`Answer`] is always the guard's reply to a tool call.
+//! *subject*, and the user's decision is the *choice*. An [`ReplyContent`] is always the guard's reply to a tool call.
 //!
 //! - Up to MCP 2025-11-25, the guard sends `elicitation/create`. It holds the retry in a [`Question`] until the client
 //!   responds ([`Proxy::on_question_response`]).
@@ -14,8 +14,8 @@ use std::rc::Rc;
 
 use serde_json::{Value, json};
 
-use super::{OPEN_CALLS_MAX, Proxy, warn};
-use crate::guard::coordinator::{Answer, Obstacle, QuestionStatus, Receipt, SendId};
+use super::{OPEN_CALLS_MAX, Proxy, log_problem};
+use crate::guard::coordinator::{BlockingCall, QuestionStatus, ReplyContent, ReplyReceipt, SendId};
 use crate::guard::record::{Resolution, Timestamp, now};
 use crate::guard::reply::wording;
 use crate::guard::request::ToolRequest;
@@ -36,19 +36,19 @@ pub(super) struct Questions {
 #[derive(Debug)]
 struct Question {
     /// The call whose outcome is unknown. A call can be sent more than once, so this also says which send is meant.
-    subject: SendId,
+    send_in_doubt: SendId,
     asked_at: Timestamp,
-    calls: Vec<HeldCall>,
+    held_requests: Vec<HeldRequest>,
 }
 
 /// A tool call that waits for the user's choice.
 #[derive(Debug)]
-struct HeldCall {
+struct HeldRequest {
     request: Rc<ToolRequest>,
     /// The reply if the user does not decide.
-    refusal: Answer,
+    refusal: ReplyContent,
     /// What to record in the journal once the client has the reply.
-    receipt: Receipt,
+    receipt: ReplyReceipt,
 }
 
 impl Questions {
@@ -57,33 +57,34 @@ impl Questions {
     }
 
     /// Returns whether a call with this id was held. Its question stays open, so the user can still decide.
-    pub(super) fn drop_held_call(&mut self, id: &Value) -> bool {
+    pub(super) fn drop_held_request(&mut self, id: &Value) -> bool {
         let mut dropped = 0;
         for question in self.open.values_mut() {
-            dropped += question.calls.extract_if(.., |call| call.request.message.id() == id).count();
+            dropped += question.held_requests.extract_if(.., |call| call.request.message.id() == id).count();
         }
         dropped > 0
     }
 
     fn open_question_id(&self, subject: SendId) -> Option<Value> {
-        self.open.iter().find(|(_, question)| question.subject == subject).map(|(id, _)| id.clone())
+        self.open.iter().find(|(_, question)| question.send_in_doubt == subject).map(|(id, _)| id.clone())
     }
 
     /// Each held call counts towards the limit, and so does each question whose calls were all cancelled.
     fn is_full(&self) -> bool {
-        self.open.values().map(|question| question.calls.len().max(1)).sum::<usize>() >= OPEN_CALLS_MAX
+        self.open.values().map(|question| question.held_requests.len().max(1)).sum::<usize>() >= OPEN_CALLS_MAX
     }
 }
 
 impl Proxy<'_> {
     /// Replies with `answer`, unless a call with an unknown outcome blocks the request and the user can be asked about
     /// that call.
-    pub(super) fn ask_user_or_reply(&mut self, request: Rc<ToolRequest>, answer: Answer, receipt: Receipt) {
+    pub(super) fn ask_user_or_reply(&mut self, request: Rc<ToolRequest>, answer: ReplyContent, receipt: ReplyReceipt) {
         if request.has_user_declined_to_decide || !self.is_client_open {
             return self.reply(&request, answer, receipt);
         }
         let Some(obstacle) = answer.call_to_ask_about() else { return self.reply(&request, answer, receipt) };
-        let subject = SendId { call: obstacle.earlier.record.id, send_number: obstacle.earlier.record.latest_send };
+        let subject =
+            SendId { call: obstacle.earlier.record.id, send_number: obstacle.earlier.record.latest_send_number };
         let params = form_params(obstacle);
 
         // Only a stateless client puts its capabilities into each request.
@@ -95,7 +96,11 @@ impl Proxy<'_> {
             return self.reply(&request, answer, receipt);
         }
 
-        warn(&format!("holding {}: asking the user whether call {} took effect", request.tool_name(), subject.call));
+        log_problem(&format!(
+            "holding {}: asking the user whether call {} took effect",
+            request.tool_name(),
+            subject.call
+        ));
         if is_stateless {
             let result = json!({
                 "resultType": "input_required",
@@ -104,52 +109,53 @@ impl Proxy<'_> {
             });
             self.send_to_client(rpc::result(request.message.id(), &result).to_string());
         } else {
-            self.hold_for_question(subject, &params, HeldCall { request, refusal: answer, receipt });
+            self.hold_for_question(subject, &params, HeldRequest { request, refusal: answer, receipt });
         }
     }
 
     /// Holds the call until the user has decided about `subject`.
     ///
     /// Parallel calls should cause only one question. So the call is added to an open question if that question is
-    /// recent (within `wait_max`, which is at most 4 s) and another call still waits for it. Otherwise the guard asks
+    /// recent (within `wait_max_micros`, which is at most 4 s) and another call still waits for it. Otherwise the guard asks
     /// again, because the client may have dropped the old question without saying so.
-    fn hold_for_question(&mut self, subject: SendId, params: &Value, call: HeldCall) {
-        let open_id = self.questions.open_question_id(subject);
+    fn hold_for_question(&mut self, send_in_doubt: SendId, params: &Value, call: HeldRequest) {
+        let open_id = self.questions.open_question_id(send_in_doubt);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
-            let is_recent = now() < question.asked_at + self.settings.wait_max();
-            if is_recent && !question.calls.is_empty() {
-                question.calls.push(call);
+            let is_recent = now() < question.asked_at + self.settings.wait_max_micros();
+            if is_recent && !question.held_requests.is_empty() {
+                question.held_requests.push(call);
                 return;
             }
         }
 
-        let mut calls = open_id.map(|id| self.withdraw_question(&id)).unwrap_or_default();
-        calls.push(call);
-        let id = self.new_guard_id();
+        let mut held_requests = open_id.map(|id| self.withdraw_question(&id)).unwrap_or_default();
+        held_requests.push(call);
+        let id = self.new_guard_request_id();
         let line = json!({ "jsonrpc": "2.0", "id": id, "method": "elicitation/create", "params": params });
         self.send_to_client(line.to_string());
-        self.questions.open.insert(id, Question { subject, asked_at: now(), calls });
+        self.questions.open.insert(id, Question { send_in_doubt, asked_at: now(), held_requests });
     }
 
     /// Tells the client to close a question. Returns the calls that waited for it.
-    fn withdraw_question(&mut self, id: &Value) -> Vec<HeldCall> {
+    fn withdraw_question(&mut self, id: &Value) -> Vec<HeldRequest> {
         let params = json!({ "requestId": id, "reason": "the question is no longer current" });
         let line = json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": params });
         self.send_to_client(line.to_string());
-        self.questions.open.remove(id).map(|question| question.calls).unwrap_or_default()
+        self.questions.open.remove(id).map(|question| question.held_requests).unwrap_or_default()
     }
 
     /// Lets the held calls go on if `guard resolve`, another client or a late result has settled their question.
     pub(super) fn close_settled_questions(&mut self) {
-        let open: Vec<_> = self.questions.open.iter().map(|(id, question)| (id.clone(), question.subject)).collect();
+        let open: Vec<_> =
+            self.questions.open.iter().map(|(id, question)| (id.clone(), question.send_in_doubt)).collect();
         for (id, subject) in open {
             let status = self.coordinator.question_status(&mut self.journal, subject, now());
             if status == QuestionStatus::Open || !self.is_client_open || !self.is_server_open {
                 continue;
             }
-            for HeldCall { request, receipt, .. } in self.withdraw_question(&id) {
+            for HeldRequest { request, receipt, .. } in self.withdraw_question(&id) {
                 if status == QuestionStatus::CallDeleted {
-                    self.reply(&request, Answer::EndedElsewhereAndDeleted, receipt);
+                    self.reply(&request, ReplyContent::EndedElsewhereAndDeleted, receipt);
                 } else {
                     self.submit(request);
                 }
@@ -161,14 +167,14 @@ impl Proxy<'_> {
     pub(super) fn on_question_response(&mut self, response: &Message) {
         let Some(question) = self.questions.open.remove(response.id()) else { return };
         let Some(choice) = read_choice(&response.json["result"]) else {
-            for call in question.calls {
+            for call in question.held_requests {
                 self.reply(&call.request, call.refusal, call.receipt);
             }
             return;
         };
 
-        let recorded = self.record_choice(question.subject, choice);
-        for call in question.calls {
+        let recorded = self.record_choice(question.send_in_doubt, choice);
+        for call in question.held_requests {
             match &recorded {
                 // Decide on the request again. Its timeout still counts from its first arrival, as the client's does.
                 Ok(()) => self.submit(call.request),
@@ -200,7 +206,7 @@ impl Proxy<'_> {
     }
 
     /// Fails if the journal is broken or no longer has the subject. The error is the reply for the waiting calls.
-    fn record_choice(&mut self, subject: SendId, choice: Resolution) -> Result<(), Answer> {
+    fn record_choice(&mut self, subject: SendId, choice: Resolution) -> Result<(), ReplyContent> {
         self.coordinator.resolve(&mut self.journal, subject, choice, now())
     }
 }
@@ -219,7 +225,7 @@ fn can_show_form(capabilities: &Value) -> bool {
 }
 
 /// The choice without consequences comes first and there is no default, in case a client fills in forms by itself.
-fn form_params(obstacle: &Obstacle) -> Value {
+fn form_params(obstacle: &BlockingCall) -> Value {
     let outcome = json!({
         "type": "string",
         "title": "Did the call take effect?",
@@ -227,7 +233,7 @@ fn form_params(obstacle: &Obstacle) -> Value {
         "enumNames": ["Leave it open", "It happened", "It did not happen"],
     });
     json!({
-        "message": wording::question(obstacle),
+        "message": wording::question_text(obstacle),
         "requestedSchema": { "type": "object", "properties": { "outcome": outcome }, "required": ["outcome"] },
     })
 }

@@ -17,7 +17,7 @@ const OPEN_WRITES_MAX: usize = 4_096;
 
 /// The ids of the writes that have no response. A cancelled write stays, because it may still run and respond.
 #[derive(Debug, Default)]
-pub(super) struct OpenWrites {
+pub(super) struct OpenRelayedWrites {
     ids: VecDeque<Value>,
 }
 
@@ -25,7 +25,7 @@ impl Proxy<'_> {
     /// Call this before a message, which may be a batch, goes to the server.
     pub(super) fn outdate_results_if_relaying_write(&mut self, message: &Message) {
         for call in message.items().filter(|item| item["method"] == "tools/call") {
-            if call["params"]["name"].as_str().is_some_and(|name| self.catalog.only_reads(name, self.options)) {
+            if call["params"]["name"].as_str().is_some_and(|name| self.tool_catalog.only_reads(name, self.options)) {
                 continue;
             }
             self.coordinator.note_relayed_write(&mut self.journal);

@@ -8,10 +8,10 @@
 
 use serde_json::Value;
 
-use super::{OpenSend, Proxy, Relayed, warn};
-use crate::evidence::reader::Call;
+use super::{OpenSend, Proxy, RelayedRequest, log_problem};
+use crate::evidence::reader::CallInfo;
 use crate::guard::outcome::{classify, revise_if_sdk_may_throw};
-use crate::guard::record::{Outcome, Timestamp, now};
+use crate::guard::record::{SendOutcome, Timestamp, now};
 use crate::mcp::message::Message;
 
 impl Proxy<'_> {
@@ -30,18 +30,18 @@ impl Proxy<'_> {
 
     fn on_response(&mut self, response: Message) {
         // If the response is a list of tools, the catalog learns which of them write.
-        for warning in self.catalog.learn(&response.json["result"], self.options) {
-            warn(&warning);
+        for warning in self.tool_catalog.add_tool_list_page(&response.json["result"], self.options) {
+            log_problem(&warning);
         }
 
-        if let Some(Relayed::IdempotentWrite { sent_at }) = self.relayed.remove(response.id()) {
+        if let Some(RelayedRequest::IdempotentWrite { sent_at }) = self.relayed_requests.remove(response.id()) {
             self.lift_warnings_if_successful(&response, sent_at);
         }
 
-        if let Some(send) = self.sends.remove(response.id()) {
+        if let Some(send) = self.open_sends.remove(response.id()) {
             self.finish_send(&send, Some(&response));
             self.reconsider_waiting_requests();
-        } else if self.is_guard_id(response.id()) {
+        } else if self.is_guard_request_id(response.id()) {
             // Besides sends, the guard makes its own `tools/list` requests.
             self.continue_discovery(&response);
         } else if let Some(request) = self.background_task_requests.remove(response.id()) {
@@ -57,10 +57,10 @@ impl Proxy<'_> {
     /// normally gets a warning first. But a successful write, such as "create folder", may have removed the cause of
     /// the failure. The repeat then needs no warning.
     fn lift_warnings_if_successful(&mut self, response: &Message, sent_at: Timestamp) {
-        let call_without_details = Call::default();
+        let call_without_details = CallInfo::default();
         // Only success matters here, and `--strict` only changes how errors are read.
         let is_strict = false;
-        if classify(response, call_without_details, is_strict) == Outcome::Success {
+        if classify(response, call_without_details, is_strict) == SendOutcome::Success {
             self.coordinator.note_relayed_success(&mut self.journal, sent_at);
         }
     }
@@ -74,7 +74,7 @@ impl Proxy<'_> {
             // A request from the server, such as a question to the user, suggests that a tool has started to run. The
             // request does not say which tool, so every send is marked.
             Some(method) if method != "ping" && message.is_request() => {
-                for send in self.sends.values_mut() {
+                for send in self.open_sends.values_mut() {
                     send.has_server_made_request = true;
                 }
             }
@@ -87,11 +87,11 @@ impl Proxy<'_> {
     pub(super) fn finish_send(&mut self, send: &OpenSend, response: Option<&Message>) {
         let outcome = match response {
             Some(response) => self.read_outcome(send, response),
-            None => Outcome::Unknown,
+            None => SendOutcome::Unknown,
         };
         // The tool has started a background task, whose result must be checked against the schema later.
-        if let (Outcome::BackgroundTask { id, .. }, Some(schema)) = (&outcome, &send.request.tool.output_schema) {
-            self.task_schemas.insert(id, schema);
+        if let (SendOutcome::BackgroundTask { id, .. }, Some(schema)) = (&outcome, &send.request.tool.output_schema) {
+            self.background_task_schemas.insert(id, schema);
         }
 
         let text = response.map(|response| response.text.as_str());
@@ -99,7 +99,7 @@ impl Proxy<'_> {
         self.perform(actions);
     }
 
-    fn read_outcome(&self, send: &OpenSend, response: &Message) -> Outcome {
+    fn read_outcome(&self, send: &OpenSend, response: &Message) -> SendOutcome {
         let request = &send.request;
         let may_be_clients_error = send.has_server_made_request && !response.json["error"].is_null();
         let lacks_result_type = request.requires_result_type() && response.json["result"]["resultType"].is_null();
@@ -107,9 +107,9 @@ impl Proxy<'_> {
             // `Rejected` means that the call had no effect. But a tool that is already running may ask the client
             // something, get an error, and return that error as its own. This only looks like a rejection. So it
             // becomes `Failed`, which does not rule out an effect.
-            Outcome::Rejected if may_be_clients_error => Outcome::Failed,
+            SendOutcome::Rejected if may_be_clients_error => SendOutcome::Failed,
             // The Python SDK throws on a result without `resultType`, so the model may see an error.
-            Outcome::Success if lacks_result_type => Outcome::SuccessButSdkMayThrow,
+            SendOutcome::Success if lacks_result_type => SendOutcome::SuccessButSdkMayThrow,
             outcome => outcome,
         };
 
@@ -119,7 +119,7 @@ impl Proxy<'_> {
 
     /// Ends every send, because the server has gone.
     pub(super) fn abandon_sends(&mut self) {
-        for send in std::mem::take(&mut self.sends).into_values() {
+        for send in std::mem::take(&mut self.open_sends).into_values() {
             self.finish_send(&send, None);
         }
     }
@@ -127,7 +127,8 @@ impl Proxy<'_> {
     /// Gives up on the cancelled and the overdue sends, so that they no longer count towards `OPEN_CALLS_MAX`.
     pub(super) fn abandon_overdue_sends(&mut self) {
         let now = now();
-        let overdue: Vec<_> = self.sends.extract_if(|_, send| send.is_cancelled || now >= send.overdue_at).collect();
+        let overdue: Vec<_> =
+            self.open_sends.extract_if(|_, send| send.is_cancelled || now >= send.response_overdue_at).collect();
         for (_, send) in overdue {
             self.finish_send(&send, None);
         }
@@ -139,13 +140,14 @@ impl Proxy<'_> {
     /// each request that now waits for the call gets a copy of the notification, with that request's own token.
     fn on_progress(&mut self, progress: Message) {
         let token = &progress.json["params"]["progressToken"];
-        let send = self.sends.values().find(|send| !token.is_null() && send.request.progress_token() == token);
+        let send = self.open_sends.values().find(|send| !token.is_null() && send.request.progress_token() == token);
         let Some(send) = send else {
             self.send_to_client(progress.text);
             return;
         };
 
-        let waiting_tokens = self.coordinator.waiting_for(send.send_id.call).map(|request| request.progress_token());
+        let waiting_tokens =
+            self.coordinator.requests_waiting_for(send.send_id.call).map(|request| request.progress_token());
         let lines: Vec<String> = waiting_tokens
             .filter(|token| !token.is_null())
             .map(|token| with_progress_token(&progress, token))

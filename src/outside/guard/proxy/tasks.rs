@@ -7,7 +7,7 @@
 //! `{"taskId": "t1", "status": "working"}`. In the 2026-07-28 extension, the last report includes the tool's result. In
 //! revision 2025-11-25, the client fetches the result with `tasks/result`.
 //!
-//! A response does not say which method it answers. So [`Proxy::note_task_request`] keeps a [`TaskRequest`], until the
+//! A response does not say which method it answers. So [`Proxy::note_task_request`] keeps a [`BackgroundTaskRequest`], until the
 //! server responds ([`Proxy::on_task_response`]) or the client cancels ([`Proxy::cancel_task_request`]).
 
 use std::collections::VecDeque;
@@ -17,11 +17,11 @@ use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
-use crate::evidence::reader::{Call, INVALID_PARAMS};
-use crate::guard::coordinator::TaskEnd;
+use crate::evidence::reader::{CallInfo, INVALID_PARAMS};
+use crate::guard::coordinator::BackgroundTaskEnd;
 use crate::guard::outcome::{classify, may_mean_not_found, revise_if_sdk_may_throw, task_lifetime};
 use crate::guard::output_schema::OutputSchema;
-use crate::guard::record::{Outcome, Timestamp, now};
+use crate::guard::record::{SendOutcome, Timestamp, now};
 use crate::guard::reply::Reply;
 use crate::guard::request::raw_json::{member, with_member};
 use crate::mcp::message::Message;
@@ -29,8 +29,8 @@ use crate::mcp::rpc::{self, ErrorCode};
 
 /// A client's request about a task, which awaits the server's response.
 #[derive(Debug)]
-pub(super) struct TaskRequest {
-    task: String,
+pub(super) struct BackgroundTaskRequest {
+    task_id: String,
     method: Method,
     arrived_at: Timestamp,
 }
@@ -45,9 +45,9 @@ enum Method {
 
 /// The output schemas of the latest tasks, by task ID. They outlive the task, whose result can be fetched again.
 #[derive(Debug, Default)]
-pub(super) struct TaskSchemas(VecDeque<(String, Rc<OutputSchema>)>);
+pub(super) struct BackgroundTaskSchemas(VecDeque<(String, Rc<OutputSchema>)>);
 
-impl TaskSchemas {
+impl BackgroundTaskSchemas {
     pub(super) fn insert(&mut self, task: &str, schema: &Rc<OutputSchema>) {
         self.0.push_front((task.to_owned(), Rc::clone(schema)));
         self.0.truncate(OPEN_CALLS_MAX);
@@ -67,28 +67,29 @@ impl Proxy<'_> {
             Some("tasks/cancel") => Method::Cancel,
             _ => return,
         };
-        let Some(task) = request.json["params"].get("taskId").map(unquoted_text) else { return };
+        let Some(task_id) = request.json["params"].get("taskId").map(unquoted_text) else { return };
         if method == Method::Cancel {
-            self.coordinator.note_task_cancelled(&mut self.journal, task.clone());
+            self.coordinator.note_task_cancelled(&mut self.journal, task_id.clone());
         }
         // Beyond the limit, the request is still relayed, but the guard does not learn from its response.
         if self.background_task_requests.len() < OPEN_CALLS_MAX {
-            self.background_task_requests.insert(request.id().clone(), TaskRequest { task, method, arrived_at });
+            self.background_task_requests
+                .insert(request.id().clone(), BackgroundTaskRequest { task_id, method, arrived_at });
         }
     }
 
     /// Records that the client has stopped waiting for a task. Its next tool call may then be a retry.
     pub(super) fn cancel_task_request(&mut self, id: &Value) {
         if let Some(request) = self.background_task_requests.remove(id) {
-            self.coordinator.note_task_abandoned(&mut self.journal, request.task, now());
+            self.coordinator.note_task_abandoned(&mut self.journal, request.task_id, now());
         }
     }
 
-    pub(super) fn on_task_response(&mut self, request: TaskRequest, response: Message) {
+    pub(super) fn on_task_response(&mut self, request: BackgroundTaskRequest, response: Message) {
         if request.method == Method::Result {
-            let mut end = self.read_tool_response(&request.task, &response);
+            let mut end = self.read_tool_response(&request.task_id, &response);
             if server_forgot_task(&request, &response) {
-                end.outcome = Outcome::Unknown;
+                end.outcome = SendOutcome::Unknown;
             }
             return self.deliver_task_end(request, end, response);
         }
@@ -96,29 +97,29 @@ impl Proxy<'_> {
         let Some(report) = member(&response.text, "result") else {
             // `tasks/get` or `tasks/cancel` has failed.
             if server_forgot_task(&request, &response) {
-                self.coordinator.note_server_forgot_task(&mut self.journal, request.task, response.text.clone());
+                self.coordinator.note_server_forgot_task(&mut self.journal, request.task_id, response.text.clone());
             }
             self.send_to_client(response.text);
             return;
         };
-        if let Some(end) = self.read_status_report(&request.task, report) {
+        if let Some(end) = self.read_status_report(&request.task_id, report) {
             return self.deliver_task_end(request, end, response);
         }
 
         // The task has no outcome yet. A poll shows that the client is still waiting for it.
         if request.method == Method::Get {
             let lifetime_micros = task_lifetime(&response.json["result"]);
-            self.coordinator.note_task_polled(&mut self.journal, request.task, lifetime_micros, now());
+            self.coordinator.note_task_polled(&mut self.journal, request.task_id, lifetime_micros, now());
         }
         self.send_to_client(response.text);
     }
 
-    /// Records the task's end, and passes the response on. `finish_task` returns a receipt, with which `deliver`
+    /// Records the task's end, and passes the response on. `finish_task` returns a receipt, with which `write_and_record_reply`
     /// records whether the result has reached the client.
-    fn deliver_task_end(&mut self, request: TaskRequest, end: TaskEnd, response: Message) {
+    fn deliver_task_end(&mut self, request: BackgroundTaskRequest, end: BackgroundTaskEnd, response: Message) {
         let id = response.id().to_string();
-        let receipt = self.coordinator.finish_task(&mut self.journal, request.task, end, id, request.arrived_at);
-        self.deliver(Reply::new(response.text), receipt);
+        let receipt = self.coordinator.finish_task(&mut self.journal, request.task_id, end, id, request.arrived_at);
+        self.write_and_record_reply(Reply::new(response.text), receipt);
     }
 
     pub(super) fn on_task_notification(&mut self, notification: Message) {
@@ -128,7 +129,7 @@ impl Proxy<'_> {
         {
             // A notification answers no request, so the request id is empty.
             let receipt = self.coordinator.finish_task(&mut self.journal, task, end, String::new(), now());
-            self.deliver(Reply::new(notification.text), receipt);
+            self.write_and_record_reply(Reply::new(notification.text), receipt);
         } else {
             self.send_to_client(notification.text);
         }
@@ -136,7 +137,7 @@ impl Proxy<'_> {
 
     /// Builds the response that the tool call would have had without a task, and reads its outcome. `report` is JSON
     /// text. `None` if the task is still running, or has completed with a result that the report does not include.
-    fn read_status_report(&self, task: &str, report: &str) -> Option<TaskEnd> {
+    fn read_status_report(&self, task: &str, report: &str) -> Option<BackgroundTaskEnd> {
         for name in ["result", "error"] {
             if let Some(value) = member(report, name).filter(|value| *value != "null") {
                 let response = with_member(r#"{"jsonrpc":"2.0","id":null}"#, name, value)?;
@@ -158,34 +159,34 @@ impl Proxy<'_> {
         let mut end = self.read_tool_response(task, &Message::parse(response.to_string()));
         // A cancelled task normally counts as stopped by a person. But if its message gives a more specific outcome, as
         // "timed out" gives `Unknown`, that outcome is kept.
-        if status == "cancelled" && matches!(end.outcome, Outcome::Failed | Outcome::ErrorWithoutCause) {
-            end.outcome = Outcome::Stopped;
+        if status == "cancelled" && matches!(end.outcome, SendOutcome::Failed | SendOutcome::ErrorWithoutCause) {
+            end.outcome = SendOutcome::Stopped;
         }
         Some(end)
     }
 
     /// Reads the call's outcome from the final result or error of its task.
-    fn read_tool_response(&self, task: &str, response: &Message) -> TaskEnd {
+    fn read_tool_response(&self, task: &str, response: &Message) -> BackgroundTaskEnd {
         // The tool's name and arguments are not at hand here, so the response is judged on its own.
-        let outcome = classify(response, Call::default(), self.options.strict);
+        let outcome = classify(response, CallInfo::default(), self.options.strict);
 
         let error = &response.json["error"];
         let is_protocol_error = !error.is_null();
-        let reads_like_rejection = outcome == Outcome::Rejected || error["code"] == INVALID_PARAMS;
+        let reads_like_rejection = outcome == SendOutcome::Rejected || error["code"] == INVALID_PARAMS;
         let outcome = if is_protocol_error && reads_like_rejection {
             // Such an error normally proves that the server refused a call without running it. But the server has
             // already accepted this call and started its task, so the call may have taken effect.
-            Outcome::Unknown
+            SendOutcome::Unknown
         } else {
             // A result that breaks the tool's output schema makes the client's SDK throw.
-            revise_if_sdk_may_throw(outcome, response, self.task_schemas.get(task))
+            revise_if_sdk_may_throw(outcome, response, self.background_task_schemas.get(task))
         };
-        TaskEnd { outcome, response: response.text.clone() }
+        BackgroundTaskEnd { outcome, response: response.text.clone() }
     }
 }
 
 /// Whether the response says that the server no longer knows the task. The call's result is then lost.
-fn server_forgot_task(request: &TaskRequest, response: &Message) -> bool {
+fn server_forgot_task(request: &BackgroundTaskRequest, response: &Message) -> bool {
     let error = &response.json["error"];
     // MCP prescribes this code for an unknown task.
     if error["code"] == INVALID_PARAMS {
@@ -197,7 +198,7 @@ fn server_forgot_task(request: &TaskRequest, response: &Message) -> bool {
     match request.method {
         Method::Get | Method::Cancel => may_mean_not_found(message),
         // `tasks/result` also passes on the tool's own errors, and "file not found" must not count.
-        Method::Result => mentions_task(message, &request.task) && may_mean_not_found(message),
+        Method::Result => mentions_task(message, &request.task_id) && may_mean_not_found(message),
     }
 }
 

@@ -4,7 +4,7 @@
 //! as a retry. A client that has read "sent" and calls again wants a second email.
 //!
 //! But a client that reads an error and calls again is retrying, although the first email may have gone out. So an
-//! error starts a *warning period*, which ends at `warn_until`. In that period, the guard answers a possible retry with
+//! error starts a *warning period*, which ends at `warning_period_ends_at`. In that period, the guard answers a possible retry with
 //! a warning, and forwards the request only if the client repeats it.
 //!
 //! | The reply | State | Counts as seen | Starts a warning period |
@@ -24,7 +24,7 @@ const WARNING_PERIOD: i64 = 600 * SECOND;
 
 impl Record {
     /// Records that a reply, which describes `delivered_state`, reached the client.
-    pub(super) fn deliver(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
+    pub(super) fn note_reply_delivered(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
         self.close_request();
 
         // If the state has changed while the reply was on its way, the client has not seen the current result. The
@@ -35,27 +35,27 @@ impl Record {
             return;
         }
 
-        let counts_as_seen = self.state.has_result();
+        let counts_as_seen = self.state.has_replayable_result();
         if counts_as_seen {
-            self.seen_at = Some(at);
+            self.client_saw_result_at = Some(at);
             let may_cause_retry = is_late
                 || matches!(self.state, State::Failed | State::SucceededButSdkMayThrow | State::RepliedStillRunning);
-            self.warn_until = if may_cause_retry { Some(at + WARNING_PERIOD) } else { None };
+            self.warning_period_ends_at = if may_cause_retry { Some(at + WARNING_PERIOD) } else { None };
         } else if self.state.may_hide_timeout() {
             // A vague error invites a retry, but does not tell the client what happened. So the result stays unseen.
-            self.warn_until = Some(at + WARNING_PERIOD);
+            self.warning_period_ends_at = Some(at + WARNING_PERIOD);
         }
     }
 
     /// Whether a success reached the client only after its presumed timeout, and still has its warning period.
-    pub(in crate::guard) fn was_success_seen_late(&self) -> bool {
-        self.state == State::Succeeded && self.seen_at.is_some() && self.warn_until.is_some()
+    pub(in crate::guard) fn client_saw_success_late(&self) -> bool {
+        self.state == State::Succeeded && self.client_saw_result_at.is_some() && self.warning_period_ends_at.is_some()
     }
 
     /// Makes an identical request count as a retry again.
-    pub(super) const fn mark_result_unseen(&mut self) {
-        self.seen_at = None;
-        self.warn_until = None;
+    pub(super) const fn mark_result_unseen_by_client(&mut self) {
+        self.client_saw_result_at = None;
+        self.warning_period_ends_at = None;
     }
 
     /// Whether a successful write, sent after the client saw this call's result, ends the warning period. For example,
@@ -68,6 +68,6 @@ impl Record {
         // Only a write from this call's working directory counts. Old journals did not store directories, so a write
         // without one is assumed to match.
         let is_same_directory = directory.is_none_or(|directory| self.is_from_directory(directory));
-        is_same_directory && self.seen_at.is_some_and(|seen_at| seen_at < sent_at)
+        is_same_directory && self.client_saw_result_at.is_some_and(|seen_at| seen_at < sent_at)
     }
 }

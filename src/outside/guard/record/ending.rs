@@ -1,7 +1,7 @@
 //! The guard has sent a tool call, and now the server responds, or a person steps in. Which [`State`] does the call's
 //! record in the journal get?
 //!
-//! For example, call 7 sends an email, and the server responds "disk full". That [`Outcome`] makes the state `Failed`.
+//! For example, call 7 sends an email, and the server responds "disk full". That [`SendOutcome`] makes the state `Failed`.
 //! The email may still have gone out, so the guard answers a repeat with one *warning*, and forwards the request only
 //! if the client tries again.
 //!
@@ -12,15 +12,15 @@
 //! The option `--trust-keys` says that the server honours idempotency keys. A call without a result can then be
 //! *resent* under its key. The *sends* of a call are numbered, and each may get a response.
 
-use super::{Outcome, ProcessId, Record, Resolution, State};
+use super::{GuardProcessId, Record, Resolution, SendOutcome, State};
 
 impl Record {
     /// Records a response that has passed [`Self::accepts_outcome`].
-    pub(super) fn finish(&mut self, outcome: &Outcome) {
+    pub(super) fn record_outcome(&mut self, outcome: &SendOutcome) {
         self.state = if self.needs_person_after(outcome) { State::Unknown } else { outcome.state() };
         // The server may respond with the ID of a *task*, a background job whose result the client fetches later.
-        if let Outcome::BackgroundTask { id, lifetime_micros } = outcome {
-            self.task_id = Some(id.clone());
+        if let SendOutcome::BackgroundTask { id, lifetime_micros } = outcome {
+            self.background_task_id = Some(id.clone());
             self.set_task_lifetime(*lifetime_micros);
         }
 
@@ -30,30 +30,30 @@ impl Record {
             self.forget_repeat_warnings();
         }
         // Until the client has seen this result, an identical request counts as a retry, and not as a new write.
-        self.mark_result_unseen();
+        self.mark_result_unseen_by_client();
     }
 
     /// Whether to store `Unknown` in place of the outcome's own state, so that repeats are refused.
-    const fn needs_person_after(&self, outcome: &Outcome) -> bool {
+    const fn needs_person_after(&self, outcome: &SendOutcome) -> bool {
         match outcome {
             // None of these is a failure, even if the client's SDK may throw on a malformed result.
-            Outcome::Success
-            | Outcome::SuccessButSdkMayThrow
-            | Outcome::RepliedStillRunning
-            | Outcome::BackgroundTask { .. } => false,
+            SendOutcome::Success
+            | SendOutcome::SuccessButSdkMayThrow
+            | SendOutcome::RepliedStillRunning
+            | SendOutcome::BackgroundTask { .. } => false,
             // One warning is normally enough after a failure. A person is needed if the call was resent, if the user
             // wants every failure checked (`--strict`), or if the operation must never run twice (`--identity`).
-            Outcome::Failed | Outcome::ReadsLikeTimeout | Outcome::ErrorWithoutCause => {
+            SendOutcome::Failed | SendOutcome::ReadsLikeTimeout | SendOutcome::ErrorWithoutCause => {
                 self.needs_person_instead_of_warning()
             }
             // If send 2 is rejected, asks for input or is stopped, send 1 may still have taken effect.
-            Outcome::Rejected | Outcome::NeedsInput | Outcome::Stopped => self.is_resent,
-            Outcome::Unknown => true,
+            SendOutcome::Rejected | SendOutcome::NeedsInput | SendOutcome::Stopped => self.is_resent,
+            SendOutcome::Unknown => true,
         }
     }
 
     /// Whether the response to send number `send` can still change the state.
-    pub(super) fn accepts_outcome(&self, send: u32, outcome: &Outcome) -> bool {
+    pub(super) fn accepts_outcome(&self, send: u32, outcome: &SendOutcome) -> bool {
         // The first success is final. It counts even if it is late, or a person has decided otherwise.
         if self.state.is_success() {
             return false;
@@ -62,14 +62,14 @@ impl Record {
             return true;
         }
         // An error from send 1 must not end the call, because send 2 may still succeed.
-        if send != self.latest_send {
+        if send != self.latest_send_number {
             return false;
         }
 
         match self.state {
             State::Running | State::BackgroundTask => true,
             // A background task can report twice: its status says only "failed", and then its result says "timed out".
-            State::Failed => *outcome == Outcome::Unknown,
+            State::Failed => *outcome == SendOutcome::Unknown,
             // The call has ended already. If a person has stopped it, for example, an error only describes the
             // cancellation.
             _ => false,
@@ -81,9 +81,9 @@ impl Record {
     /// Two clients can wait for one call. Suppose that guard A has sent the call. A second client then makes an
     /// identical request through guard B, and waits for the same result. A Stop in either client must not take that
     /// result away from the other.
-    pub(super) fn can_stop(&self, stopping_guard: ProcessId) -> bool {
+    pub(super) fn can_stop(&self, stopping_guard: GuardProcessId) -> bool {
         // Stop is pressed at A, while the request at B is still open.
-        let later_client_waits = self.latest_attempt_process != stopping_guard && self.has_open_request();
+        let later_client_waits = self.latest_request_process != stopping_guard && self.has_open_request();
         // Stop is pressed at B. The record does not track the older request at A, so A's client is assumed to wait
         // unless there is a sign that a client has given up.
         let first_client_waits = self.sending_process != stopping_guard && !self.client_may_have_given_up;
@@ -98,12 +98,12 @@ impl Record {
         // replaces the call's result, and the client has not seen the new one.
         let confirms_known_success = resolution == Resolution::Applied && self.state.has_confirmed_effect();
         if !confirms_known_success {
-            self.mark_result_unseen();
+            self.mark_result_unseen_by_client();
         }
 
         // The call is settled. No request counts as waiting for it, and the period in which repeats get a warning ends.
         self.close_request();
-        self.warn_until = None;
+        self.warning_period_ends_at = None;
         self.state = match resolution {
             Resolution::Applied => State::Applied,
             Resolution::NotApplied => State::NotApplied,
@@ -114,12 +114,12 @@ impl Record {
     /// the task. The guard counts from the start of the call instead, so its estimate is a little early.
     pub(super) fn set_task_lifetime(&mut self, lifetime_micros: Option<i64>) {
         if let Some(lifetime_micros) = lifetime_micros {
-            self.task_expires_at = Some(self.started_at.saturating_add(lifetime_micros));
+            self.background_task_expires_at = Some(self.started_at.saturating_add(lifetime_micros));
         }
     }
 
     /// Ends a background task that the client has cancelled, or that the server has forgotten.
-    pub(super) fn end_task(&mut self, state: State) {
+    pub(super) fn end_background_task(&mut self, state: State) {
         self.state = state;
         self.close_request();
         // The client is left without a result, as if it had timed out, so its next call may be a retry.

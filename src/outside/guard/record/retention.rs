@@ -9,13 +9,13 @@
 //! | seen "disk full" | may be a retry | for 10 minutes | after 10 minutes |
 //! | missed the response | may be a retry, even much later | until it is deleted | after 7 days |
 //!
-//! The 10 minutes are the *warning period*, which ends at `warn_until`. The email may have gone out despite the error,
+//! The 10 minutes are the *warning period*, which ends at `warning_period_ends_at`. The email may have gone out despite the error,
 //! so a repeat in that period gets a warning before it can be sent.
 
-use super::{LONG_AGO, NEVER, Record, SECOND, State, Timestamp};
+use super::{END_OF_TIME, LONG_AGO, Record, SECOND, State, Timestamp};
 
 /// How long a finished call is kept, in case its client cancels late or another process has yet to read the result.
-pub(in crate::guard) const BRIEF_RETENTION: i64 = 10 * SECOND;
+pub(in crate::guard) const FINISHED_CALL_RETENTION: i64 = 10 * SECOND;
 
 const LONG_RETENTION: i64 = 7 * 24 * 3_600 * SECOND;
 
@@ -26,15 +26,15 @@ impl Record {
             return None;
         }
 
-        let may_still_be_retried = self.seen_at.is_none();
+        let may_still_be_retried = self.client_saw_result_at.is_none();
         // With `--identity`, the user has said that an operation may run only once, even if its result was seen.
-        let may_run_only_once = self.identity.is_some();
+        let may_run_only_once = self.identity_digest.is_some();
         // A call that was rejected, as with "invalid arguments", had no effect that a repeat could duplicate.
         if self.state != State::Rejected && (may_still_be_retried || may_run_only_once) {
             return Some(now + LONG_RETENTION);
         }
-        let end_of_warning_period = self.warn_until.unwrap_or(LONG_AGO);
-        Some(end_of_warning_period.max(now + BRIEF_RETENTION))
+        let end_of_warning_period = self.warning_period_ends_at.unwrap_or(LONG_AGO);
+        Some(end_of_warning_period.max(now + FINISHED_CALL_RETENTION))
     }
 
     /// Whether this call can block others until it finishes, or until a person has checked whether it took effect.
@@ -58,7 +58,7 @@ impl Record {
             // The server's last word is "sent", a malformed "sent", or "still running" with no job to follow.
             // `--strict` blocks other calls to the tool until the client has seen that response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
-                self.is_strict && self.seen_at.is_none()
+                self.is_strict && self.client_saw_result_at.is_none()
             }
         }
     }
@@ -71,13 +71,13 @@ impl Record {
         }
         // "Error executing tool" does not tell the client what happened, so even a much later repeat may be a retry.
         if self.state.may_hide_timeout() {
-            return NEVER;
+            return END_OF_TIME;
         }
         // The client has seen a reply such as "disk full".
-        if let Some(end_of_warning_period) = self.warn_until {
+        if let Some(end_of_warning_period) = self.warning_period_ends_at {
             return end_of_warning_period;
         }
         // The client may retry until it has seen the result.
-        self.seen_at.unwrap_or(NEVER)
+        self.client_saw_result_at.unwrap_or(END_OF_TIME)
     }
 }

@@ -1,4 +1,4 @@
-//! What the guard knows about a tool call that it has sent. A call starts as `Running`, and the [`Outcome`] of the
+//! What the guard knows about a tool call that it has sent. A call starts as `Running`, and the [`SendOutcome`] of the
 //! server's response normally decides its next [`State`]. For example, the error "timed out" makes it `Unknown`, until
 //! a person finds that it was `Applied`.
 
@@ -47,7 +47,7 @@ impl State {
     /// Whether the call has a result that could be replayed to a retry. A rejection does not count, because its retry
     /// is simply sent. If an `Applied` call has no result from the server, the guard writes one that reports the
     /// person's finding.
-    pub(in crate::guard) const fn has_result(self) -> bool {
+    pub(in crate::guard) const fn has_replayable_result(self) -> bool {
         matches!(
             self,
             Self::Succeeded | Self::SucceededButSdkMayThrow | Self::RepliedStillRunning | Self::Failed | Self::Applied
@@ -81,7 +81,7 @@ impl State {
 
 /// What a response proves about a call. For the meaning of a variant, see the matching [`State`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(in crate::guard) enum Outcome {
+pub(in crate::guard) enum SendOutcome {
     Success,
     SuccessButSdkMayThrow,
     RepliedStillRunning,
@@ -99,7 +99,7 @@ pub(in crate::guard) enum Outcome {
     Unknown,
 }
 
-impl Outcome {
+impl SendOutcome {
     pub(in crate::guard) const fn state(&self) -> State {
         match self {
             Self::Success => State::Succeeded,

@@ -10,7 +10,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Client, DirectoryId, ProcessId, Record, Timestamp};
+use super::{Client, DirectoryId, GuardProcessId, Record, Timestamp};
 
 /// A record keeps warnings per guard process, and some clients start a process for each call. Dropping the oldest
 /// warning at worst warns a client twice.
@@ -19,7 +19,7 @@ const WARNINGS_MAX: usize = 16;
 /// Who was warned, and when. The journal stores this as JSON.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in crate::guard) struct Warning {
-    pub(in crate::guard) process: ProcessId,
+    pub(in crate::guard) process: GuardProcessId,
     /// The guard's working directory. `None` in a journal of format version 1.
     pub(in crate::guard) directory: Option<DirectoryId>,
     /// Whether the warned request was a repeat.
@@ -32,14 +32,15 @@ pub(in crate::guard) struct Warning {
 
 impl Record {
     pub(super) fn add_warning(&mut self, client: Client, is_repeat: bool, at: Timestamp) {
-        if self.warnings.iter().any(|earlier| earlier.process == client.process && earlier.is_repeat == is_repeat) {
+        if self.warnings_given.iter().any(|earlier| earlier.process == client.process && earlier.is_repeat == is_repeat)
+        {
             return;
         }
-        if self.warnings.len() == WARNINGS_MAX {
-            self.warnings.remove(0);
+        if self.warnings_given.len() == WARNINGS_MAX {
+            self.warnings_given.remove(0);
         }
         let has_other_environment = !self.has_environment(&client.environment);
-        self.warnings.push(Warning {
+        self.warnings_given.push(Warning {
             process: client.process,
             directory: Some(client.directory),
             is_repeat,
@@ -57,7 +58,8 @@ impl Record {
     pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
         let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
         // The warned client has made call 8, so call 8 has that client's environment.
-        self.warnings = repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
+        self.warnings_given =
+            repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
     }
 
     /// Only an inherited warning can be older than the call itself.
@@ -66,7 +68,7 @@ impl Record {
     }
 
     /// Whether `client` had been warned about this call when its new request, which may be a repeat, arrived.
-    pub(in crate::guard) fn has_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
+    pub(in crate::guard) fn was_client_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
         let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
         if is_repeat {
             // A repeat needs a warning that answered a repeat. Suppose that call 7 emails Ada, and an email to Bob gets
@@ -81,18 +83,18 @@ impl Record {
     /// Used when the call's state changes, as when a person stops it. No warning has told the client about that yet, so
     /// its next repeat needs a new one.
     pub(super) fn forget_repeat_warnings(&mut self) {
-        self.warnings.retain(|warning| !warning.is_repeat);
+        self.warnings_given.retain(|warning| !warning.is_repeat);
     }
 
     fn warnings_to(&self, client: Client) -> impl Iterator<Item = Warning> {
-        self.warnings.iter().copied().filter(move |warning| self.was_given_to(warning, client))
+        self.warnings_given.iter().copied().filter(move |warning| self.was_given_to(warning, client))
     }
 
     /// Guesses whether `warning` went to `client`, which is now making a request. Clients have no ID, but each client
     /// starts its own guard process, in its own working directory and with its own environment variables.
     fn was_given_to(&self, warning: &Warning, client: Client) -> bool {
         // If the client still uses the guard process that handled the call, only that process can have warned it.
-        let guard_of_call = self.latest_attempt_process;
+        let guard_of_call = self.latest_request_process;
         if client.process == guard_of_call {
             return warning.process == client.process;
         }

@@ -23,8 +23,8 @@ use std::path::Path;
 use chrono::{DateTime, SecondsFormat};
 use serde_json::Value;
 
-use crate::guard::coordinator::{Answer, CallLabel, Obstacle};
-use crate::guard::decision::{Relation, WithheldUntil};
+use crate::guard::coordinator::{BlockingCall, CallLabel, ReplyContent};
+use crate::guard::decision::{RelationToEarlierCall, WithheldUntil};
 use crate::guard::error::printable_path;
 use crate::guard::outcome::response_text;
 use crate::guard::record::{CallId, SECOND, State, now};
@@ -40,7 +40,7 @@ const OTHER_ENVIRONMENT_NOTE: &str = "It may come from another environment, such
     response is not shown.";
 
 /// Names a call, as in `7 at 2026-03-02T10:00:00Z (12 s ago)`. The age changes its unit at 2 min, 2 h and 2 days.
-pub(super) fn cite(CallLabel { call, sent_at }: CallLabel) -> String {
+pub(super) fn cite_call(CallLabel { call, sent_at }: CallLabel) -> String {
     let time = DateTime::from_timestamp_micros(sent_at).unwrap_or_default().to_rfc3339_opts(SecondsFormat::Secs, true);
     let age = match (now() - sent_at).max(0) / SECOND {
         seconds @ ..120 => format!("{seconds} s"),
@@ -51,19 +51,19 @@ pub(super) fn cite(CallLabel { call, sent_at }: CallLabel) -> String {
     format!("{call} at {time} ({age} ago)")
 }
 
-pub(super) fn no_response(label: CallLabel, journal: &Path) -> String {
+pub(super) fn no_response_text(label: CallLabel, journal: &Path) -> String {
     format!(
         "unknown: escalate. Call {} was sent, but the server gave no usable response. {}",
-        cite(label),
+        cite_call(label),
         escalation(label.call, journal)
     )
 }
 
-pub(super) fn refused(obstacle: &Obstacle, journal: &Path) -> String {
+pub(super) fn refusal_text(obstacle: &BlockingCall, journal: &Path) -> String {
     format!(
         "unknown: escalate. This call was not sent, because it repeats an earlier one.\n{}\n{}",
-        describe_obstacle(obstacle),
-        escalation(obstacle.reason.call, journal)
+        describe_blocking_call(obstacle),
+        escalation(obstacle.reason.earlier_call, journal)
     )
 }
 
@@ -75,12 +75,12 @@ fn escalation(call: CallId, journal: &Path) -> String {
     )
 }
 
-pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
+pub(super) fn warning_text(obstacles: &[BlockingCall], journal: &Path) -> String {
     let is_repeat = obstacles.iter().any(|obstacle| obstacle.reason.relation.is_repeat());
     let cause = if is_repeat { "it is the same as an earlier one" } else { "of an earlier call to this tool" };
     let mut text = format!("This call was not sent, because {cause}.\n");
     for obstacle in obstacles.iter().take(LISTED_CALLS_MAX) {
-        _ = writeln!(text, "{}", describe_obstacle(obstacle));
+        _ = writeln!(text, "{}", describe_blocking_call(obstacle));
     }
     if obstacles.len() > LISTED_CALLS_MAX {
         _ = writeln!(text, "There are {} more such calls.", obstacles.len() - LISTED_CALLS_MAX);
@@ -89,19 +89,19 @@ pub(super) fn withheld(obstacles: &[Obstacle], journal: &Path) -> String {
 }
 
 /// Tells the model what to do. The obstacle that is hardest to lift decides.
-fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String {
+fn next_step(obstacles: &[BlockingCall], is_repeat: bool, journal: &Path) -> String {
     if call_blocking_until(obstacles, WithheldUntil::Forever).is_some() {
         // The operation may run only once, and a person has confirmed that it has run.
         return "Do not send it again, because it may run only once. Tell the user that it is done.".to_owned();
     }
-    if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Resolved) {
+    if let Some(call) = call_blocking_until(obstacles, WithheldUntil::ResolvedByPerson) {
         return format!(
             "Do not send it again. Ask the user to check each earlier call, and then to run: {}. Do not run that command \
             yourself.",
             resolve_command(call, journal)
         );
     }
-    if call_blocking_until(obstacles, WithheldUntil::CallEnds).is_some() {
+    if call_blocking_until(obstacles, WithheldUntil::EarlierCallEnds).is_some() {
         return "It is not sent while the earlier call is running. Wait for that call to end, or tell the user."
             .to_owned();
     }
@@ -110,7 +110,7 @@ fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String 
         if is_repeat { "doing this twice would do harm" } else { "this call would do the same thing a second time" };
     // A call is normally sent after one warning. But if the guard has held this call for long, the client may have
     // timed out, and may never read the warning. The guard will then warn a second time.
-    let how_to_send = if call_blocking_until(obstacles, WithheldUntil::WarnedAgain).is_some() {
+    let how_to_send = if call_blocking_until(obstacles, WithheldUntil::ClientWarnedTwice).is_some() {
         "call the tool again. This warning comes after a long wait, so you will get it once more before the call is sent"
     } else {
         "call the tool again, and it will be sent"
@@ -119,20 +119,20 @@ fn next_step(obstacles: &[Obstacle], is_repeat: bool, journal: &Path) -> String 
 }
 
 /// The latest call that blocks the new one until the given event. The obstacles are ordered from the latest.
-fn call_blocking_until(obstacles: &[Obstacle], withheld_until: WithheldUntil) -> Option<CallId> {
+fn call_blocking_until(obstacles: &[BlockingCall], withheld_until: WithheldUntil) -> Option<CallId> {
     obstacles
         .iter()
         .map(|obstacle| obstacle.reason)
         .find(|reason| reason.withheld_until == withheld_until)
-        .map(|reason| reason.call)
+        .map(|reason| reason.earlier_call)
 }
 
 /// Says what became of an earlier call, and quotes its arguments and its response if they help.
-fn describe_obstacle(obstacle: &Obstacle) -> String {
-    let Obstacle { reason, earlier, payload, .. } = obstacle;
+fn describe_blocking_call(obstacle: &BlockingCall) -> String {
+    let BlockingCall { reason, earlier, payload, .. } = obstacle;
     let record = &earlier.record;
     let outcome = outcome_phrase(obstacle);
-    let mut text = format!("Call {} {outcome}", cite(CallLabel { call: record.id, sent_at: record.started_at }));
+    let mut text = format!("Call {} {outcome}", cite_call(CallLabel { call: record.id, sent_at: record.started_at }));
 
     if let Some(explanation) = why_not_replayed(obstacle) {
         text.push(' ');
@@ -141,14 +141,15 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
 
     // Quote the arguments only if they may differ from the new call's. With `--identity`, even a repeat may differ,
     // because only the arguments that the user has named are compared.
-    let arguments_may_differ = reason.relation == Relation::OtherArguments || record.identity.is_some();
+    let arguments_may_differ =
+        reason.relation == RelationToEarlierCall::OtherArguments || record.identity_digest.is_some();
     if arguments_may_differ && !payload.arguments.is_empty() {
         _ = write!(text, "\n  Its arguments, quoted as data: {}", excerpt(&payload.arguments, REMINDER_COLUMNS_MAX));
     }
     if let Some(response) = &payload.response {
         // Even a delivered success may not have reached the model: the client may have just timed out, or its SDK may
         // have rejected the result.
-        let model_may_lack_result = record.seen_at.is_none() || earlier.state.is_success();
+        let model_may_lack_result = record.client_saw_result_at.is_none() || earlier.current_state.is_success();
         let columns = if model_may_lack_result { RESULT_COLUMNS_MAX } else { REMINDER_COLUMNS_MAX };
         let response = quote_response(response, columns);
         _ = write!(text, "\n  Its response, quoted as data: {response}");
@@ -158,33 +159,39 @@ fn describe_obstacle(obstacle: &Obstacle) -> String {
 
 /// A client that has missed a result normally gets it when it repeats the call. Returns a sentence that explains why
 /// the earlier call's result cannot be used, if such a sentence is needed.
-fn why_not_replayed(Obstacle { reason, earlier, is_from_other_environment, .. }: &Obstacle) -> Option<&'static str> {
+fn why_not_replayed(
+    BlockingCall { reason, earlier, is_from_other_environment, .. }: &BlockingCall,
+) -> Option<&'static str> {
     // `outcome_phrase` already says that the call "came from another directory".
-    if reason.relation == Relation::SameOperationInOtherDirectory {
+    if reason.relation == RelationToEarlierCall::RepeatInOtherDirectory {
         return None;
     }
     if *is_from_other_environment {
         return Some(OTHER_ENVIRONMENT_NOTE);
     }
 
-    let client_missed_result = earlier.state.has_result() && earlier.record.seen_at.is_none();
-    if reason.relation == Relation::SameOperation && client_missed_result && earlier.record.is_result_outdated() {
+    let client_missed_result =
+        earlier.current_state.has_replayable_result() && earlier.record.client_saw_result_at.is_none();
+    if reason.relation == RelationToEarlierCall::RepeatInSameDirectory
+        && client_missed_result
+        && earlier.record.is_result_outdated()
+    {
         return Some("Another write may have changed the data since.");
     }
     None
 }
 
 /// Completes the sentence "Call 7 ...".
-fn outcome_phrase(obstacle: &Obstacle) -> &'static str {
-    let Obstacle { reason, earlier, .. } = obstacle;
-    if reason.relation == Relation::SameOperationInOtherDirectory {
+fn outcome_phrase(obstacle: &BlockingCall) -> &'static str {
+    let BlockingCall { reason, earlier, .. } = obstacle;
+    if reason.relation == RelationToEarlierCall::RepeatInOtherDirectory {
         return "came from another directory, and may have taken effect.";
     }
 
     let record = &earlier.record;
-    let client_saw_result = record.seen_at.is_some();
-    match earlier.state {
-        State::Succeeded if record.was_success_seen_late() => "succeeded, after a long wait.",
+    let client_saw_result = record.client_saw_result_at.is_some();
+    match earlier.current_state {
+        State::Succeeded if record.client_saw_success_late() => "succeeded, after a long wait.",
         State::Succeeded if client_saw_result => "succeeded.",
         State::Succeeded => "succeeded, but you may not have seen its result.",
         State::SucceededButSdkMayThrow => {
@@ -213,7 +220,7 @@ fn outcome_phrase(obstacle: &Obstacle) -> &'static str {
 }
 
 /// Says why a call's outcome is unknown.
-fn unknown_outcome_phrase(obstacle: &Obstacle) -> &'static str {
+fn unknown_outcome_phrase(obstacle: &BlockingCall) -> &'static str {
     if obstacle.is_from_other_environment {
         // A response from another environment is not shown, so do not mention it.
         return "may have taken effect: its outcome is unknown.";
@@ -230,7 +237,9 @@ fn unknown_outcome_phrase(obstacle: &Obstacle) -> &'static str {
 }
 
 /// The text of the form that asks the user whether an earlier call took effect.
-pub(in crate::guard) fn question(Obstacle { earlier, is_from_other_environment, payload, .. }: &Obstacle) -> String {
+pub(in crate::guard) fn question_text(
+    BlockingCall { earlier, is_from_other_environment, payload, .. }: &BlockingCall,
+) -> String {
     let record = &earlier.record;
     let response = match &payload.response {
         Some(response) => quote_response(response, REMINDER_COLUMNS_MAX),
@@ -240,7 +249,7 @@ pub(in crate::guard) fn question(Obstacle { earlier, is_from_other_environment, 
     format!(
         "retryscope guard: Did this call take effect? Its outcome is unknown, and the agent is calling the tool again. \
         Check before you answer: if it did not happen, the new call is sent.\nCall {}\nTool: {}\nArguments: {}\nResponse: {}",
-        cite(CallLabel { call: record.id, sent_at: record.started_at }),
+        cite_call(CallLabel { call: record.id, sent_at: record.started_at }),
         excerpt(&record.tool, REMINDER_COLUMNS_MAX),
         excerpt(&payload.arguments, RESULT_COLUMNS_MAX),
         response,
@@ -248,27 +257,29 @@ pub(in crate::guard) fn question(Obstacle { earlier, is_from_other_environment, 
 }
 
 /// The line for standard error, if a person should know of this answer. It quotes nothing, because clients keep logs.
-pub(in crate::guard) fn log_line(answer: &Answer, tool: &str, journal: &Path) -> Option<String> {
+pub(in crate::guard) fn log_line(answer: &ReplyContent, tool: &str, journal: &Path) -> Option<String> {
     let needs_person = |verb: &str, call| {
         format!("{verb} {tool}: check whether call {call} took effect, then run: {}", resolve_command(call, journal))
     };
     Some(match answer {
-        Answer::Response(_) | Answer::Joined(..) | Answer::Replay(..) => return None,
-        Answer::NoResponse(label) => needs_person("no response from", label.call),
-        Answer::Refused(obstacle) => needs_person("refused", obstacle.reason.call),
-        Answer::Warning(obstacles) => {
+        ReplyContent::ServerResponse(_) | ReplyContent::JoinedCallResponse(..) | ReplyContent::Replay(..) => {
+            return None;
+        }
+        ReplyContent::NoResponse(label) => needs_person("no response from", label.call),
+        ReplyContent::RefusedUntilResolved(obstacle) => needs_person("refused", obstacle.reason.earlier_call),
+        ReplyContent::WithheldWithWarning(obstacles) => {
             if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Forever) {
                 format!("withheld {tool}: call {call} took effect, as a person confirmed")
-            } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Resolved) {
+            } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::ResolvedByPerson) {
                 needs_person("withheld", call)
-            } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::CallEnds) {
+            } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::EarlierCallEnds) {
                 format!("withheld {tool}: call {call} is still running")
             } else {
-                format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.reason.call)
+                format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.reason.earlier_call)
             }
         }
-        Answer::EndedElsewhereAndDeleted => format!("refused {tool}: the same call has ended in another session"),
-        Answer::Unavailable(reason) => format!("refused {tool}: {}: {reason}", printable_path(journal)),
+        ReplyContent::EndedElsewhereAndDeleted => format!("refused {tool}: the same call has ended in another session"),
+        ReplyContent::JournalUnavailable(reason) => format!("refused {tool}: {}: {reason}", printable_path(journal)),
     })
 }
 

@@ -13,17 +13,17 @@
 //! task has only the task's id, so the call must be found first. That takes a guess: several guards share the journal,
 //! and each one's server may number its tasks from 1.
 
-use super::{Result, Table, Target, Update};
-use crate::guard::record::{Change, Client, Record, Resolution};
+use super::{JournalTable, JournalUpdate, RecordSelector, Result};
+use crate::guard::record::{Client, Record, RecordChange, Resolution};
 
-pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Result<()> {
-    let mut records = journal.select(&update.target)?;
-    if let Target::BackgroundTask { client, .. } = &update.target {
+pub(super) fn apply(journal: &mut (impl JournalTable + ?Sized), update: &JournalUpdate) -> Result<()> {
+    let mut records = journal.select(&update.selector)?;
+    if let RecordSelector::BackgroundTask { client, .. } = &update.selector {
         records = choose_task_call(journal, records, client).into_iter().collect();
     }
 
     // A call that ends may have undone other calls. That holds even if its own record has expired.
-    let ends_call = matches!(update.change, Change::SendEnded { .. } | Change::ServerForgotTask);
+    let ends_call = matches!(update.change, RecordChange::SendEnded { .. } | RecordChange::ServerForgotTask);
     if ends_call {
         // Such an update is about a single call, so there is at most one record.
         let ended_call = records.first().map(|record| record.id);
@@ -33,10 +33,14 @@ pub(super) fn apply(journal: &mut (impl Table + ?Sized), update: &Update) -> Res
     records.into_iter().try_for_each(|record| apply_to_record(journal, record, update))
 }
 
-fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, update: &Update) -> Result<()> {
+fn apply_to_record(
+    journal: &mut (impl JournalTable + ?Sized),
+    mut record: Record,
+    update: &JournalUpdate,
+) -> Result<()> {
     // A task's result may be replayed only if it was fetched from the call's own working directory and environment.
     // If task "1" was started in `/a`, the result that a client in `/b` fetches may belong to another task "1".
-    if let Target::BackgroundTask { client, .. } = &update.target
+    if let RecordSelector::BackgroundTask { client, .. } = &update.selector
         && !record.matches_directory_and_environment(client)
     {
         record.forbid_replay();
@@ -50,15 +54,15 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
     journal.save(&record)?;
 
     match &update.change {
-        Change::SendEnded { outcome, .. } if outcome.state().is_success() => {
+        RecordChange::SendEnded { outcome, .. } if outcome.state().is_success() => {
             journal.set_response(record.id, update.response.as_deref())?;
             // This write may have fixed the cause of earlier failures, whose repeats then need no warning.
-            journal.update(&Update::end_warning_periods_after_write(record.directory, record.started_at))
+            journal.update(&JournalUpdate::end_warning_periods_after_write(record.directory, record.started_at))
         }
-        Change::SendEnded { .. } | Change::ServerForgotTask => {
+        RecordChange::SendEnded { .. } | RecordChange::ServerForgotTask => {
             journal.set_response(record.id, update.response.as_deref())
         }
-        Change::Resolved(resolution) => {
+        RecordChange::ResolvedByPerson(resolution) => {
             // A person has checked whether the call took effect. Keep the stored response only if the person confirms
             // a known success. Any other response, such as "timed out", must no longer be replayed.
             let confirms_success = had_confirmed_effect && *resolution == Resolution::Applied;
@@ -69,14 +73,18 @@ fn apply_to_record(journal: &mut (impl Table + ?Sized), mut record: Record, upda
 }
 
 /// Several calls may have started a task with the same id. Guesses which of them `client` is asking about.
-fn choose_task_call(journal: &(impl Table + ?Sized), with_task_id: Vec<Record>, client: &Client) -> Option<Record> {
+fn choose_task_call(
+    journal: &(impl JournalTable + ?Sized),
+    with_task_id: Vec<Record>,
+    client: &Client,
+) -> Option<Record> {
     let this_guard = client.process;
     let candidates = with_task_id.into_iter().filter(|record| {
         if record.sending_process == this_guard || record.matches_directory_and_environment(client) {
             return true;
         }
         // If the call's guard has exited, its client may have restarted with another directory or environment.
-        !journal.is_alive(record.sending_process)
+        !journal.is_process_alive(record.sending_process)
     });
     // Prefer a call that this guard sent, then one from the same directory and environment, and then the latest.
     candidates.max_by_key(|record| {

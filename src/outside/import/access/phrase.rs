@@ -9,16 +9,16 @@
 //! or a write.
 
 use super::Access;
-use super::read_words::{has_any_hint_of_read, is_status_check, looks_like_read, read_verb_position};
+use super::read_words::{has_any_hint_of_read, is_status_check, looks_like_read, position_of_read_verb};
 use crate::evidence::words;
 
 // Words that make something new, and words that change something. Each of the nouns can also be a verb.
 pub(super) const CREATE_VERBS: &str = "create add insert append send submit subscribe make publish enqueue pay buy reserve notify \
     register provision";
-pub(super) const CREATE_NOUNS: &str = "book charge order post refund transfer ship purchase email schedule comment reply deposit \
+pub(super) const CREATE_NOUNS_OR_VERBS: &str = "book charge order post refund transfer ship purchase email schedule comment reply deposit \
     place issue invite";
 pub(super) const CHANGE_VERBS: &str = "delete remove cancel modify write put apply upsert save";
-pub(super) const CHANGE_NOUNS: &str = "update set edit patch upload deploy merge exchange return";
+pub(super) const CHANGE_NOUNS_OR_VERBS: &str = "update set edit patch upload deploy merge exchange return";
 
 // Verbs that show that a noun is the thing being read, as in `get_credit` and `refund_lookup`.
 const READ_VERBS_BEFORE_NOUN: &str = "get list read describe show retrieve fetch lookup check";
@@ -39,24 +39,24 @@ fn by_write_verb(phrase: &[String]) -> Option<Access> {
     }
     if words::list_contains_any(CREATE_VERBS, phrase) {
         // In `get_send_quota`, `send` may just describe the quota. In `list_add`, `add` has nothing to describe.
-        let may_only_describe = read_verb_position(phrase) == Some(0) && !ends_with_any(CREATE_VERBS, phrase);
+        let may_only_describe = position_of_read_verb(phrase) == Some(0) && !ends_with_any(CREATE_VERBS, phrase);
         return Some(if may_only_describe { Access::MayWrite } else { Access::Create });
     }
     words::list_contains_any(CHANGE_VERBS, phrase).then_some(Access::MayWrite)
 }
 
 fn by_noun_used_as_verb(phrase: &[String]) -> Option<Access> {
-    let noun_index = phrase
-        .iter()
-        .position(|word| words::list_contains(CREATE_NOUNS, word) || words::list_contains(CHANGE_NOUNS, word))?;
+    let noun_index = phrase.iter().position(|word| {
+        words::list_contains(CREATE_NOUNS_OR_VERBS, word) || words::list_contains(CHANGE_NOUNS_OR_VERBS, word)
+    })?;
 
     // The refund is the thing being read in `get_refund` and `check_refund_status`.
-    let follows_read_verb = read_verb_position(phrase).is_some_and(|verb_index| verb_index < noun_index);
+    let follows_read_verb = position_of_read_verb(phrase).is_some_and(|verb_index| verb_index < noun_index);
     if follows_read_verb || is_status_check(phrase) {
         return None;
     }
     // `order_update` and `update_search` both update something, whatever their other word suggests.
-    if words::list_contains_any(CHANGE_NOUNS, phrase) {
+    if words::list_contains_any(CHANGE_NOUNS_OR_VERBS, phrase) {
         return Some(Access::MayWrite);
     }
     // Nobody refunds a lookup, so `refund_lookup` looks up a refund.

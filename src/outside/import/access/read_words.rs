@@ -38,12 +38,12 @@ impl ReadWord {
 }
 
 pub(super) fn looks_like_read(words: &[String]) -> bool {
-    read_verb_position(words).is_some() || starts_like_check(words) || words.iter().all(|word| is_topic(word))
+    position_of_read_verb(words).is_some() || starts_like_check(words) || words.iter().all(|word| is_topic(word))
 }
 
 /// The index of the first verb such as `list` or `view`: 1 for `slack_list_orders`. Verbs that must come first are left
 /// to [`starts_like_check`].
-pub(super) fn read_verb_position(words: &[String]) -> Option<usize> {
+pub(super) fn position_of_read_verb(words: &[String]) -> Option<usize> {
     let last_index = words.len().checked_sub(1)?;
     let verb_index = words.iter().enumerate().position(|(index, word)| match ReadWord::of(word) {
         Some(ReadWord::VerbAnywhere) => true,
@@ -80,7 +80,7 @@ pub(super) fn is_status_check(words: &[String]) -> bool {
 /// as in `deposit_check`.
 pub(super) fn has_any_hint_of_read(words: &[String]) -> bool {
     let mut read_words = words.iter().filter_map(|word| ReadWord::of(word));
-    read_verb_position(words).is_some()
+    position_of_read_verb(words).is_some()
         || read_words
             .any(|word| matches!(word, ReadWord::VerbIfFirst | ReadWord::VerbIfAloneOrWithTopic | ReadWord::Topic))
 }

@@ -34,7 +34,7 @@ impl Access {
         let action = words::split(last_segment);
         // `/find_or_create` starts like a read, but writes.
         let is_read = action.first().is_some_and(|verb| words::list_contains(READ_ENDPOINTS, verb))
-            && !Self::name_writes(last_segment);
+            && !Self::name_suggests_write(last_segment);
         let is_login = (action == ["token"] && path.contains("auth"))
             || action.last().is_some_and(|last| words::list_contains("login signin logout", last))
             || action == ["sign", "in"];
@@ -42,7 +42,7 @@ impl Access {
     }
 
     /// Classifies a GraphQL or JSON-RPC payload. `None` if it is neither.
-    pub(in crate::import) fn of_payload(payload: &Value) -> Option<Self> {
+    pub(in crate::import) fn of_graphql_or_json_rpc(payload: &Value) -> Option<Self> {
         if let Some(query) = payload["query"].as_str().filter(|query| query.contains('{')) {
             let has_mutation = || {
                 query.split(|letter: char| !letter.is_alphanumeric() && letter != '_').any(|word| word == "mutation")

@@ -64,7 +64,7 @@ fn add_effect_per_object(task: &mut Task, responses: &[evidence::Response]) {
 
     task.uncertain_effects = task.uncertain_effects.saturating_sub(distinct.len());
     task.effect_source = Some(Source::Inferred);
-    task.note(format!(
+    task.add_note(format!(
         "The same request succeeded {} times, with different ids. Each effect is shown at the time of its response.",
         distinct.len()
     ));

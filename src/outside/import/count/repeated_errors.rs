@@ -7,7 +7,7 @@
 use std::collections::{HashMap, HashSet};
 
 use crate::evidence::Fingerprint;
-use crate::import::task::{Call, Outcome};
+use crate::import::task::{Call, CallOutcome};
 
 /// Changes the outcome of such calls to `AmbiguousError`. Logs of an agent's chat messages have their own version of
 /// this rule.
@@ -23,19 +23,19 @@ pub(in crate::import) fn mark_repeated_errors_ambiguous(calls: &mut [Call]) {
     // Going backwards, this holds the payloads that succeeded after the current call.
     let mut accepted_later = HashSet::new();
     for call in calls.iter_mut().rev() {
-        let payload_with_ids = call.stable_payload();
+        let payload_with_ids = call.stable_payload_hash();
         let is_repeated = times_sent[&payload_without_ids(call)] > 1;
         let Some(end) = &mut call.end else { continue };
         let is_suspect = match end.outcome {
             // The error is like "something went wrong", and the same request was also sent before or after it.
-            Outcome::Failed => is_repeated,
+            CallOutcome::UnexplainedError => is_repeated,
             // An error such as "template not found" blames the arguments, yet the same arguments later succeeded. Here
             // the IDs must be equal too, because a new ID could be what made the call succeed.
-            Outcome::Declined => payload_with_ids.is_some() && accepted_later.contains(&payload_with_ids),
+            CallOutcome::ApparentRejection => payload_with_ids.is_some() && accepted_later.contains(&payload_with_ids),
             _ => false,
         };
         if is_suspect {
-            end.outcome = Outcome::AmbiguousError;
+            end.outcome = CallOutcome::AmbiguousError;
         } else if end.outcome.is_success() {
             accepted_later.insert(payload_with_ids);
         }

@@ -16,14 +16,14 @@ use std::sync::Arc;
 
 use retryscope_core::model::number::counted;
 
-use super::{Coverage, has_certain_or_uncertain_effects};
+use super::{LogCoverage, has_certain_or_uncertain_effects};
 use crate::evidence::{Outcome, Source};
 use crate::import::access::Access;
 use crate::import::failure;
-use crate::import::task::{Call, Delivery, Key, Task, is_success};
+use crate::import::task::{Call, Delivery, LoggedKey, Task, is_success};
 
 /// What a delivery without a logged effect is taken to have done.
-enum Judgement {
+enum AssumedEffect {
     NoEffect,
     Effect,
     Uncertain,
@@ -35,7 +35,7 @@ enum Judgement {
 
 /// Completes the effects of a task's deliveries, and sets the task's number of uncertain effects. `coverage` says
 /// whether the log may lack deliveries.
-pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Coverage) {
+pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: LogCoverage) {
     let mut known_effects = review_existing_effects(task);
     let presumed_replays = judge_deliveries_without_effects(task, source, &mut known_effects);
 
@@ -47,7 +47,7 @@ pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: Cove
     }
     if presumed_replays > 0 {
         let requests = counted(presumed_replays, "repeated request");
-        task.note(format!("{requests} succeeded without a write. The service is assumed to have deduplicated."));
+        task.add_note(format!("{requests} succeeded without a write. The service is assumed to have deduplicated."));
     }
 }
 
@@ -68,7 +68,7 @@ fn review_existing_effects(task: &mut Task) -> KnownEffects {
     known_effects
 }
 
-/// Applies a [`Judgement`] to each delivery that has no effect yet. Returns the number of presumed replays.
+/// Applies a [`AssumedEffect`] to each delivery that has no effect yet. Returns the number of presumed replays.
 fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effects: &mut KnownEffects) -> usize {
     let mut presumed_replays = 0;
     for call in &mut task.calls {
@@ -90,15 +90,15 @@ fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effec
                 judge_failure(status, delivery_count, source)
             };
             match judgement {
-                Judgement::NoEffect => {}
-                Judgement::Effect => {
+                AssumedEffect::NoEffect => {}
+                AssumedEffect::Effect => {
                     let effect_at = delivery.responded_at.unwrap_or(delivery.arrived_at);
                     delivery.effect_times.push(effect_at);
                     known_effects.add(&call.key);
                 }
-                Judgement::Uncertain => delivery.uncertain_effects = 1,
-                Judgement::IdempotentRepeat => delivery.is_replay = true,
-                Judgement::PresumedReplay => {
+                AssumedEffect::Uncertain => delivery.uncertain_effects = 1,
+                AssumedEffect::IdempotentRepeat => delivery.is_replay = true,
+                AssumedEffect::PresumedReplay => {
                     delivery.is_replay = true;
                     presumed_replays += 1;
                 }
@@ -110,17 +110,17 @@ fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effec
 
 fn judge_success(
     delivery: &Delivery,
-    key: &Key,
+    key: &LoggedKey,
     access: Access,
     source: Source,
     known_effects: &KnownEffects,
-) -> Judgement {
+) -> AssumedEffect {
     // Without another effect, there is nothing to replay.
     if !known_effects.has_any {
         return match source {
             // The log would show a write, and no delivery is known to have taken effect.
-            Source::Observed => Judgement::NoEffect,
-            Source::Inferred => Judgement::Effect,
+            Source::Observed => AssumedEffect::NoEffect,
+            Source::Inferred => AssumedEffect::Effect,
         };
     }
 
@@ -130,20 +130,20 @@ fn judge_success(
     // A queue may redeliver a message on purpose, so the consumer may deduplicate too.
     let is_message = delivery.consumer.is_some();
     match source {
-        Source::Observed if is_idempotent || may_be_recognised => Judgement::PresumedReplay,
+        Source::Observed if is_idempotent || may_be_recognised => AssumedEffect::PresumedReplay,
         // Another delivery wrote, and nothing explains why this one did not. The log may lack its write.
-        Source::Observed => Judgement::Uncertain,
-        Source::Inferred if is_idempotent => Judgement::IdempotentRepeat,
-        Source::Inferred if may_be_recognised || is_message => Judgement::Uncertain,
-        Source::Inferred => Judgement::Effect,
+        Source::Observed => AssumedEffect::Uncertain,
+        Source::Inferred if is_idempotent => AssumedEffect::IdempotentRepeat,
+        Source::Inferred if may_be_recognised || is_message => AssumedEffect::Uncertain,
+        Source::Inferred => AssumedEffect::Effect,
     }
 }
 
 /// Judges a delivery whose status is unknown or not a success. Its call has `delivery_count` deliveries in all.
-fn judge_failure(status: Option<u16>, delivery_count: usize, source: Source) -> Judgement {
+fn judge_failure(status: Option<u16>, delivery_count: usize, source: Source) -> AssumedEffect {
     // If the delivery had written, the log would show that.
     if source == Source::Observed {
-        return Judgement::NoEffect;
+        return AssumedEffect::NoEffect;
     }
     let may_have_effect = match status {
         // A redirect may lead to the result, or to a login page. If the call has other deliveries, the client is
@@ -152,18 +152,18 @@ fn judge_failure(status: Option<u16>, delivery_count: usize, source: Source) -> 
         Some(status) => !failure::is_rejection(status),
         None => true,
     };
-    if may_have_effect { Judgement::Uncertain } else { Judgement::NoEffect }
+    if may_have_effect { AssumedEffect::Uncertain } else { AssumedEffect::NoEffect }
 }
 
 /// Whether a call has no delivery in the log, but may still have reached the service.
-fn may_have_arrived_unlogged(call: &Call, coverage: Coverage) -> bool {
+fn may_have_arrived_unlogged(call: &Call, coverage: LogCoverage) -> bool {
     if !call.deliveries.is_empty() {
         return false;
     }
     match call.client_view().outcome {
         // The call timed out, for example. OpenTelemetry keeps or drops each of its traces as a whole. If all calls are
         // in one such trace, every arrival was logged. Otherwise the call may have arrived unlogged.
-        Outcome::Ambiguous => !coverage.has_one_trace,
+        Outcome::Ambiguous => !coverage.is_sampled_as_whole,
         outcome => outcome.looks_successful(),
     }
 }
@@ -177,14 +177,14 @@ struct KnownEffects {
 }
 
 impl KnownEffects {
-    fn add(&mut self, key: &Key) {
+    fn add(&mut self, key: &LoggedKey) {
         self.has_any = true;
-        if let Key::Known(key) = key {
+        if let LoggedKey::Known(key) = key {
             self.keys.insert(Arc::clone(key));
         }
     }
 
-    fn has_key(&self, key: &Key) -> bool {
+    fn has_key(&self, key: &LoggedKey) -> bool {
         key.text().is_some_and(|key| self.keys.contains(key))
     }
 }

@@ -41,7 +41,7 @@ pub(super) fn discount_writes_of_replays(task: &mut Task) {
         remove_effects_after_first(task, removal);
     }
     if task.uncertain_effects_of_deliveries() > uncertain_before {
-        task.note(
+        task.add_note(
             "A repeated request wrote less than another, or only overwrote rows, so it may have had no effect. Pass \
              --effect to name the write that counts.",
         );

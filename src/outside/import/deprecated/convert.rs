@@ -9,16 +9,16 @@ use retryscope_core::model::Text;
 
 use super::types::{Call, Effects, End, Form, Look, Served, Task};
 use crate::evidence::arguments::Arguments;
-use crate::import::format::Format;
-use crate::import::task::{self, Delivery, EffectVisibility, Key, Lookup, Outcome, TimedReport};
+use crate::import::format::LogFormat;
+use crate::import::task::{self, CallOutcome, Delivery, EffectVisibility, LoggedKey, Lookup, TimedReport};
 
-impl From<Format> for Form {
-    fn from(format: Format) -> Self {
+impl From<LogFormat> for Form {
+    fn from(format: LogFormat) -> Self {
         match format {
-            Format::Otlp => Self::Otlp,
-            Format::Jaeger | Format::Zipkin => Self::Jaeger,
-            Format::Har => Self::Har,
-            Format::Record => Self::Record,
+            LogFormat::Otlp => Self::Otlp,
+            LogFormat::Jaeger | LogFormat::Zipkin => Self::Jaeger,
+            LogFormat::Har => Self::Har,
+            LogFormat::Record => Self::Record,
             _ => Self::Lines,
         }
     }
@@ -26,7 +26,7 @@ impl From<Format> for Form {
 
 impl From<&task::Task> for Task {
     fn from(task: &task::Task) -> Self {
-        let look = |lookup: &Lookup| Look { at: lookup.at, by_key: lookup.by_key, found: lookup.found };
+        let look = |lookup: &Lookup| Look { at: lookup.at, by_key: lookup.is_by_key, found: lookup.found };
         Self {
             form: task.format.into(),
             what: Text::new(&task.operation),
@@ -47,14 +47,14 @@ impl From<&task::Task> for Task {
 impl From<&Task> for task::Task {
     fn from(task: &Task) -> Self {
         let format = match task.form {
-            Form::Otlp => Format::Otlp,
-            Form::Jaeger => Format::Jaeger,
-            Form::Har => Format::Har,
-            Form::Lines => Format::EventLog,
-            Form::Record => Format::Record,
+            Form::Otlp => LogFormat::Otlp,
+            Form::Jaeger => LogFormat::Jaeger,
+            Form::Har => LogFormat::Har,
+            Form::Lines => LogFormat::EventLog,
+            Form::Record => LogFormat::Record,
         };
         let lookup =
-            |look: &Look| Lookup { at: look.at, operation: "read".into(), by_key: look.by_key, found: look.found };
+            |look: &Look| Lookup { at: look.at, operation: "read".into(), is_by_key: look.by_key, found: look.found };
         Self {
             lookups: task.reads.iter().map(lookup).collect(),
             report: task.report.map(|(at, status)| TimedReport { at, status }),
@@ -73,20 +73,22 @@ impl From<&Task> for task::Task {
 impl From<&task::Call> for Call {
     fn from(call: &task::Call) -> Self {
         let end = |outcome| match outcome {
-            Outcome::Status(status) => End::Answered(status),
+            CallOutcome::Status(status) => End::Answered(status),
             // An error message gets an invented status: 400 if it is worded like a refusal, and otherwise 500.
-            Outcome::Declined => End::Answered(400),
-            Outcome::Failed | Outcome::AmbiguousError | Outcome::Unconfirmed => End::Answered(500),
-            Outcome::TimedOut => End::TimedOut,
-            Outcome::Reset | Outcome::NotSent => End::Broke,
+            CallOutcome::ApparentRejection => End::Answered(400),
+            CallOutcome::UnexplainedError | CallOutcome::AmbiguousError | CallOutcome::Unconfirmed => {
+                End::Answered(500)
+            }
+            CallOutcome::TimedOut => End::TimedOut,
+            CallOutcome::ConnectionReset | CallOutcome::NotSent => End::Broke,
         };
         Self {
             sent: call.sent_at,
             by_client: call.is_logged_by_client,
-            end: call.end.map(|task::End { at, outcome }| (at, end(outcome))),
+            end: call.end.map(|task::TimedOutcome { at, outcome }| (at, end(outcome))),
             late: call.late_response.and_then(|late| Some((late.at, late.outcome.status()?))),
             key: call.key.text().map(str::to_owned),
-            hides_key: call.key == Key::Unknown,
+            hides_key: call.key == LoggedKey::Unknown,
             args: call.argument_map(),
             resent: call.is_transport_retry,
             served: call.deliveries.iter().map(Served::from).collect(),
@@ -97,19 +99,21 @@ impl From<&task::Call> for Call {
 impl From<&Call> for task::Call {
     fn from(call: &Call) -> Self {
         let outcome = |end| match end {
-            End::Answered(status) => Outcome::Status(status),
-            End::TimedOut => Outcome::TimedOut,
-            End::Broke => Outcome::Reset,
+            End::Answered(status) => CallOutcome::Status(status),
+            End::TimedOut => CallOutcome::TimedOut,
+            End::Broke => CallOutcome::ConnectionReset,
         };
         Self {
             sent_at: call.sent,
             is_logged_by_client: call.by_client,
-            end: call.end.map(|(at, end)| task::End { at, outcome: outcome(end) }),
-            late_response: call.late.map(|(at, status)| task::End { at, outcome: Outcome::Status(status) }),
+            end: call.end.map(|(at, end)| task::TimedOutcome { at, outcome: outcome(end) }),
+            late_response: call
+                .late
+                .map(|(at, status)| task::TimedOutcome { at, outcome: CallOutcome::Status(status) }),
             key: match &call.key {
-                Some(key) => Key::Known(key.as_str().into()),
-                None if call.hides_key => Key::Unknown,
-                None => Key::Absent,
+                Some(key) => LoggedKey::Known(key.as_str().into()),
+                None if call.hides_key => LoggedKey::Unknown,
+                None => LoggedKey::Absent,
             },
             arguments: Some(Arc::new(Arguments::from_payload(call.args.clone()))),
             is_transport_retry: call.resent,
@@ -130,7 +134,7 @@ impl From<&Delivery> for Served {
             open: delivery.uncertain_effects,
             replayed: delivery.is_replay,
             lost: delivery.is_response_lost,
-            direct: delivery.is_direct,
+            direct: delivery.is_direct_http,
         }
     }
 }
@@ -146,7 +150,7 @@ impl From<&Served> for Delivery {
             uncertain_effects: served.open,
             is_replay: served.replayed,
             is_response_lost: served.lost,
-            is_direct: served.direct,
+            is_direct_http: served.direct,
             ..Self::default()
         }
     }

@@ -6,28 +6,28 @@
 //!
 //! | Outcome | Meaning | May the write have had an effect? |
 //! |---|---|---|
-//! | `NotSent`, `REJECTED` (status 400) | It never started, or was refused. | No |
-//! | `Failed` | It reported an error of unknown cause. | Assumed so only if the agent repeats it |
+//! | `NotSent`, `DEFINITE_REJECTION` (status 400) | It never started, or was refused. | No |
+//! | `UnexplainedError` | It reported an error of unknown cause. | Assumed so only if the agent repeats it |
 //! | `TimedOut`, `AmbiguousError` | Its result is unknown. | Yes: the outcome is *ambiguous* |
 
 mod curl;
 mod output;
 
-pub(in crate::import) use self::output::Output;
+pub(in crate::import) use self::output::ShellOutput;
 use super::error_lines::{
     ambiguous_request_failure_in, has_output_before_error, request_failure_in, says_program_did_not_start,
 };
 use super::{outcome_of_text, read_error, to_outcome};
-use crate::evidence::reader::Rule;
+use crate::evidence::reader::Reason;
 use crate::import::shell::{Preconditions, ProgramKind, Visibility};
-use crate::import::task::Outcome;
+use crate::import::task::CallOutcome;
 
 /// The place of a write within a command line.
 #[derive(Clone, Debug)]
 pub(in crate::import) struct PlaceInCommand {
     /// What must happen before the write can run, such as `cd app` in `cd app && curl ...`.
     pub preconditions: Preconditions,
-    pub kind: ProgramKind,
+    pub program_kind: ProgramKind,
     /// Whether the shell left it running, with `&`.
     pub is_detached: bool,
     /// How much of its standard output the line prints.
@@ -40,10 +40,10 @@ pub(in crate::import) struct PlaceInCommand {
 
 impl PlaceInCommand {
     /// The only command of its command line.
-    pub(in crate::import) fn new(kind: ProgramKind) -> Self {
+    pub(in crate::import) fn new(program_kind: ProgramKind) -> Self {
         Self {
             preconditions: Preconditions::default(),
-            kind,
+            program_kind,
             is_detached: false,
             visibility: Visibility::End,
             is_last_fallible_step: true,
@@ -55,28 +55,28 @@ impl PlaceInCommand {
     ///
     /// A log may have an `exit_code`, its own flag `is_error`, or both. `printed()` is the output's `text` without the
     /// header that the agent's harness adds.
-    pub(in crate::import) fn outcome(&self, output: Output<'_>) -> Outcome {
+    pub(in crate::import) fn outcome(&self, output: ShellOutput<'_>) -> CallOutcome {
         // After `curl ...; echo exit=$?`, the exit code that matters is in the printed text.
         let output = output.with_echoed_exit_code();
         let is_still_running = output.running_handle().is_some();
         if is_still_running || output.has_timed_out() {
-            return Outcome::TimedOut;
+            return CallOutcome::TimedOut;
         }
         // If `cd app && curl ...` finds no such directory, the write never runs. Judging that takes the whole output,
         // and an agent that polls a running command gets only the latest part.
         let exited_with_error = output.exit_code.is_some_and(|code| code != 0);
         if exited_with_error && output.is_whole && self.preconditions.are_unmet(output.text) {
-            return Outcome::NotSent;
+            return CallOutcome::NotSent;
         }
         // After `curl ... &`, success only means that curl started. As after a timeout, its result is unknown.
         if self.is_detached && !output.is_error {
-            return Outcome::TimedOut;
+            return CallOutcome::TimedOut;
         }
         if output.was_killed() {
-            return ambiguous_request_failure_in(output.printed()).unwrap_or(Outcome::AmbiguousError);
+            return ambiguous_request_failure_in(output.text_without_header()).unwrap_or(CallOutcome::AmbiguousError);
         }
 
-        if let ProgramKind::Curl { prints_status } = self.kind
+        if let ProgramKind::Curl { prints_status } = self.program_kind
             && let Some(failure) = curl::failure(self, output, prints_status)
         {
             return failure;
@@ -85,8 +85,8 @@ impl PlaceInCommand {
     }
 
     /// The log flags no error, but it may have no exit code, or only that of a later `tail`. So the text decides.
-    fn outcome_without_error_flag(&self, output: Output<'_>) -> Outcome {
-        let printed = output.printed();
+    fn outcome_without_error_flag(&self, output: ShellOutput<'_>) -> CallOutcome {
+        let printed = output.text_without_header();
         let outcome = outcome_of_text(printed.trim());
         if outcome.is_success() {
             return failure_in_trailing_json(printed).unwrap_or(outcome);
@@ -97,11 +97,11 @@ impl PlaceInCommand {
     }
 
     /// Something in the command line failed, which need not be this write.
-    fn outcome_after_error(&self, output: Output<'_>) -> Outcome {
-        let printed = output.printed();
+    fn outcome_after_error(&self, output: ShellOutput<'_>) -> CallOutcome {
+        let printed = output.text_without_header();
         // The agent's harness refused to run anything. With an exit code, the same words would be a command's output.
-        if output.exit_code.is_none() && read_error(printed).rule == Rule::NotRun {
-            return Outcome::REJECTED;
+        if output.exit_code.is_none() && read_error(printed).reason == Reason::NotRunByHarness {
+            return CallOutcome::DEFINITE_REJECTION;
         }
         // A failure such as a timeout leaves the effect open, whichever command reported it.
         let request_failure = request_failure_in(printed);
@@ -113,16 +113,16 @@ impl PlaceInCommand {
 
         // Any other error may be a later command's: a missing `jq` after the pipe does not stop `curl`.
         if !self.is_last_fallible_step {
-            return Outcome::AmbiguousError;
+            return CallOutcome::AmbiguousError;
         }
         // A script may make many requests. If it printed something before it failed, some may have succeeded.
-        if self.kind == ProgramKind::Script && has_output_before_error(printed) {
-            return Outcome::AmbiguousError;
+        if self.program_kind == ProgramKind::Script && has_output_before_error(printed) {
+            return CallOutcome::AmbiguousError;
         }
 
         // From here on, the error is the write's own. A shell exits with 126 or 127 if it cannot run or find a program.
         if matches!(output.exit_code, Some(126 | 127)) || says_program_did_not_start(printed) {
-            return Outcome::NotSent;
+            return CallOutcome::NotSent;
         }
         // Ambiguous failures were returned above, so only a rejection is left.
         if let Some(rejection) = request_failure {
@@ -130,14 +130,14 @@ impl PlaceInCommand {
         }
         // A stack trace shows a crash, so its wording, such as "not found", is not taken for a service's refusal.
         let has_stack_trace = printed.contains("Traceback (most recent") || printed.contains("\n    at ");
-        if has_stack_trace { Outcome::Failed } else { to_outcome(read_error(printed)) }
+        if has_stack_trace { CallOutcome::UnexplainedError } else { to_outcome(read_error(printed)) }
     }
 }
 
 /// Finds a JSON error response that follows other commands' output. A refusal there is ignored, because it may be
 /// another command's, and so cannot rule out this write's effect.
-fn failure_in_trailing_json(printed: &str) -> Option<Outcome> {
+fn failure_in_trailing_json(printed: &str) -> Option<CallOutcome> {
     let json = printed.trim_end().lines().next_back().filter(|line| line.starts_with('{'))?;
     let outcome = outcome_of_text(json);
-    (outcome.is_ambiguous() || outcome == Outcome::Failed).then_some(outcome)
+    (outcome.is_ambiguous() || outcome == CallOutcome::UnexplainedError).then_some(outcome)
 }

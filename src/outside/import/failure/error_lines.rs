@@ -1,29 +1,29 @@
 //! An agent ran a shell command, and its output has a line such as "connection timed out" among many others. This file
 //! finds such lines, to tell how the command's request ended.
 //!
-//! [`read_error`] matches a line against the known error messages. It returns the [`Rule`] that matched, such as
-//! `Timeout`, and that rule's broader [`Kind`]. [`read_result`] does the same, but takes unknown text for a success.
+//! [`read_error`] matches a line against the known error messages. It returns the [`Reason`] that matched, such as
+//! `Timeout`, and that rule's broader [`ResponseKind`]. [`read_result`] does the same, but takes unknown text for a success.
 
 use super::{read_error, read_result, to_outcome};
-use crate::evidence::reader::{Kind, Rule};
-use crate::import::task::Outcome;
+use crate::evidence::reader::{Reason, ResponseKind};
+use crate::import::task::CallOutcome;
 
 const LINES_AT_EACH_END: usize = 12;
 
 /// The transport failure or HTTP error that a text reports.
-pub(super) fn request_failure_in(text: &str) -> Option<Outcome> {
+pub(super) fn request_failure_in(text: &str) -> Option<CallOutcome> {
     let failures = first_and_last_lines(text).map(read_error).filter(|error| {
         // The program passes on ("relays") that its request made no connection, or got a 4xx status.
-        let is_refusal = matches!(error.rule, Rule::RelayedNotSent | Rule::RelayedRefusalStatus(_));
-        error.kind == Kind::AmbiguousError || is_refusal
+        let is_refusal = matches!(error.reason, Reason::ToolReportsNotSent | Reason::ToolReportsRefusalStatus(_));
+        error.kind == ResponseKind::AmbiguousError || is_refusal
     });
-    // If one line reports a timeout and another a 404, choosing the 404 would hide a possible effect. `Rule` sorts
+    // If one line reports a timeout and another a 404, choosing the 404 would hide a possible effect. `Reason` sorts
     // ambiguous errors after refusals, so the maximum is the timeout.
-    failures.max_by_key(|error| error.rule).map(to_outcome)
+    failures.max_by_key(|error| error.reason).map(to_outcome)
 }
 
 /// Like [`request_failure_in`], but only a failure that may have followed an effect.
-pub(super) fn ambiguous_request_failure_in(text: &str) -> Option<Outcome> {
+pub(super) fn ambiguous_request_failure_in(text: &str) -> Option<CallOutcome> {
     request_failure_in(text).filter(|outcome| outcome.is_ambiguous())
 }
 
@@ -43,7 +43,7 @@ pub(super) fn has_output_before_error(printed: &str) -> bool {
 }
 
 pub(super) fn says_program_did_not_start(text: &str) -> bool {
-    first_and_last_lines(text).any(|line| read_error(line).rule == Rule::NotStarted)
+    first_and_last_lines(text).any(|line| read_error(line).reason == Reason::ProgramNotStarted)
 }
 
 /// The lines in which to look for a failure: the first lines, and then the last lines in reverse order. As a heuristic,

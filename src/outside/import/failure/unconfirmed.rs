@@ -2,19 +2,19 @@
 //!
 //! A result without an error need not be a success. If `create_ticket` returns `{}`, and the agent's repeat returns
 //! `Created ticket 7`, the agent probably took the first call for a failure, although it may have created a ticket too.
-//! To find such retries, the importer gives each result a [`Receipt`], and compares those of a call and its repeat.
+//! To find such retries, the importer gives each result a [`ResultConfirmation`], and compares those of a call and its repeat.
 
 use super::error_lines::first_and_last_lines;
 use super::read_result;
 use crate::evidence::Fingerprint;
-use crate::evidence::reader::{Kind, Rule};
+use crate::evidence::reader::{Reason, ResponseKind};
 
 /// The longest result that is taken for a message about the call, and not for content such as a web page.
 const MESSAGE_BYTES_MAX: usize = 400;
 
 /// How far a result confirms the work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::import) enum Receipt {
+pub(in crate::import) enum ResultConfirmation {
     /// The result has an id, a success flag or a word of confirmation, such as `Done`.
     Confirmed,
     /// The work was accepted, and has not finished.
@@ -23,10 +23,10 @@ pub(in crate::import) enum Receipt {
     /// A message that confirms nothing, with a fingerprint of its wording.
     Unclear(Fingerprint),
     /// A long text that says nothing about the call, such as a web page.
-    Content,
+    UnrelatedContent,
 }
 
-impl Receipt {
+impl ResultConfirmation {
     /// Classifies a result that is not an error as a whole. `has_id` says whether it names the object that the call
     /// made.
     pub(in crate::import) fn of(result: &str, has_id: bool) -> Self {
@@ -37,8 +37,8 @@ impl Receipt {
 
         // Either the call is still running, or it returned an unfinished object, such as a pending order.
         let reading = read_result(result);
-        // `rule` is the pattern that matched the text, and `kind` is that pattern's category.
-        if reading.kind == Kind::Pending || reading.rule == Rule::UnfinishedObject {
+        // `reason` is the pattern that matched the text, and `kind` is that pattern's category.
+        if reading.kind == ResponseKind::Pending || reading.reason == Reason::UnfinishedObject {
             return Self::Running;
         }
 
@@ -50,11 +50,15 @@ impl Receipt {
             return Self::Confirmed;
         }
         // `OK` confirms the work, but `OK, waiting for the server` does not.
-        if reading.rule == Rule::Confirmed && !result.contains("waiting") {
+        if reading.reason == Reason::Confirmed && !result.contains("waiting") {
             return Self::Confirmed;
         }
 
-        if result.len() <= MESSAGE_BYTES_MAX { Self::Unclear(fingerprint_wording(result)) } else { Self::Content }
+        if result.len() <= MESSAGE_BYTES_MAX {
+            Self::Unclear(fingerprint_wording(result))
+        } else {
+            Self::UnrelatedContent
+        }
     }
 }
 

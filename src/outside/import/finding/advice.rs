@@ -3,14 +3,14 @@
 use retryscope_core::internal::recipe;
 
 use super::{FindingKind, KeyBehavior};
-use crate::evidence::history::Link;
+use crate::evidence::history::LinkReason;
 use crate::import::task::Task;
 use crate::import::tool_kind::ToolKind;
 
 /// How the user can find out whether a possible duplicate is real. `None` for any other finding.
 ///
 /// `weakest_link` is the least certain of the reasons why the calls were taken for one task.
-pub(super) fn how_to_settle(kind: FindingKind, task: &Task, weakest_link: Option<Link>) -> Option<String> {
+pub(super) fn how_to_settle(kind: FindingKind, task: &Task, weakest_link: Option<LinkReason>) -> Option<String> {
     if kind != FindingKind::PossibleDuplicate {
         return None;
     }
@@ -19,10 +19,12 @@ pub(super) fn how_to_settle(kind: FindingKind, task: &Task, weakest_link: Option
 
     // The first doubt is whether the calls are one task.
     match weakest_link {
-        Some(Link::NewId) => return Some(format!("{check}, unless the two IDs name different tasks.")),
-        Some(Link::Reworded) => return Some(format!("{check}, unless the changed arguments make these two tasks.")),
+        Some(LinkReason::NewMadeUpId) => return Some(format!("{check}, unless the two IDs name different tasks.")),
+        Some(LinkReason::Reworded) => {
+            return Some(format!("{check}, unless the changed arguments make these two tasks."));
+        }
         // The later call is possibly a retry, but nothing in the log shows that.
-        Some(Link::Possible) => {
+        Some(LinkReason::PossibleRetry) => {
             return Some("Pass --task-field with an attribute or argument that identifies the task.".to_owned());
         }
         _ => {}
@@ -80,5 +82,5 @@ fn advice_for_keyless_task(task: &Task) -> String {
 
 /// The summary of how to pin a key, and then `advice`.
 fn recipe_followed_by(advice: &str) -> String {
-    format!("{} {advice}", recipe::SUMMARY)
+    format!("{} {advice}", recipe::PINNING_SUMMARY)
 }

@@ -7,11 +7,11 @@ use serde_json::Value;
 use super::{ChangedArgument, FindingCall, ITEMS_PER_FINDING_MAX};
 
 /// A shorter value is shown whole.
-const VALUE_CHARS: usize = 80;
+const WHOLE_VALUE_CHARS_MAX: usize = 80;
 /// How much of the common text is shown on each side of a difference.
 const CONTEXT_CHARS: usize = 16;
 /// A longer excerpt loses its middle.
-const EXCERPT_CHARS_MAX: usize = VALUE_CHARS + 2 * CONTEXT_CHARS;
+const EXCERPT_CHARS_MAX: usize = WHOLE_VALUE_CHARS_MAX + 2 * CONTEXT_CHARS;
 
 pub(super) fn between_consecutive(calls: &[FindingCall]) -> Vec<ChangedArgument> {
     let mut changes = Vec::new();
@@ -50,7 +50,7 @@ fn differing_part(text: &[char], other: &[char]) -> Text {
     let pairs_from_end = text[common_prefix_chars..].iter().rev().zip(other[common_prefix_chars..].iter().rev());
     let common_suffix_chars = pairs_from_end.take_while(|(left, right)| left == right).count();
 
-    let are_both_short = text.len().max(other.len()) <= VALUE_CHARS;
+    let are_both_short = text.len().max(other.len()) <= WHOLE_VALUE_CHARS_MAX;
     let (start, end) = if are_both_short {
         (0, text.len())
     } else {

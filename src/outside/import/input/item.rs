@@ -9,14 +9,14 @@ pub(in crate::import) type Attributes = Vec<(String, Value)>;
 
 /// A JSON object whose members are each taken once. `null` counts as absent.
 #[derive(Debug, Default)]
-pub(in crate::import) struct Item(pub Map<String, Value>);
+pub(in crate::import) struct JsonObject(pub Map<String, Value>);
 
 /// The error for a member with a wrong value. `allowed` describes the right values, as in "a string".
-pub(in crate::import) fn invalid(member: &str, found: &Value, allowed: &str) -> Error {
+pub(in crate::import) fn invalid_member(member: &str, found: &Value, allowed: &str) -> Error {
     Error::at_path(member, format!("found {}, allowed: {allowed}", described(found)))
 }
 
-pub(in crate::import) fn missing(member: &str, allowed: &str) -> Error {
+pub(in crate::import) fn missing_member(member: &str, allowed: &str) -> Error {
     Error::at_path(member, format!("missing; allowed: {allowed}"))
 }
 
@@ -31,9 +31,9 @@ pub(in crate::import) fn number_text(number: &Number) -> String {
     text.strip_suffix(".0").map(str::to_owned).unwrap_or(text)
 }
 
-impl Item {
+impl JsonObject {
     /// Accepts `span_id` for `spanId`, as the protobuf JSON mapping requires.
-    pub(in crate::import) fn with_camel_case(members: Map<String, Value>) -> Self {
+    pub(in crate::import) fn with_camel_case_keys(members: Map<String, Value>) -> Self {
         if !members.keys().any(|name| name.contains('_')) {
             return Self(members);
         }
@@ -45,49 +45,49 @@ impl Item {
     }
 
     /// A string, or a number as text. Empty if absent.
-    pub(in crate::import) fn text(&mut self, name: &str) -> Result<String, Error> {
+    pub(in crate::import) fn take_text(&mut self, name: &str) -> Result<String, Error> {
         match self.take(name) {
             None => Ok(String::new()),
             Some(Value::String(text)) => Ok(text),
             Some(Value::Number(number)) => Ok(number_text(&number)),
-            Some(other) => Err(invalid(name, &other, "a string")),
+            Some(other) => Err(invalid_member(name, &other, "a string")),
         }
     }
 
-    pub(in crate::import) fn required_text(&mut self, name: &str, allowed: &str) -> Result<String, Error> {
-        let text = self.text(name)?;
-        if text.is_empty() { Err(missing(name, allowed)) } else { Ok(text) }
+    pub(in crate::import) fn take_required_text(&mut self, name: &str, allowed: &str) -> Result<String, Error> {
+        let text = self.take_text(name)?;
+        if text.is_empty() { Err(missing_member(name, allowed)) } else { Ok(text) }
     }
 
     /// A non-negative integer, which may be written as a string or with an exponent.
-    pub(in crate::import) fn integer(&mut self, name: &str) -> Result<Option<u64>, Error> {
+    pub(in crate::import) fn take_integer(&mut self, name: &str) -> Result<Option<u64>, Error> {
         let Some(value) = self.take(name).filter(|value| value != "") else { return Ok(None) };
-        parse_integer(&value).map(Some).ok_or_else(|| invalid(name, &value, "a non-negative integer"))
+        parse_integer(&value).map(Some).ok_or_else(|| invalid_member(name, &value, "a non-negative integer"))
     }
 
     /// An object, which is empty if absent.
-    pub(in crate::import) fn object(&mut self, name: &str) -> Result<Self, Error> {
+    pub(in crate::import) fn take_object(&mut self, name: &str) -> Result<Self, Error> {
         match self.take(name) {
             None => Ok(Self::default()),
             Some(Value::Object(members)) => Ok(Self(members)),
-            Some(other) => Err(invalid(name, &other, "an object")),
+            Some(other) => Err(invalid_member(name, &other, "an object")),
         }
     }
 
     /// An array of objects, which is empty if absent.
-    pub(in crate::import) fn objects(&mut self, name: &str) -> Result<Vec<Self>, Error> {
+    pub(in crate::import) fn take_objects(&mut self, name: &str) -> Result<Vec<Self>, Error> {
         const ALLOWED: &str = "an array of objects";
         let Some(value) = self.take(name) else { return Ok(Vec::new()) };
-        let Value::Array(elements) = value else { return Err(invalid(name, &value, ALLOWED)) };
+        let Value::Array(elements) = value else { return Err(invalid_member(name, &value, ALLOWED)) };
         let objects = elements.into_iter().map(|element| match element {
             Value::Object(members) => Ok(Self(members)),
-            other => Err(invalid(name, &other, ALLOWED)),
+            other => Err(invalid_member(name, &other, ALLOWED)),
         });
         objects.collect()
     }
 
     /// Named values, written as one object or as an array of objects with a `key` or `name` and a `value`.
-    pub(in crate::import) fn attributes(&mut self, name: &str) -> Result<Attributes, Error> {
+    pub(in crate::import) fn take_attributes(&mut self, name: &str) -> Result<Attributes, Error> {
         if let Some(Value::Object(members)) = self.0.get_mut(name) {
             return Ok(std::mem::take(members).into_iter().collect());
         }
@@ -95,7 +95,7 @@ impl Item {
             Some(Value::String(key)) => Ok((key, unwrap_any_value(pair.take("value").unwrap_or_default()))),
             _ => Err(Error::at_path(name, "found an entry without a name, allowed: a name and a value")),
         };
-        self.objects(name)?.into_iter().map(attribute).collect()
+        self.take_objects(name)?.into_iter().map(attribute).collect()
     }
 }
 
@@ -126,12 +126,12 @@ fn unwrap_any_value(value: Value) -> Value {
 pub(super) fn otlp_value_to_json(kind: &str, value: Value) -> Value {
     match (kind, value) {
         ("intValue" | "int_value", Value::String(digits)) => digits.parse::<i64>().map_or(digits.into(), Value::from),
-        ("arrayValue" | "array_value", Value::Object(array)) => match Item(array).take("values") {
+        ("arrayValue" | "array_value", Value::Object(array)) => match JsonObject(array).take("values") {
             Some(Value::Array(values)) => values.into_iter().map(unwrap_any_value).collect(),
             _ => Value::Array(Vec::new()),
         },
         ("kvlistValue" | "kvlist_value", Value::Object(list)) => {
-            Item(list).attributes("values").unwrap_or_default().into_iter().collect()
+            JsonObject(list).take_attributes("values").unwrap_or_default().into_iter().collect()
         }
         (_, value) => value,
     }

@@ -30,7 +30,7 @@ pub(in crate::import) enum RecordKind {
 
 /// What a member of a JSON object, or an element of an array, is expected to hold.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Expected {
+pub(super) enum ExpectedContent {
     /// A top-level value, which should be a record or hold records.
     Document,
     /// Anything. Values that hold no records are skipped.
@@ -40,14 +40,14 @@ pub(super) enum Expected {
     Records(RecordKind),
 }
 
-impl Expected {
+impl ExpectedContent {
     /// A member such as `spans` marks a log even if it is empty, whereas any file may have `data`.
     pub(super) const fn implies_log(self) -> bool {
         matches!(self, Self::SpanGroups | Self::Records(_))
     }
 
     /// What the member named `key` is expected to hold. `None` if no known format keeps records there.
-    pub(super) fn under(key: &str) -> Option<Self> {
+    pub(super) fn of_member(key: &str) -> Option<Self> {
         match key {
             "spans" => Some(Self::Records(RecordKind::Span)),
             "entries" => Some(Self::Records(RecordKind::HarEntry)),
@@ -59,13 +59,13 @@ impl Expected {
 }
 
 /// The kind of the record that has these keys. `None` for a container, or an object in no known format.
-pub(super) fn record_kind(keys: &[String], expected: Expected) -> Option<RecordKind> {
+pub(super) fn record_kind(keys: &[String], expected: ExpectedContent) -> Option<RecordKind> {
     let has = |wanted: &str| keys.iter().any(|key| key == wanted);
     let has_any = |wanted: &[&str]| wanted.iter().any(|wanted| has(wanted));
 
     // A top-level `event` that lacks its other fields is still an event, so that its error is reported.
     // But a `type` or a `role` suggests a line of a transcript.
-    let is_untyped_document = expected == Expected::Document && !has_any(&["type", "role"]);
+    let is_untyped_document = expected == ExpectedContent::Document && !has_any(&["type", "role"]);
     if has("event") && (has_any(&["at", "call"]) || is_untyped_document) {
         return Some(RecordKind::Event);
     }

@@ -76,13 +76,13 @@ impl<R: Read> JsonStream<R> {
     }
 
     /// The input that is buffered ahead.
-    pub(super) fn unread(&self) -> &[u8] {
+    pub(super) fn buffered_input(&self) -> &[u8] {
         &self.buffer[self.cursor..]
     }
 
     /// Buffers at least `bytes` unread bytes, unless the input ends first.
     fn fill(&mut self, bytes: usize) -> Result<(), StreamError> {
-        if self.unread().len() < bytes && !self.is_exhausted {
+        if self.buffered_input().len() < bytes && !self.is_exhausted {
             self.buffer.drain(..self.cursor);
             self.cursor = 0;
             let wanted = bytes + LOOKAHEAD_BYTES - self.buffer.len();
@@ -106,7 +106,7 @@ impl<R: Read> JsonStream<R> {
     pub(super) fn peek(&mut self) -> Result<Option<u8>, StreamError> {
         loop {
             self.fill(UTF8_BOM.len())?;
-            let unread = self.unread();
+            let unread = self.buffered_input();
             let Some(&byte) = unread.first() else { return Ok(None) };
             if byte.is_ascii_whitespace() {
                 self.advance(unread.len() - unread.trim_ascii_start().len());
@@ -133,12 +133,12 @@ impl<R: Read> JsonStream<R> {
         self.enter(b'}')
     }
 
-    pub(super) fn has_next_element(&mut self) -> Result<bool, StreamError> {
-        self.has_next(b']')
+    pub(super) fn advance_to_next_element(&mut self) -> Result<bool, StreamError> {
+        self.advance_to_next(b']')
     }
 
-    pub(super) fn has_next_member(&mut self) -> Result<bool, StreamError> {
-        self.has_next(b'}')
+    pub(super) fn advance_to_next_member(&mut self) -> Result<bool, StreamError> {
+        self.advance_to_next(b'}')
     }
 
     /// Consumes the opening bracket that the caller has peeked, and returns whether an element or member follows. If
@@ -153,7 +153,7 @@ impl<R: Read> JsonStream<R> {
     }
 
     /// Consumes the comma or the `closing` bracket after an element or member, and returns whether another follows.
-    fn has_next(&mut self, closing: u8) -> Result<bool, StreamError> {
+    fn advance_to_next(&mut self, closing: u8) -> Result<bool, StreamError> {
         match self.peek_required()? {
             byte if byte == closing => {
                 self.advance(1);
@@ -168,7 +168,7 @@ impl<R: Read> JsonStream<R> {
     }
 
     /// Reads a member's key and the colon after it.
-    pub(super) fn key(&mut self) -> Result<String, StreamError> {
+    pub(super) fn read_key(&mut self) -> Result<String, StreamError> {
         if self.peek_required()? != b'"' {
             return Err(self.syntax_error("a key must be a string in double quotes"));
         }
@@ -191,7 +191,7 @@ impl<R: Read> JsonStream<R> {
         let mut window_bytes = LOOKAHEAD_BYTES;
         loop {
             self.fill(window_bytes)?;
-            let ahead = &self.unread()[..self.unread().len().min(window_bytes)];
+            let ahead = &self.buffered_input()[..self.buffered_input().len().min(window_bytes)];
             let mut keys: Vec<String> = Vec::new();
             // An error is reported when the object is read.
             let result = serde_json::Deserializer::from_slice(ahead).deserialize_map(KeyCollector(&mut keys));
@@ -204,35 +204,35 @@ impl<R: Read> JsonStream<R> {
         }
     }
 
-    pub(super) fn value(&mut self) -> Result<Value, StreamError> {
+    pub(super) fn read_value(&mut self) -> Result<Value, StreamError> {
         self.parse_leniently()
     }
 
     /// Like [`Self::value`], but faster for an OTLP span, whose attributes [`FlatSpan`] reads without building their
     /// wrapper objects, such as `{"stringValue": "x"}`. A span with an unusual JSON layout falls back to `value`.
-    pub(super) fn span(&mut self) -> Result<Value, StreamError> {
+    pub(super) fn read_span(&mut self) -> Result<Value, StreamError> {
         match self.peek_value() {
             Ok((FlatSpan(members), length)) => {
                 self.advance(length);
                 Ok(members.into())
             }
             Err(error @ StreamError::Fatal(_)) => Err(error),
-            Err(_) => self.value(),
+            Err(_) => self.read_value(),
         }
     }
 
     /// Parses the next value if it is an array or an object whose text `is_wanted`, and else skips it.
-    pub(super) fn value_if(&mut self, is_wanted: impl Fn(&[u8]) -> bool) -> Result<Option<Value>, StreamError> {
+    pub(super) fn read_value_if(&mut self, is_wanted: impl Fn(&[u8]) -> bool) -> Result<Option<Value>, StreamError> {
         let is_container = matches!(self.peek_required()?, b'[' | b'{');
         let length = self.buffer_value()?;
-        if is_container && is_wanted(&self.unread()[..length]) {
-            return self.value().map(Some);
+        if is_container && is_wanted(&self.buffered_input()[..length]) {
+            return self.read_value().map(Some);
         }
         self.advance(length);
         Ok(None)
     }
 
-    pub(super) fn skip(&mut self) -> Result<(), StreamError> {
+    pub(super) fn skip_value(&mut self) -> Result<(), StreamError> {
         self.peek_required()?;
         let length = self.buffer_value()?;
         self.advance(length);
@@ -247,7 +247,7 @@ impl<R: Read> JsonStream<R> {
             Err(error @ StreamError::Fatal(_)) => return Err(error),
             Err(error) => {
                 let length = self.buffer_value()?;
-                let repaired = repair_unicode(&self.unread()[..length]);
+                let repaired = repair_unicode(&self.buffered_input()[..length]);
                 let Ok(value) = serde_json::from_str(&repaired) else { return Err(error) };
                 (value, length)
             }
@@ -263,7 +263,7 @@ impl<R: Read> JsonStream<R> {
         // Fast path: a value that ends within `SAFE_BYTES` is too short to exceed the limits of `json_size` on the
         // number of objects and values, so one pass is enough. It must end before the slice does, or it may be a number
         // that was cut off.
-        let prefix = &self.unread()[..self.unread().len().min(SAFE_BYTES)];
+        let prefix = &self.buffered_input()[..self.buffered_input().len().min(SAFE_BYTES)];
         let mut values = serde_json::Deserializer::from_slice(prefix).into_iter();
         match values.next() {
             Some(Ok(value)) if values.byte_offset() < prefix.len() => return Ok((value, values.byte_offset())),
@@ -273,7 +273,7 @@ impl<R: Read> JsonStream<R> {
 
         // The value may be longer, so its objects and values are counted before it is built.
         let length = self.buffer_value()?;
-        let text = &self.unread()[..length];
+        let text = &self.buffered_input()[..length];
         if json_size::is_too_large(text) {
             let message =
                 format!("found one record with more than {}; remove it from the log", limit::json_size_text());
@@ -287,8 +287,8 @@ impl<R: Read> JsonStream<R> {
         let mut wanted = LOOKAHEAD_BYTES;
         loop {
             self.fill(wanted)?;
-            let available = self.unread().len();
-            let mut values = serde_json::Deserializer::from_slice(self.unread()).into_iter();
+            let available = self.buffered_input().len();
+            let mut values = serde_json::Deserializer::from_slice(self.buffered_input()).into_iter();
             match values.next() {
                 // A number at the end of the buffer may continue.
                 Some(Ok(IgnoredAny)) if values.byte_offset() < available || self.is_exhausted => {

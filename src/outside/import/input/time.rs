@@ -16,7 +16,7 @@ const SECONDS_LIMIT: u64 = 100_000_000_000;
 pub(in crate::import) const TIMESTAMP_EXAMPLE: &str = "an ISO 8601 time from 1970 on, such as 2026-03-01T12:00:00.250Z";
 
 /// Parses an ISO 8601 date and time. Without an offset it is read as UTC.
-pub(in crate::import) fn timestamp(text: &str) -> Option<u64> {
+pub(in crate::import) fn parse_iso_timestamp(text: &str) -> Option<u64> {
     let text = text.trim();
     let time = match DateTime::parse_from_rfc3339(text) {
         Ok(time) => time.to_utc(),
@@ -37,8 +37,8 @@ fn parse_leniently(text: &str) -> Option<DateTime<Utc>> {
 
 /// Parses a timestamp that is text, or a number since 1970. The size of a number implies its unit: 1709209805 counts
 /// seconds, and 1709209805251 counts milliseconds.
-pub(in crate::import) fn any_timestamp(value: &Value) -> Option<u64> {
-    let Some(number) = UnitlessTime::parse(value) else { return timestamp(value.as_str()?) };
+pub(in crate::import) fn parse_any_timestamp(value: &Value) -> Option<u64> {
+    let Some(number) = UnitlessTime::parse(value) else { return parse_iso_timestamp(value.as_str()?) };
     let unit_ns = if number.whole < SECONDS_LIMIT { SECOND_NS } else { number.guess_subsecond_unit_ns() };
     number.to_ns(unit_ns)
 }
@@ -105,7 +105,7 @@ pub(in crate::import) fn is_date(ns: u64) -> bool {
 
 /// Converts to nanoseconds. `None` if `ms` is negative, or so large that the result would approach [`LATEST_NS`].
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the range is checked")]
-pub(in crate::import) fn from_milliseconds(ms: f64) -> Option<u64> {
+pub(in crate::import) fn milliseconds_to_ns(ms: f64) -> Option<u64> {
     (0.0..9e12).contains(&ms).then(|| (ms * 1e6).round() as u64)
 }
 
@@ -123,7 +123,7 @@ mod tests {
             "2024-02-29 12:30:05.250000",
             "2024-02-29T12:30:05,25Z",
         ] {
-            assert_eq!(timestamp(text), Some(1_709_209_805_250_000_000), "{text}");
+            assert_eq!(parse_iso_timestamp(text), Some(1_709_209_805_250_000_000), "{text}");
         }
     }
 
@@ -133,11 +133,11 @@ mod tests {
             ["1709209805.251", "1709209805251", "1709209805251000", "1709209805251000000", "1.709209805251e12"]
         {
             for value in [number.into(), serde_json::from_str(number).unwrap()] {
-                assert_eq!(any_timestamp(&value), Some(1_709_209_805_251_000_000), "{value}");
+                assert_eq!(parse_any_timestamp(&value), Some(1_709_209_805_251_000_000), "{value}");
             }
         }
         for text in ["-1", "NaN", "inf", "1e30", ""] {
-            assert_eq!(any_timestamp(&text.into()), None, "{text}");
+            assert_eq!(parse_any_timestamp(&text.into()), None, "{text}");
         }
     }
 
@@ -155,7 +155,7 @@ mod tests {
             "9999-01-01T00:00:00Z",
             "\u{e9}024-01-01T00:00:00Z",
         ] {
-            assert_eq!(timestamp(text), None, "{text}");
+            assert_eq!(parse_iso_timestamp(text), None, "{text}");
         }
     }
 }

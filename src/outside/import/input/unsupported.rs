@@ -136,7 +136,7 @@ const fn is_binary_byte(byte: u8) -> bool {
 }
 
 /// The known format of a JSON object that `import` cannot read, judged by its keys.
-pub(super) fn by_keys(keys: &[String]) -> Option<UnsupportedFormat> {
+pub(super) fn detect_by_keys(keys: &[String]) -> Option<UnsupportedFormat> {
     let has_all = |wanted: &[&str]| wanted.iter().all(|wanted| keys.iter().any(|key| key == wanted));
     let (found, advice) = if has_all(&["traceEvents"]) || has_all(&["ph", "pid", "ts"]) {
         ("a Chrome or Perfetto trace", "save the requests as HAR from the browser's Network panel")

@@ -1,16 +1,16 @@
-//! Finds the records in a JSON file, and passes them to a [`Sink`] one at a time.
+//! Finds the records in a JSON file, and passes them to a [`RecordSink`] one at a time.
 //!
 //! A *record* is an object that is parsed as a whole: a span, a HAR entry, an event, a message or a traced step. A
 //! *container* is an object or array around records. It is streamed, and never held in memory. A *document* is a
 //! top-level value, so JSON Lines has one on each line. This document is a container with one record:
 //!
 //! ```text
-//! {"session_id": "s1",                                  metadata, passed to `Sink::end_container`
-//!  "messages": [{"role": "user", "content": "Hi"}],     a record, passed to `Sink::record`
+//! {"session_id": "s1",                                  metadata, passed to `RecordSink::end_container`
+//!  "messages": [{"role": "user", "content": "Hi"}],     a record, passed to `RecordSink::record`
 //!  "version": 2}                                        skipped
 //! ```
 //!
-//! A value's path decides what it is [`Expected`] to hold:
+//! A value's path decides what it is [`ExpectedContent`] to hold:
 //!
 //! | Path | Expected | An object there is |
 //! |---|---|---|
@@ -37,7 +37,7 @@ use retryscope_core::model::json;
 use retryscope_core::model::text::{Text, fit};
 use serde_json::{Map, Value};
 
-use super::kind::{Expected, RecordKind, record_kind};
+use super::kind::{ExpectedContent, RecordKind, record_kind};
 use super::stream::{JsonStream, Position, StreamError, fatal_error_at};
 use super::unsupported::{self, UnsupportedFormat};
 use crate::import::ImportError;
@@ -52,18 +52,23 @@ const OTLP_NON_SPAN_KEYS: [&str; 6] =
 
 /// Where a record is.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::import) struct Place<'a> {
+pub(in crate::import) struct RecordLocation<'a> {
     pub line: usize,
     /// The id of the innermost container. Messages with the same container form one conversation.
-    pub container: usize,
+    pub container_id: usize,
     /// That container's path, such as `[3]`.
     pub container_path: &'a str,
 }
 
 /// Receives the records of one file.
-pub(in crate::import) trait Sink {
+pub(in crate::import) trait RecordSink {
     /// Takes a record. The path of an error is relative to the record.
-    fn record(&mut self, kind: RecordKind, record: Map<String, Value>, place: Place<'_>) -> Result<(), ImportError>;
+    fn record(
+        &mut self,
+        kind: RecordKind,
+        record: Map<String, Value>,
+        place: RecordLocation<'_>,
+    ) -> Result<(), ImportError>;
 
     /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call. The
     /// sink can then warn of calls that were not read.
@@ -96,7 +101,7 @@ pub(in crate::import) struct FormatProblems {
 }
 
 /// Reads a file of one or more JSON values and passes its records to `sink`.
-pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl Sink) -> Result<FormatProblems, ImportError> {
+pub(in crate::import) fn walk(reader: impl Read, sink: &mut impl RecordSink) -> Result<FormatProblems, ImportError> {
     let mut walker = Walker {
         stream: JsonStream::new(reader),
         sink,
@@ -144,8 +149,8 @@ struct Walker<'a, R, S> {
     format_problems: FormatProblems,
 }
 
-impl<R: Read, S: Sink> Walker<'_, R, S> {
-    fn read_value(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
+impl<R: Read, S: RecordSink> Walker<'_, R, S> {
+    fn read_value(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
         let first_byte = self.stream.peek_required()?;
         if self.depth > DEPTH_MAX {
             return Err(fatal_error_at(
@@ -160,14 +165,16 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         self.depth += 1;
         match (first_byte, expected) {
             (b'[', _) => self.read_array(expected, parent)?,
-            (b'{', Expected::SpanGroups) => self.read_container(expected, parent)?,
-            (b'{', Expected::Records(kind)) => self.read_record(kind)?,
+            (b'{', ExpectedContent::SpanGroups) => self.read_container(expected, parent)?,
+            (b'{', ExpectedContent::Records(kind)) => self.read_record(kind)?,
             (b'{', _) => self.read_record_or_container(expected, parent)?,
             // An `n` starts `null`, which counts as an empty list.
-            (_, Expected::Anything) | (b'n', Expected::SpanGroups | Expected::Records(_)) => self.stream.skip()?,
+            (_, ExpectedContent::Anything) | (b'n', ExpectedContent::SpanGroups | ExpectedContent::Records(_)) => {
+                self.stream.skip_value()?;
+            }
             _ => {
                 let position = self.stream.position();
-                let found = json::described(&self.stream.value()?);
+                let found = json::described(&self.stream.read_value()?);
                 return Err(fatal_error_at(
                     position,
                     format!("found {found}, allowed: an object or an array of objects"),
@@ -178,7 +185,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         Ok(())
     }
 
-    fn read_array(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
+    fn read_array(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
         let outer = self.container;
         // In `{"input": [...], "output": [...]}`, both arrays are one conversation, so the object stays their
         // container. An array that is not a member of an object is a container itself.
@@ -193,17 +200,17 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
             self.read_value(expected, Parent::Array)?;
             self.path.truncate(path_length);
             index += 1;
-            has_element = self.stream.has_next_element()?;
+            has_element = self.stream.advance_to_next_element()?;
         }
         self.container = outer;
         Ok(())
     }
 
-    fn read_record_or_container(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
+    fn read_record_or_container(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
         // Peek at the object's keys to see whether it is a record. A member that holds records, such as `spans`, may
         // fill most of the file. If that member is too long for the stream's buffer, the object is judged by
         // the keys up to that point.
-        let holds_records = |key: &str| Expected::under(key).is_some();
+        let holds_records = |key: &str| ExpectedContent::of_member(key).is_some();
         let keys = self.stream.peek_keys(holds_records)?;
         if let Some(kind) = record_kind(&keys, expected) {
             return self.read_record(kind);
@@ -213,7 +220,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         let records_before = self.record_count;
         self.read_container(expected, parent)?;
         if self.format_problems.unsupported_format.is_none() {
-            self.format_problems.unsupported_format = unsupported::by_keys(&keys);
+            self.format_problems.unsupported_format = unsupported::detect_by_keys(&keys);
         }
         if self.record_count == records_before {
             self.note_unrecognised(&keys, position, expected);
@@ -222,20 +229,21 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     }
 
     /// Notes an object in which no record was found, for a later error message.
-    fn note_unrecognised(&mut self, keys: &[String], position: Position, expected: Expected) {
+    fn note_unrecognised(&mut self, keys: &[String], position: Position, expected: ExpectedContent) {
         if keys.iter().any(|key| OTLP_NON_SPAN_KEYS.contains(&key.as_str())) {
             self.format_problems.unsupported_format.get_or_insert(UnsupportedFormat::OTLP_WITHOUT_SPANS);
             return;
         }
 
         // `{"messages": []}` and `{"spans": [], "total": 0}` have no records, but their formats are known.
-        let has_only_known_keys = keys.iter().all(|key| Expected::under(key).is_some());
-        let has_log_key = || keys.iter().filter_map(|key| Expected::under(key)).any(Expected::implies_log);
+        let has_only_known_keys = keys.iter().all(|key| ExpectedContent::of_member(key).is_some());
+        let has_log_key =
+            || keys.iter().filter_map(|key| ExpectedContent::of_member(key)).any(ExpectedContent::implies_log);
         if has_only_known_keys || has_log_key() {
             return;
         }
 
-        if expected == Expected::Document && self.format_problems.unknown_object_error.is_none() {
+        if expected == ExpectedContent::Document && self.format_problems.unknown_object_error.is_none() {
             let keys = fit(&Text::new(&keys.join(", ")), 80, "...");
             let message = format!(
                 "found an object in no known format, with the keys {keys}; allowed: an agent transcript, OTLP, Jaeger \
@@ -250,7 +258,7 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         self.container = Container { id: self.container_count, path_length: self.path.len() };
     }
 
-    fn read_container(&mut self, expected: Expected, parent: Parent) -> Result<(), StreamError> {
+    fn read_container(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
         let outer = self.container;
         self.enter_container();
         let first_span = self.sink.kept_span_count();
@@ -260,17 +268,17 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
         let mut metadata = Map::new();
         let mut has_member = self.stream.enter_object()?;
         while has_member {
-            let key = self.stream.key()?;
+            let key = self.stream.read_key()?;
             _ = write!(self.path, "{separator}{}", fit(&Text::new(&key), 60, "..."));
             match self.expected_under(&key, expected, parent)? {
                 Some(inner) => {
                     self.read_value(inner, if key == "log" { Parent::LogMember } else { Parent::OtherMember })?;
                 }
-                None if METADATA_KEYS.contains(&key.as_str()) => _ = metadata.insert(key, self.stream.value()?),
+                None if METADATA_KEYS.contains(&key.as_str()) => _ = metadata.insert(key, self.stream.read_value()?),
                 None => self.skip_member(key)?,
             }
             self.path.truncate(path_length);
-            has_member = self.stream.has_next_member()?;
+            has_member = self.stream.advance_to_next_member()?;
         }
 
         self.sink.end_container(self.container.id, first_span, metadata)?;
@@ -282,25 +290,25 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     fn expected_under(
         &mut self,
         key: &str,
-        container: Expected,
+        container: ExpectedContent,
         parent: Parent,
-    ) -> Result<Option<Expected>, StreamError> {
+    ) -> Result<Option<ExpectedContent>, StreamError> {
         // Only `log.entries` holds HAR entries.
         if key == "entries" && parent != Parent::LogMember {
             return Ok(None);
         }
-        if let Some(expected) = Expected::under(key) {
+        if let Some(expected) = ExpectedContent::of_member(key) {
             return Ok(Some(expected));
         }
         // A program may keep its messages under any name, so the other arrays of a document are searched too.
-        let may_hold_messages = container == Expected::Document
+        let may_hold_messages = container == ExpectedContent::Document
             && !OTLP_NON_SPAN_KEYS.contains(&key)
             && self.stream.peek_required()? == b'[';
-        Ok(may_hold_messages.then_some(Expected::Anything))
+        Ok(may_hold_messages.then_some(ExpectedContent::Anything))
     }
 
     fn skip_member(&mut self, key: String) -> Result<(), StreamError> {
-        if let Some(value) = self.stream.value_if(unread::may_have_call)? {
+        if let Some(value) = self.stream.read_value_if(unread::may_have_call)? {
             self.sink.on_skipped_member(&Value::Object(Map::from_iter([(key, value)])));
         }
         Ok(())
@@ -309,11 +317,11 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     fn read_record(&mut self, kind: RecordKind) -> Result<(), StreamError> {
         let position = self.stream.position();
         // Spans have their own parser only for speed.
-        let value = if kind == RecordKind::Span { self.stream.span()? } else { self.stream.value()? };
+        let value = if kind == RecordKind::Span { self.stream.read_span()? } else { self.stream.read_value()? };
         let Value::Object(record) = value else { return Ok(()) };
         self.record_count += 1;
         let container_path = &self.path[..self.container.path_length];
-        let place = Place { line: position.line, container: self.container.id, container_path };
+        let place = RecordLocation { line: position.line, container_id: self.container.id, container_path };
         self.sink.record(kind, record, place).map_err(|mut error| {
             if let ImportError::Invalid(error) = &mut error {
                 error.at = Some((position.line, position.column));

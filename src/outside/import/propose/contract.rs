@@ -11,9 +11,9 @@ use retryscope_core::model::strategy::Verify;
 use retryscope_core::model::{SimDuration, Text};
 use serde_json::json;
 
-use super::{Certainty, INFERRED_NAME, Proposal, rounded};
-use crate::import::format::Format;
-use crate::import::task::{Call, Delivery, Key, Task};
+use super::{Certainty, INFERRED_NAME, Proposal, rounded_duration};
+use crate::import::format::LogFormat;
+use crate::import::task::{Call, Delivery, LoggedKey, Task};
 
 const TYPICAL_RETENTION: SimDuration = SimDuration::hours(24);
 /// No service that stores keys forgets them sooner.
@@ -24,7 +24,7 @@ const SHORTEST_RETENTION: SimDuration = SimDuration::secs(600);
 /// For example, a key takes effect at 9:00, is replayed at 10:00, and takes effect again at 12:00. It was
 /// `recognised_for` 1 hour and `repeated_after` 3 hours, so the service is assumed to keep keys for 2 hours.
 #[derive(Clone, Copy)]
-struct KeyReuse {
+struct SecondEffectOfKey {
     /// How long after the first effect the second request arrived.
     repeated_after: SimDuration,
     /// How long before the first effect the second request arrived. Zero if it arrived afterwards.
@@ -41,27 +41,27 @@ impl Proposal {
         let durations = task
             .deliveries()
             .filter_map(|delivery| Some(delivery.effect_times.first()?.saturating_sub(delivery.arrived_at)));
-        let processing = durations.min().map_or(SimDuration::ZERO, rounded);
+        let processing = durations.min().map_or(SimDuration::ZERO, rounded_duration);
         self.scenario.contract.processing = processing;
 
         let by_key = deliveries_by_key(task);
         if let Some((keys, reason)) = key_requirement(task) {
-            self.rename_contract();
+            self.mark_contract_inferred();
             self.scenario.contract.keys = keys;
             self.explain("contract.keys", unquoted_text(&json!(keys)), Certainty::Inferred, reason);
-        } else if let Some(reuse) = by_key.iter().find_map(|deliveries| KeyReuse::find(deliveries)) {
-            self.rename_contract();
+        } else if let Some(reuse) = by_key.iter().find_map(|deliveries| SecondEffectOfKey::find(deliveries)) {
+            self.mark_contract_inferred();
             self.infer_from_key_reuse(&reuse);
         } else if task.deliveries().any(|delivery| delivery.is_replay) {
             // A run that the lab or the simulator saved states its replays. In other logs, they may be guesses.
-            let certainty = if task.format == Format::Record { Certainty::Observed } else { Certainty::Inferred };
+            let certainty = if task.format == LogFormat::Record { Certainty::Observed } else { Certainty::Inferred };
             self.explain("contract", "keyed", certainty, "a repeated request had no new effect");
         } else {
             self.explain("contract", "keyed", Certainty::Default, "no repeated key was seen at the service");
         }
 
         if by_key.iter().any(|deliveries| conflicts(deliveries).next().is_some()) {
-            self.rename_contract();
+            self.mark_contract_inferred();
             self.scenario.contract.repeat = Repeat::Conflict;
             self.explain(
                 "contract.repeat",
@@ -71,20 +71,20 @@ impl Proposal {
             );
         }
         if processing > SimDuration::ZERO {
-            self.rename_contract();
+            self.mark_contract_inferred();
             let reason = "the shortest time from arrival to effect";
             self.explain("contract.processing", processing.human(), Certainty::Observed, reason);
         }
     }
 
     /// A contract that differs from the default preset must not keep the preset's name.
-    fn rename_contract(&mut self) {
+    fn mark_contract_inferred(&mut self) {
         self.scenario.contract.name = Text::new(INFERRED_NAME);
     }
 
     /// A key that takes effect twice was ignored, had expired, or raced with its first request.
-    fn infer_from_key_reuse(&mut self, reuse: &KeyReuse) {
-        let KeyReuse { repeated_after, overlap, recognised_for, follows_error } = *reuse;
+    fn infer_from_key_reuse(&mut self, reuse: &SecondEffectOfKey) {
+        let SecondEffectOfKey { repeated_after, overlap, recognised_for, follows_error } = *reuse;
         // A service that offers lookups by key stores keys.
         let may_ignore_keys = self.scenario.strategy.verify != Verify::ByKey;
         let contract = &mut self.scenario.contract;
@@ -130,7 +130,7 @@ impl Proposal {
 
 /// Infers from HTTP 400 responses that the service requires keys, or refuses them. Also returns the reason.
 fn key_requirement(task: &Task) -> Option<(Keys, &'static str)> {
-    if all_got_400(task.calls.iter().filter(|call| call.key == Key::Absent)) {
+    if all_got_400(task.calls.iter().filter(|call| call.key == LoggedKey::Absent)) {
         return Some((Keys::Required, "every request without a key got HTTP 400"));
     }
     if all_got_400(task.calls.iter().filter(|call| call.key.text().is_some())) {
@@ -160,7 +160,7 @@ fn deliveries_by_key(task: &Task) -> Vec<Vec<Delivery>> {
         for delivery in &call.deliveries {
             // If an event log omits the arrival, `arrived_at` is the time of the effect. The request may really have
             // been in progress since it was sent.
-            let lacks_arrival = task.format == Format::EventLog
+            let lacks_arrival = task.format == LogFormat::EventLog
                 && call.deliveries.len() == 1
                 && delivery.effect_times.contains(&delivery.arrived_at);
             let arrived_at = if lacks_arrival { call.sent_at } else { delivery.arrived_at };
@@ -181,7 +181,7 @@ fn conflicts(deliveries: &[Delivery]) -> impl Iterator<Item = &Delivery> {
     })
 }
 
-impl KeyReuse {
+impl SecondEffectOfKey {
     fn find(deliveries: &[Delivery]) -> Option<Self> {
         let mut effective = deliveries.iter().filter(|delivery| !delivery.effect_times.is_empty());
         let first = effective.next()?;
@@ -194,11 +194,11 @@ impl KeyReuse {
         let recognised = deliveries.iter().filter(|delivery| delivery.is_replay).chain(conflicts(deliveries));
         let last_recognised = recognised.map(|delivery| delivery.arrived_at).filter(|at| *at < second.arrived_at).max();
         let recognised_for =
-            last_recognised.map(|at| rounded(at.saturating_sub(first_effect_at)).max(SimDuration::ms(1)));
+            last_recognised.map(|at| rounded_duration(at.saturating_sub(first_effect_at)).max(SimDuration::ms(1)));
 
         Some(Self {
-            repeated_after: rounded(second.arrived_at.saturating_sub(first_effect_at)),
-            overlap: rounded(first_effect_at.saturating_sub(second.arrived_at)),
+            repeated_after: rounded_duration(second.arrived_at.saturating_sub(first_effect_at)),
+            overlap: rounded_duration(first_effect_at.saturating_sub(second.arrived_at)),
             recognised_for,
             follows_error: first.status.is_some_and(|status| status >= 400),
         })

@@ -19,17 +19,17 @@ use retryscope_core::model::fault::{self, CallFault, Copies, MessageDelivery, Re
 use retryscope_core::model::{Scenario, SimDuration};
 
 pub(super) use self::lookups::{add_stale_lookups, lookup_faults};
-use super::rounded;
+use super::rounded_duration;
 use crate::import::finding::FindingKind;
 use crate::import::input::time::MILLISECOND_NS;
 use crate::import::run::received_response;
-use crate::import::task::{Call, Delivery, EffectVisibility, Outcome, Task, is_success};
+use crate::import::task::{Call, CallOutcome, Delivery, EffectVisibility, Task, is_success};
 
 /// Real latencies vary. A difference within this is not a fault.
 const JITTER: SimDuration = SimDuration::ms(50);
 
 /// The faults of those calls that had one. `baseline` gives the normal latency and processing time.
-pub(super) fn call_faults(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
+pub(super) fn call_faults(task: &Task, scenario_without_faults: &Scenario) -> Vec<CallFault> {
     let may_be_duplicate =
         matches!(FindingKind::of(task), Some(FindingKind::Duplicate | FindingKind::PossibleDuplicate));
     let faults = task.calls.iter().enumerate().filter_map(|(index, call)| {
@@ -41,7 +41,7 @@ pub(super) fn call_faults(task: &Task, baseline: &Scenario) -> Vec<CallFault> {
             logged_arrival: call.deliveries.first().filter(|first| !first.is_inferred_from_response),
             effect_at: call.deliveries.iter().find_map(|delivery| delivery.effect_times.first()).copied(),
             may_be_duplicate,
-            baseline,
+            scenario_without_faults,
         };
         let fault = CallFault {
             request: evidence.request_fate(),
@@ -64,7 +64,7 @@ struct CallEvidence<'a> {
     effect_at: Option<u64>,
     /// Whether the task is a duplicate or a possible duplicate.
     may_be_duplicate: bool,
-    baseline: &'a Scenario,
+    scenario_without_faults: &'a Scenario,
 }
 
 impl CallEvidence<'_> {
@@ -96,7 +96,8 @@ impl CallEvidence<'_> {
             Some(500..=599) => ServiceOutcome::ErrorBefore,
             Some(429) => {
                 // The client is assumed to have waited as long as `Retry-After` said, which is in whole seconds.
-                let delay = self.task.backoff_after(self.call, self.next_sent_at).map_or(SimDuration::ZERO, rounded);
+                let delay =
+                    self.task.backoff_after(self.call, self.next_sent_at).map_or(SimDuration::ZERO, rounded_duration);
                 let retry_after = SimDuration::secs(delay.as_ms() / 1_000).min(ServiceOutcome::RETRY_AFTER_MAX);
                 ServiceOutcome::RateLimited { retry_after }
             }
@@ -115,14 +116,14 @@ impl CallEvidence<'_> {
         let Some(first) = self.logged_arrival else { return self.request_fate_without_arrival() };
         // The service logged this request, but the connection was reset and there was no effect. In the simulation, an
         // arrival would cause an effect. So the simulated connection is reset before the request arrives.
-        if self.is_known_to_have_no_effect() && call.outcome() == Some(Outcome::Reset) {
+        if self.is_known_to_have_no_effect() && call.outcome() == Some(CallOutcome::ConnectionReset) {
             return self.request_fate_without_arrival();
         }
 
         // Several arrivals are simulated as evenly spaced copies.
         if let [_, .., last] = call.deliveries.as_slice() {
             let gap_count = call.deliveries.len() as u64 - 1;
-            let apart = rounded(last.arrived_at.saturating_sub(first.arrived_at) / gap_count);
+            let apart = rounded_duration(last.arrived_at.saturating_sub(first.arrived_at) / gap_count);
             return RequestDelivery::Copied { copies: Copies::nearest(call.deliveries.len()), apart };
         }
 
@@ -135,7 +136,7 @@ impl CallEvidence<'_> {
 
     /// The fate of a request that has no logged arrival to simulate.
     fn request_fate_without_arrival(&self) -> RequestDelivery {
-        if self.call.outcome() == Some(Outcome::NotSent) {
+        if self.call.outcome() == Some(CallOutcome::NotSent) {
             return RequestDelivery::Refused;
         }
         // Without the service's log, nothing shows that the request was lost.
@@ -144,8 +145,8 @@ impl CallEvidence<'_> {
         }
         // If the client got no response either, the request failed on its way.
         RequestDelivery::Once(match self.call.outcome() {
-            Some(Outcome::Reset) => MessageDelivery::Reset,
-            Some(Outcome::TimedOut) | None => MessageDelivery::Lost,
+            Some(CallOutcome::ConnectionReset) => MessageDelivery::Reset,
+            Some(CallOutcome::TimedOut) | None => MessageDelivery::Lost,
             Some(_) => MessageDelivery::Delivered,
         })
     }
@@ -154,21 +155,21 @@ impl CallEvidence<'_> {
     ///
     /// To the client, an effect after its timeout looks like a slow request, whatever the real cause.
     fn delay_for_late_effect(&self, effect_at: u64) -> Option<SimDuration> {
-        let contract = &self.baseline.contract;
+        let contract = &self.scenario_without_faults.contract;
         // If the effect came 90 s after the call was sent, and processing takes 2 s, the request travelled for 88 s.
         let processing_ns = contract.processing.as_ms() * MILLISECOND_NS;
-        let delay = rounded(effect_at.saturating_sub(self.call.sent_at + processing_ns));
+        let delay = rounded_duration(effect_at.saturating_sub(self.call.sent_at + processing_ns));
 
         // `BothRun` means that the service runs two requests with one key, if they are in progress at the same time.
         // To reproduce such a duplicate, this request must arrive before the service has finished the retry.
         let must_overlap_retry = self.next_sent_at.is_some() && contract.in_progress == InProgress::BothRun;
         let delay = if must_overlap_retry { delay.min(self.time_until_retry_is_half_processed()) } else { delay };
-        (delay > self.baseline.network.latency).then_some(delay)
+        (delay > self.scenario_without_faults.network.latency).then_some(delay)
     }
 
     /// Measured in the simulation, from the sending of this call.
     fn time_until_retry_is_half_processed(&self) -> SimDuration {
-        let Scenario { strategy, network, contract, .. } = self.baseline;
+        let Scenario { strategy, network, contract, .. } = self.scenario_without_faults;
         let until_retry_arrives = strategy.timeout + strategy.backoff.first + network.latency;
         until_retry_arrives + SimDuration::ms(contract.processing.as_ms() / 2)
     }
@@ -186,7 +187,7 @@ impl CallEvidence<'_> {
         }
 
         let may_have_taken_effect = self.may_have_arrived() && !self.is_known_to_have_no_effect();
-        if self.call.outcome() == Some(Outcome::Reset) && may_have_taken_effect {
+        if self.call.outcome() == Some(CallOutcome::ConnectionReset) && may_have_taken_effect {
             return MessageDelivery::Reset;
         }
         if self.is_response_lost() { MessageDelivery::Lost } else { MessageDelivery::Delivered }
@@ -229,8 +230,8 @@ impl CallEvidence<'_> {
 
     /// `None` if the latency is between half and twice the normal one, give or take `JITTER`.
     fn unusual_latency(&self, ns: u64) -> Option<SimDuration> {
-        let normal = self.baseline.network.latency;
-        let latency = rounded(ns);
+        let normal = self.scenario_without_faults.network.latency;
+        let latency = rounded_duration(ns);
         (latency > normal + normal + JITTER || normal > latency + latency + JITTER).then_some(latency)
     }
 }

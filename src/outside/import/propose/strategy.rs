@@ -13,10 +13,10 @@ use retryscope_core::model::{SimDuration, Strategy};
 use retryscope_core::trace::Report;
 use serde_json::json;
 
-use super::{Certainty, Proposal, rounded};
-use crate::import::format::Format;
-use crate::import::run::refusal;
-use crate::import::task::{Call, Found, Key, Lookup, Task};
+use super::{Certainty, Proposal, rounded_duration};
+use crate::import::format::LogFormat;
+use crate::import::run::refusal_of_status;
+use crate::import::task::{Call, Found, LoggedKey, Lookup, Task};
 
 const NO_TIMESTAMPS: &str = "the log has no timestamps";
 /// How many irregular delays an explanation quotes.
@@ -73,9 +73,9 @@ impl Proposal {
             let near_median = timeouts_ns.iter().filter(|timeout| timeout.abs_diff(median) <= median / 5).count();
             let certainty = if near_median == timeouts_ns.len() { Certainty::Observed } else { Certainty::Inferred };
             let reason = format!("{near_median} of {} took about this long", counted(timeouts_ns.len(), "timeout"));
-            (rounded(median).max(SimDuration::ms(1)), certainty, reason)
+            (rounded_duration(median).max(SimDuration::ms(1)), certainty, reason)
         } else {
-            let longest = attempt_durations(attempts, Call::ended_at).into_iter().max().map(rounded);
+            let longest = attempt_durations(attempts, Call::ended_at).into_iter().max().map(rounded_duration);
             let reason = match longest {
                 Some(longest) => format!("no attempt timed out; the longest took {}", longest.human()),
                 None => "no attempt has both a start and an end".to_owned(),
@@ -99,17 +99,17 @@ impl Proposal {
             return;
         };
 
-        let fixed = Backoff::fixed(rounded(median));
+        let fixed = Backoff::fixed(rounded_duration(median));
         let (backoff, certainty, reason) = if delays.len() == 1 {
             (fixed, Certainty::Inferred, "from a single delay".to_owned())
         } else if delays.windows(2).all(|pair| roughly_doubles(pair[0], pair[1])) {
-            let doubling = Backoff { factor: Factor::new(2), ..Backoff::fixed(rounded(delays[0])) };
+            let doubling = Backoff { factor: Factor::new(2), ..Backoff::fixed(rounded_duration(delays[0])) };
             (doubling, Certainty::Observed, format!("{} delays, each about twice the one before", delays.len()))
         } else if delays.iter().all(|delay| roughly_equals(*delay, median)) {
             (fixed, Certainty::Observed, format!("{} delays are about equal", delays.len()))
         } else {
             let listed: Vec<String> =
-                delays.iter().take(LISTED_DELAYS_MAX).map(|delay| rounded(*delay).human()).collect();
+                delays.iter().take(LISTED_DELAYS_MAX).map(|delay| rounded_duration(*delay).human()).collect();
             (fixed, Certainty::Inferred, format!("the median of delays such as {}", listed.join(", ")))
         };
         self.scenario.strategy.backoff = backoff;
@@ -135,8 +135,8 @@ impl Proposal {
         }
 
         let retries = WholeNumber::nearest(most_resends);
-        let timeout = median(&timeouts_ns).map_or(DEFAULT_TRANSPORT_TIMEOUT, rounded).max(SimDuration::ms(1));
-        let backoff = Backoff::fixed(median(&delays).map_or(SimDuration::ZERO, rounded));
+        let timeout = median(&timeouts_ns).map_or(DEFAULT_TRANSPORT_TIMEOUT, rounded_duration).max(SimDuration::ms(1));
+        let backoff = Backoff::fixed(median(&delays).map_or(SimDuration::ZERO, rounded_duration));
         let reason = if most_resends > retries.get() as usize {
             format!("truncated: the transport resent {}", counted(most_resends, "request"))
         } else {
@@ -158,7 +158,7 @@ impl Proposal {
         let reads = counted(task.lookups.len(), "read");
         let (verify, reason) = match task.lookups.as_slice() {
             [] => (Verify::None, "no read was logged between the calls".to_owned()),
-            lookups if lookups.iter().all(|lookup| lookup.by_key) => {
+            lookups if lookups.iter().all(|lookup| lookup.is_by_key) => {
                 (Verify::ByKey, format!("{reads} named a call's key"))
             }
             _ => (Verify::LookAlike, format!("{reads} followed a call")),
@@ -175,7 +175,7 @@ impl Proposal {
             let (path, _) = reaction_setting(&mut self.scenario.strategy, status);
             self.explain(path, "retry", Certainty::Observed, "a call followed a refusal");
         } else if let Some(status) = refusal_status(last) {
-            let reaction = match task.reported() {
+            let reaction = match task.reported_status() {
                 // The client got a 409, say, looked the order up, and reported success. In the simulator, `Retry`
                 // does that: it looks the order up first, and resends only if it finds none. `Completed` would take
                 // the 409 itself for a success.
@@ -193,7 +193,7 @@ impl Proposal {
     /// Infers what the client reports when it has run out of attempts.
     fn infer_exhaustion(&mut self, task: &Task) {
         let saw_success = task.calls.last().is_some_and(Call::succeeded) || was_satisfied_by_lookup(task);
-        let (exhausted, certainty, reason) = match task.reported() {
+        let (exhausted, certainty, reason) = match task.reported_status() {
             Some(Report::UnknownEscalate) => {
                 (OnExhausted::Escalate, Certainty::Observed, "the client reported unknown")
             }
@@ -218,13 +218,13 @@ fn name_in_file(value: impl serde::Serialize) -> String {
 /// The policy that explains a task's idempotency keys, how certain it is, and why.
 fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
     // The log hides a key, so the keys cannot be compared. One key for all attempts is only an assumption.
-    if task.calls.iter().any(|call| call.key == Key::Unknown) {
+    if task.calls.iter().any(|call| call.key == LoggedKey::Unknown) {
         return (KeyPolicy::PerIntent, Certainty::Default, "the log does not show the keys");
     }
-    if task.calls.iter().all(|call| call.key == Key::Absent) {
+    if task.calls.iter().all(|call| call.key == LoggedKey::Absent) {
         return match task.format {
             // A run that the lab or the simulator saved lists its keys. Other logs may leave them out.
-            Format::Record => (KeyPolicy::None, Certainty::Observed, "no call has a key"),
+            LogFormat::Record => (KeyPolicy::None, Certainty::Observed, "no call has a key"),
             _ => (KeyPolicy::None, Certainty::Inferred, "no key was logged; --key-attribute names another field"),
         };
     }
@@ -235,7 +235,7 @@ fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
     let retries_share_key = later.iter().all(|call| call.key == retry.key);
     if retries_share_key && first.key == retry.key {
         (KeyPolicy::PerIntent, Certainty::Inferred, "all calls share a key, but a new run may use another")
-    } else if retries_share_key && first.key == Key::Absent {
+    } else if retries_share_key && first.key == LoggedKey::Absent {
         (KeyPolicy::AfterFirst, Certainty::Observed, "only the retries have a key")
     } else {
         (KeyPolicy::PerAttempt, Certainty::Observed, "the calls have different keys")
@@ -257,12 +257,12 @@ const fn roughly_equals(delay_ns: u64, median_ns: u64) -> bool {
 fn roughly_doubles(delay_ns: u64, next_ns: u64) -> bool {
     // Both sides are multiplied by 10, so that the comparison needs only integers.
     let allowed_tenths = delay_ns.saturating_mul(17)..=delay_ns.saturating_mul(25);
-    rounded(delay_ns) > SimDuration::ZERO && allowed_tenths.contains(&next_ns.saturating_mul(10))
+    rounded_duration(delay_ns) > SimDuration::ZERO && allowed_tenths.contains(&next_ns.saturating_mul(10))
 }
 
 /// The status with which an attempt ended, if it is a refusal: 503, or a status below 500 that is not a success.
 fn refusal_status(attempt: &[Call]) -> Option<u16> {
-    attempt.last()?.status().filter(|status| refusal(*status).is_some())
+    attempt.last()?.status().filter(|status| refusal_of_status(*status).is_some())
 }
 
 /// The setting that says how to react to a refusal: its path in a scenario file, and its field.
@@ -280,7 +280,7 @@ fn was_satisfied_by_lookup(task: &Task) -> bool {
     let end = last.ended_at().unwrap_or(last.sent_at);
     let may_have_found =
         |lookup: &Lookup| lookup.at >= end && matches!(lookup.found, Found::Unknown | Found::Something);
-    task.lookups.iter().any(may_have_found) && task.reported() == Some(Report::Completed)
+    task.lookups.iter().any(may_have_found) && task.reported_status() == Some(Report::Completed)
 }
 
 /// With an even number of values, this is the lower of the middle two.

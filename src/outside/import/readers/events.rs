@@ -15,16 +15,16 @@ use serde_json::{Map, Value};
 use strum::EnumString;
 
 use self::units::LoggedTime;
-use crate::evidence::history::{self, Link};
+use crate::evidence::history::{self, LinkReason};
 use crate::evidence::{Fingerprint, Source, json_size, spelling};
-use crate::import::count::{self, Coverage};
-use crate::import::format::Format;
-use crate::import::input::item::{Item, invalid, missing, trim_punctuation};
+use crate::import::count::{self, LogCoverage};
+use crate::import::format::LogFormat;
+use crate::import::input::item::{JsonObject, invalid_member, missing_member, trim_punctuation};
 use crate::import::input::time::TIMESTAMP_EXAMPLE;
 use crate::import::limit;
 use crate::import::memory;
 use crate::import::options::TrackedOptions;
-use crate::import::task::{Call, Delivery, End, Key, Outcome, Task, TimedReport, split_into_tasks};
+use crate::import::task::{Call, CallOutcome, Delivery, LoggedKey, Task, TimedOutcome, TimedReport, split_into_tasks};
 use crate::import::tool::Payload;
 
 /// The task that the log gives for an event.
@@ -73,9 +73,9 @@ struct Event {
     logged_at: LoggedTime,
     line: usize,
     /// The id of the call. Only a report may leave it empty.
-    call: String,
+    call_id: String,
     /// The name of the task, or empty if the line has none.
-    task: String,
+    task_name: String,
     payload: Payload,
     status: Option<u16>,
     is_replay: bool,
@@ -98,62 +98,62 @@ pub(in crate::import) struct EventLog {
 }
 
 impl Event {
-    fn parse(mut item: Item, line: usize, options: &TrackedOptions) -> Result<Self, Error> {
+    fn parse(mut item: JsonObject, line: usize, options: &TrackedOptions) -> Result<Self, Error> {
         const KINDS: &str = "sent, received, effect, replied, answered, timed-out, broke or reported";
-        let name = item.text("event")?;
+        let name = item.take_text("event")?;
         // For example, " Sent." is read as "sent".
         let kind = trim_punctuation(&spelling::normalized_text(&name)).to_lowercase().parse();
-        let kind = kind.map_err(|_| invalid("event", &name.into(), KINDS))?;
+        let kind = kind.map_err(|_| invalid_member("event", &name.into(), KINDS))?;
 
         // A report may give a reason after a colon, as in "failed: card declined".
-        let report_text = item.text("report")?;
+        let report_text = item.take_text("report")?;
         let report = report_text.to_lowercase().split(':').next().and_then(Report::named);
         if kind == EventKind::Reported && report.is_none() {
-            return Err(invalid("report", &report_text.into(), "completed, failed or unknown"));
+            return Err(invalid_member("report", &report_text.into(), "completed, failed or unknown"));
         }
 
         let allowed_times = format!("a number that is not negative, or {TIMESTAMP_EXAMPLE}");
-        let at = item.take("at").ok_or_else(|| missing("at", &allowed_times))?;
-        let logged_at = LoggedTime::parse(&at).ok_or_else(|| invalid("at", &at, &allowed_times))?;
+        let at = item.take("at").ok_or_else(|| missing_member("at", &allowed_times))?;
+        let logged_at = LoggedTime::parse(&at).ok_or_else(|| invalid_member("at", &at, &allowed_times))?;
         let at = logged_at.provisional_ns();
 
-        let call = match kind {
-            EventKind::Reported => item.text("call")?,
-            _ => item.required_text("call", "an id that all events of one call share")?,
+        let call_id = match kind {
+            EventKind::Reported => item.take_text("call")?,
+            _ => item.take_required_text("call", "an id that all events of one call share")?,
         };
-        let status = match item.integer("status")? {
+        let status = match item.take_integer("status")? {
             None => None,
             Some(status @ 100..=599) => u16::try_from(status).ok(),
-            Some(other) => return Err(invalid("status", &other.into(), "100 to 599")),
+            Some(other) => return Err(invalid_member("status", &other.into(), "100 to 599")),
         };
         let replayed = item.take("replayed").unwrap_or(false.into());
-        let is_replay = replayed.as_bool().ok_or_else(|| invalid("replayed", &replayed, "true or false"))?;
+        let is_replay = replayed.as_bool().ok_or_else(|| invalid_member("replayed", &replayed, "true or false"))?;
 
         // An event names no tool. Its `key` member takes precedence over a key among its arguments.
         let mut payload = Payload::new("", arguments(&mut item)?, options);
-        let mut key = Key::new(&item.text("key")?);
-        key.fill_from(&payload.key);
+        let mut key = LoggedKey::new(&item.take_text("key")?);
+        key.fill_if_missing(&payload.key);
         payload.key = key;
-        let task = spelling::normalized_text(&item.text("task")?).into_owned();
-        Ok(Self { kind, at, logged_at, line, call, task, payload, status, is_replay, report })
+        let task_name = spelling::normalized_text(&item.take_text("task")?).into_owned();
+        Ok(Self { kind, at, logged_at, line, call_id, task_name, payload, status, is_replay, report })
     }
 
     /// Whether the event starts its call, or has something by which to recognise a retry: arguments, a key or a task.
     fn describes_call(&self) -> bool {
         let has_payload = self.payload.arguments.is_some() || self.payload.key.text().is_some();
-        matches!(self.kind, EventKind::Sent | EventKind::Received) || has_payload || !self.task.is_empty()
+        matches!(self.kind, EventKind::Sent | EventKind::Received) || has_payload || !self.task_name.is_empty()
     }
 }
 
 /// An object, which may be JSON in a string, as `OpenAI`'s API writes a call's arguments.
-fn arguments(item: &mut Item) -> Result<Map<String, Value>, Error> {
-    let Some(Value::String(text)) = item.0.get("args") else { return Ok(item.object("args")?.0) };
+fn arguments(item: &mut JsonObject) -> Result<Map<String, Value>, Error> {
+    let Some(Value::String(text)) = item.0.get("args") else { return Ok(item.take_object("args")?.0) };
     if text.trim().is_empty() {
         return Ok(Map::new());
     }
-    json_size::parse(text).ok_or_else(|| {
+    json_size::parse_within_limits(text).ok_or_else(|| {
         let allowed = format!("an object, or the JSON text of an object with up to {}", limit::json_size_text());
-        invalid("args", &text.as_str().into(), &allowed)
+        invalid_member("args", &text.as_str().into(), &allowed)
     })
 }
 
@@ -172,8 +172,8 @@ impl EventLog {
         if !self.seen_lines.insert(Fingerprint::of(&members)) {
             return Ok(0);
         }
-        let event = Event::parse(Item(members), line, options)?;
-        let names = [&event.call, &event.task, event.payload.key.text().unwrap_or_default()];
+        let event = Event::parse(JsonObject(members), line, options)?;
+        let names = [&event.call_id, &event.task_name, event.payload.key.text().unwrap_or_default()];
         let bytes = memory::bytes_for_long_names(names)
             + event.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         self.events.push(event);
@@ -188,12 +188,12 @@ impl EventLog {
         }
 
         let mut known_calls: HashSet<&str> =
-            self.events.iter().filter(|event| event.describes_call()).map(|event| &*event.call).collect();
+            self.events.iter().filter(|event| event.describes_call()).map(|event| &*event.call_id).collect();
         let mut lines = Vec::new();
         for event in &self.events {
             let is_result = matches!(event.kind, EventKind::TimedOut | EventKind::Broke | EventKind::Answered);
             // Inserting the call makes it count once, even if it has several results.
-            if is_result && known_calls.insert(&event.call) {
+            if is_result && known_calls.insert(&event.call_id) {
                 lines.push(event.line);
             }
         }
@@ -241,20 +241,20 @@ impl EventLog {
 fn task_names(events: &[Event]) -> Vec<Option<TaskName<'_>>> {
     let mut all_names: BTreeSet<&str> = BTreeSet::new();
     let mut by_call: HashMap<&str, &str> = HashMap::new();
-    for event in events.iter().filter(|event| !event.task.is_empty()) {
-        all_names.insert(&event.task);
-        if !event.call.is_empty() {
-            by_call.entry(&event.call).or_insert(&event.task);
+    for event in events.iter().filter(|event| !event.task_name.is_empty()) {
+        all_names.insert(&event.task_name);
+        if !event.call_id.is_empty() {
+            by_call.entry(&event.call_id).or_insert(&event.task_name);
         }
     }
 
     let mut awaiting_report = BTreeSet::new();
     let mut names = Vec::with_capacity(events.len());
     for event in events {
-        let is_report_without_call = event.call.is_empty();
-        let name = if !event.task.is_empty() {
-            Some(TaskName::Named(&event.task))
-        } else if let Some(&task_of_call) = by_call.get(event.call.as_str()) {
+        let is_report_without_call = event.call_id.is_empty();
+        let name = if !event.task_name.is_empty() {
+            Some(TaskName::Named(&event.task_name))
+        } else if let Some(&task_of_call) = by_call.get(event.call_id.as_str()) {
             // Another event of the same call names the task.
             Some(TaskName::Named(task_of_call))
         } else if all_names.len() == 1 {
@@ -287,7 +287,7 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
         if event.kind == EventKind::Reported {
             continue;
         }
-        let position = *positions.entry(&event.call).or_insert(calls.len());
+        let position = *positions.entry(&event.call_id).or_insert(calls.len());
         if position == calls.len() {
             calls.push(CollectedCall {
                 call: Call { sent_at: event.at, line: event.line, ..Call::default() },
@@ -295,7 +295,7 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
             });
         }
         let CollectedCall { call, task_field_value } = &mut calls[position];
-        *task_field_value = task_field_value.or(event.payload.task_field_value);
+        *task_field_value = task_field_value.or(event.payload.task_field_hash);
         apply_to_call(event, call);
     }
     calls.sort_by_key(|collected| collected.call.sent_at);
@@ -317,10 +317,10 @@ fn group_calls(task: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<Collect
         .map(|CollectedCall { call, task_field_value }| {
             // Calls with the same ID end up in one task.
             let task_id = logged_task_id.or(*task_field_value);
-            history::LoggedCall { name: task_id, ..call.grouping_facts(placeholder_route) }
+            history::LoggedCall { task_name: task_id, ..call.grouping_facts(placeholder_route) }
         })
         .collect();
-    let memberships = history::group(&logged);
+    let memberships = history::group_into_tasks(&logged);
     split_into_tasks(calls, &memberships, |collected| &mut collected.call)
 }
 
@@ -334,24 +334,24 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
     for group in groups {
         let operation: Arc<str> = if name == TaskName::Unnamed { "calls" } else { name.as_str() }.into();
         let mut task = Task::new(
-            Format::EventLog,
+            LogFormat::EventLog,
             Arc::clone(&operation),
             group.into_iter().map(|collected| collected.call).collect(),
         );
-        task.trace_id = if name == TaskName::Unnamed { None } else { Some(operation) };
+        task.trace_or_session_id = if name == TaskName::Unnamed { None } else { Some(operation) };
         // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };
-        if task.calls.iter().any(|call| call.link == Some(Link::Repeat)) {
-            task.note("No event names a task. Equal calls are treated as one task, even after a success.");
+        if task.calls.iter().any(|call| call.grouping_reason == Some(LinkReason::SamePayloadWithoutFailure)) {
+            task.add_note("No event names a task. Equal calls are treated as one task, even after a success.");
         }
-        count::count_effects_unless_read_only(&mut task, Coverage::EVENT_LOG);
+        count::count_effects_unless_read_only(&mut task, LogCoverage::EVENT_LOG);
         emit(task);
     }
 }
 
 fn apply_to_call(event: &Event, call: &mut Call) {
     let at = event.at;
-    call.key.fill_from(&event.payload.key);
+    call.key.fill_if_missing(&event.payload.key);
     if call.arguments.is_none() {
         call.arguments.clone_from(&event.payload.arguments);
     }
@@ -370,7 +370,7 @@ fn apply_to_call(event: &Event, call: &mut Call) {
         }
         (EventKind::Effect, Some(delivery)) => {
             delivery.effect_times.push(at);
-            delivery.source = Some(Source::Observed);
+            delivery.effect_source = Some(Source::Observed);
             // The log states this effect, so it counts even if the response is marked as a replay.
             delivery.has_explicit_effects = true;
         }
@@ -381,14 +381,14 @@ fn apply_to_call(event: &Event, call: &mut Call) {
         }
         (EventKind::Answered, delivery) => {
             let status = event.status.or(delivery.and_then(|delivery| delivery.status));
-            let end = Some(End { at, outcome: status.map_or(Outcome::SUCCESS, Outcome::Status) });
+            let end = Some(TimedOutcome { at, outcome: status.map_or(CallOutcome::SUCCESS, CallOutcome::Status) });
             match call.timed_out_at() {
                 Some(timed_out_at) if timed_out_at < at => call.late_response = end,
                 _ => call.end = end,
             }
         }
-        (EventKind::TimedOut, _) => call.end = Some(End { at, outcome: Outcome::TimedOut }),
-        (EventKind::Broke, _) => call.end = Some(End { at, outcome: Outcome::Reset }),
+        (EventKind::TimedOut, _) => call.end = Some(TimedOutcome { at, outcome: CallOutcome::TimedOut }),
+        (EventKind::Broke, _) => call.end = Some(TimedOutcome { at, outcome: CallOutcome::ConnectionReset }),
         (EventKind::Received | EventKind::Effect | EventKind::Replied | EventKind::Reported, _) => {}
     }
 }

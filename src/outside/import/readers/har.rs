@@ -6,46 +6,47 @@ use retryscope_core::model::json::Error;
 use serde_json::{Map, Value};
 
 use crate::evidence::{self, payload};
-use crate::import::input::item::{Attributes, Item, invalid, missing};
+use crate::import::input::item::{Attributes, JsonObject, invalid_member, missing_member};
 use crate::import::input::time::{self, TIMESTAMP_EXAMPLE};
 use crate::import::spans::record::{SpanId, SpanKind, SpanRecord};
 use crate::import::spans::request::{payload_from_form, payload_from_pairs};
 
 /// Converts one entry. `number` becomes the span's id, so it must be unique in the file and not 0.
-pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Result<SpanRecord, Error> {
-    let mut entry = Item(members);
-    let started = entry.required_text("startedDateTime", TIMESTAMP_EXAMPLE)?;
-    let start =
-        time::timestamp(&started).ok_or_else(|| invalid("startedDateTime", &started.into(), TIMESTAMP_EXAMPLE))?;
-    let duration = entry.take("time").ok_or_else(|| missing("time", "milliseconds"))?;
+pub(in crate::import) fn parse_entry(members: Map<String, Value>, number: usize) -> Result<SpanRecord, Error> {
+    let mut entry = JsonObject(members);
+    let started = entry.take_required_text("startedDateTime", TIMESTAMP_EXAMPLE)?;
+    let start = time::parse_iso_timestamp(&started)
+        .ok_or_else(|| invalid_member("startedDateTime", &started.into(), TIMESTAMP_EXAMPLE))?;
+    let duration = entry.take("time").ok_or_else(|| missing_member("time", "milliseconds"))?;
     let duration = duration
         .as_f64()
         .or_else(|| duration.as_str()?.trim().parse().ok())
-        .ok_or_else(|| invalid("time", &duration, "milliseconds"))?;
+        .ok_or_else(|| invalid_member("time", &duration, "milliseconds"))?;
 
-    let mut request = entry.object("request")?;
-    let method = request.required_text("method", "a method such as POST").map_err(within("request"))?;
+    let mut request = entry.take_object("request")?;
+    let method = request.take_required_text("method", "a method such as POST").map_err(prefix_error_path("request"))?;
     let mut attributes = headers(&mut request, "request")?;
     attributes.push(("http.request.method".to_owned(), method.as_str().into()));
-    attributes.push(("url.full".to_owned(), request.text("url").map_err(within("request"))?.into()));
+    attributes.push(("url.full".to_owned(), request.take_text("url").map_err(prefix_error_path("request"))?.into()));
 
-    let mut response = entry.object("response")?;
-    let status = status(&mut response).map_err(within("response"))?;
+    let mut response = entry.take_object("response")?;
+    let status = status(&mut response).map_err(prefix_error_path("response"))?;
     let response_headers = headers(&mut response, "response")?;
     let evidence = status.map(|status| response_evidence(status, &response_headers, &mut response));
     attributes.extend(response_headers);
     attributes.extend(status.map(|status| ("http.response.status_code".to_owned(), status.into())));
     // Chromium and Playwright each have a field for a request that got no response.
-    let message = response.text("_error")? + &response.text("_failureText")? + &entry.text("_error")?;
+    let status_message =
+        response.take_text("_error")? + &response.take_text("_failureText")? + &entry.take_text("_error")?;
 
     // A proxy that got no response records how long sending took, not when the client gave up. Such an entry has a
     // `send` time above 0, and a `wait` time of 0.
-    let mut timings = entry.object("timings")?;
+    let mut timings = entry.take_object("timings")?;
     let send_ms = timings.take("send").and_then(|time| time.as_f64());
     let wait_ms = timings.take("wait").and_then(|time| time.as_f64());
     let lacks_end = status.is_none() && send_ms.is_some_and(|ms| ms > 0.0) && wait_ms == Some(0.0);
     // Browsers write -1 for an unknown duration, which gives no end either.
-    let end = time::from_milliseconds(duration).map(|duration| start.saturating_add(duration));
+    let end = time::milliseconds_to_ns(duration).map(|duration| start.saturating_add(duration));
 
     Ok(SpanRecord {
         id: SpanId { trace: String::new(), span: number.to_string() },
@@ -56,41 +57,42 @@ pub(in crate::import) fn entry(members: Map<String, Value>, number: usize) -> Re
         end: if lacks_end { None } else { end },
         attributes,
         has_failed: status.is_none(),
-        message,
-        body: body(request.object("postData").map_err(within("request"))?).map_err(within("request.postData"))?,
+        status_message,
+        body: body(request.take_object("postData").map_err(prefix_error_path("request"))?)
+            .map_err(prefix_error_path("request.postData"))?,
         response: evidence,
         ..SpanRecord::default()
     })
 }
 
 /// Puts the name of the enclosing member before the path of an error.
-fn within(parent: &'static str) -> impl Fn(Error) -> Error {
+fn prefix_error_path(parent: &'static str) -> impl Fn(Error) -> Error {
     move |error| Error::at_path(format!("{parent}.{}", error.path), error.message)
 }
 
 /// `None` if no response arrived, which tools write as 0 or -1.
-fn status(response: &mut Item) -> Result<Option<u16>, Error> {
+fn status(response: &mut JsonObject) -> Result<Option<u16>, Error> {
     if response.0.get("status").and_then(Value::as_f64).is_some_and(|status| status <= 0.0) {
         return Ok(None);
     }
-    match response.integer("status")? {
+    match response.take_integer("status")? {
         None | Some(0) => Ok(None),
         Some(status @ 100..=999) => Ok(u16::try_from(status).ok()),
-        Some(other) => Err(invalid("status", &other.into(), "0, or 100 to 999")),
+        Some(other) => Err(invalid_member("status", &other.into(), "0, or 100 to 999")),
     }
 }
 
 /// Headers under the names that OpenTelemetry gives them.
-fn headers(message: &mut Item, direction: &'static str) -> Result<Attributes, Error> {
-    let headers = message.attributes("headers").map_err(within(direction))?.into_iter();
+fn headers(message: &mut JsonObject, direction: &'static str) -> Result<Attributes, Error> {
+    let headers = message.take_attributes("headers").map_err(prefix_error_path(direction))?.into_iter();
     Ok(headers.map(|(name, value)| (format!("http.{direction}.header.{}", name.to_lowercase()), value)).collect())
 }
 
 /// A JSON or form body as named values. Any other body is named `body`.
-fn body(mut post_data: Item) -> Result<Option<Map<String, Value>>, Error> {
-    let mime_type = post_data.text("mimeType")?;
-    let text = post_data.text("text")?;
-    let parameters = post_data.attributes("params")?;
+fn body(mut post_data: JsonObject) -> Result<Option<Map<String, Value>>, Error> {
+    let mime_type = post_data.take_text("mimeType")?;
+    let text = post_data.take_text("text")?;
+    let parameters = post_data.take_attributes("params")?;
 
     if let Some(json) = payload::parse(text.as_bytes()) {
         return Ok(Some(match json {
@@ -119,7 +121,7 @@ fn single_field(body: Value) -> Map<String, Value> {
 }
 
 /// What a response shows about the call's effect: its outcome, and which object it describes.
-fn response_evidence(status: u16, headers: &Attributes, response: &mut Item) -> evidence::Response {
+fn response_evidence(status: u16, headers: &Attributes, response: &mut JsonObject) -> evidence::Response {
     let content = response.take("content").unwrap_or_default();
     let text = content["text"].as_str().unwrap_or_default();
     let decoded = if content["encoding"] == "base64" { STANDARD.decode(text).ok() } else { None };

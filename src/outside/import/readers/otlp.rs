@@ -6,51 +6,53 @@ use retryscope_core::model::json::Error;
 use retryscope_core::model::key::hex;
 use serde_json::{Map, Value};
 
-use crate::import::input::item::{Attributes, Item, invalid, missing};
+use crate::import::input::item::{Attributes, JsonObject, invalid_member, missing_member};
 use crate::import::spans::genai::ARGUMENTS_EVENT;
 use crate::import::spans::record::{SpanId, SpanKind, SpanRecord};
 
-pub(in crate::import) fn span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
-    let mut span = Item::with_camel_case(members);
-    let id =
-        SpanId { trace: hex_id(span.text("traceId")?), span: hex_id(span.required_text("spanId", "16 hex digits")?) };
+pub(in crate::import) fn parse_span(members: Map<String, Value>) -> Result<SpanRecord, Error> {
+    let mut span = JsonObject::with_camel_case_keys(members);
+    let id = SpanId {
+        trace: hex_id(span.take_text("traceId")?),
+        span: hex_id(span.take_required_text("spanId", "16 hex digits")?),
+    };
 
-    let start = span.integer("startTimeUnixNano")?;
-    let start = start.ok_or_else(|| missing("startTimeUnixNano", "nanoseconds since 1970"))?;
-    let end = span.integer("endTimeUnixNano")?.filter(|end| *end != 0);
+    let start = span.take_integer("startTimeUnixNano")?;
+    let start = start.ok_or_else(|| missing_member("startTimeUnixNano", "nanoseconds since 1970"))?;
+    let end = span.take_integer("endTimeUnixNano")?.filter(|end| *end != 0);
     if let Some(end) = end
         && end < start
     {
-        return Err(invalid("endTimeUnixNano", &end.into(), "a time that is not before startTimeUnixNano"));
+        return Err(invalid_member("endTimeUnixNano", &end.into(), "a time that is not before startTimeUnixNano"));
     }
 
-    let mut attributes = span.attributes("attributes")?;
-    for mut event in span.objects("events")? {
-        copy_event_attributes(&mut attributes, &event.text("name")?, event.attributes("attributes")?);
+    let mut attributes = span.take_attributes("attributes")?;
+    for mut event in span.take_objects("events")? {
+        copy_event_attributes(&mut attributes, &event.take_text("name")?, event.take_attributes("attributes")?);
     }
 
-    let mut status = span.object("status")?;
+    let mut status = span.take_object("status")?;
     let mut record = SpanRecord {
-        parent: SpanId { trace: id.trace.clone(), span: hex_id(span.text("parentSpanId")?) },
+        parent: SpanId { trace: id.trace.clone(), span: hex_id(span.take_text("parentSpanId")?) },
         id,
-        name: span.text("name")?,
+        name: span.take_text("name")?,
         start,
         end,
         attributes,
-        has_failed: is_error(&status.text("code")?)?,
-        message: status.text("message")?,
+        has_failed: is_error(&status.take_text("code")?)?,
+        status_message: status.take_text("message")?,
         ..SpanRecord::default()
     };
-    record.kind = SpanKind::parse(&span.text("kind")?)?.unwrap_or_else(|| record.implied_kind());
+    record.kind = SpanKind::parse(&span.take_text("kind")?)?.unwrap_or_else(|| record.implied_kind());
 
     // A server or consumer that starts its own trace may name the sender in a link.
-    if let [link] = span.objects("links")?.as_mut_slice()
+    if let [link] = span.take_objects("links")?.as_mut_slice()
         && record.kind.is_server_or_consumer()
         && record.parent.span.is_empty()
     {
         // Like the span, the link may spell `traceId` as `trace_id`.
-        let mut link = Item::with_camel_case(std::mem::take(&mut link.0));
-        record.parent = SpanId { trace: hex_id(link.text("traceId")?), span: hex_id(link.text("spanId")?) };
+        let mut link = JsonObject::with_camel_case_keys(std::mem::take(&mut link.0));
+        record.parent = SpanId { trace: hex_id(link.take_text("traceId")?), span: hex_id(link.take_text("spanId")?) };
     }
     Ok(record)
 }
@@ -85,15 +87,15 @@ fn is_error(code: &str) -> Result<bool, Error> {
     match name.strip_prefix("STATUS_CODE_").unwrap_or(&name) {
         "" | "0" | "UNSET" | "1" | "OK" => Ok(false),
         "2" | "ERROR" => Ok(true),
-        _ => Err(invalid("status.code", &code.into(), "0 to 2, or a name such as STATUS_CODE_ERROR")),
+        _ => Err(invalid_member("status.code", &code.into(), "0 to 2, or a name such as STATUS_CODE_ERROR")),
     }
 }
 
 /// The service name in a resource.
 pub(in crate::import) fn service_name(resource: Value) -> Result<Option<String>, Error> {
     // Wrap it, so that error paths start with `resource`.
-    let mut container = Item(Map::from_iter([("resource".to_owned(), resource)]));
-    let attributes = container.object("resource")?.attributes("attributes")?;
+    let mut container = JsonObject(Map::from_iter([("resource".to_owned(), resource)]));
+    let attributes = container.take_object("resource")?.take_attributes("attributes")?;
     let name = attributes.into_iter().find(|(name, _)| name == "service.name");
     Ok(name.and_then(|(_, value)| Some(value.as_str()?.to_owned())))
 }

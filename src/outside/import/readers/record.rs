@@ -13,13 +13,14 @@ use retryscope_core::trace::event::{agent_event, any_event};
 use retryscope_core::trace::{self, Event, EventKind, Message, MessageId, Payload, Response, Trace, Verdict};
 
 use crate::evidence::arguments::Arguments;
-use crate::evidence::history::{self, Link, LoggedCall};
+use crate::evidence::history::{self, LinkReason, LoggedCall};
 use crate::evidence::{self, Fingerprint, Source};
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 use crate::import::input::time::MILLISECOND_NS;
 use crate::import::options::TrackedOptions;
 use crate::import::task::{
-    Call, Delivery, EffectVisibility, End, Found, Key, Lookup, Outcome, Task, TimedReport, split_into_tasks,
+    Call, CallOutcome, Delivery, EffectVisibility, Found, LoggedKey, Lookup, Task, TimedOutcome, TimedReport,
+    split_into_tasks,
 };
 
 /// The tasks of the agents that `--trace` allows.
@@ -31,7 +32,7 @@ pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<T
 
     // The grouping can hide the record's duplicate, as when two agents each charged the same invoice once, or when the
     // lab knew more about the calls than it saved. All calls then count as one task.
-    let hides_duplicate = trace.verdict() == Verdict::Duplicate && tasks.iter().all(|task| task.effects() <= 1);
+    let hides_duplicate = trace.verdict() == Verdict::Duplicate && tasks.iter().all(|task| task.effect_count() <= 1);
     if hides_duplicate && selected_agent.is_none() {
         tasks = merged(one_per_agent).into_iter().collect();
     }
@@ -44,7 +45,7 @@ pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<T
         } else {
             let responses: Vec<evidence::Response> = task.calls.iter().map(Call::client_view).collect();
             let most_possible_effects = evidence::estimate(&responses).max as usize;
-            task.uncertain_effects = most_possible_effects.saturating_sub(task.effects());
+            task.uncertain_effects = most_possible_effects.saturating_sub(task.effect_count());
         }
     }
     tasks
@@ -74,20 +75,20 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
     let route = Fingerprint::of(&agent_task.operation);
     let logged = calls.iter().map(|call| LoggedCall {
         // The contract is known if the client called the lab's own service. There, each customer is one task.
-        name: trace.knows_contract().then(|| Fingerprint::of(payee(&call.argument_map()))),
+        task_name: trace.knows_contract().then(|| Fingerprint::of(payee(&call.argument_map()))),
         ..call.grouping_facts(route)
     });
-    let memberships = history::group(&logged.collect::<Vec<_>>());
+    let memberships = history::group_into_tasks(&logged.collect::<Vec<_>>());
 
     let mut tasks: Vec<Task> = Vec::new();
     for calls in split_into_tasks(calls, &memberships, |call| call) {
         // Unless the verdict is a duplicate, each effect needs its own task. So the calls "lost, charged, charged,
         // replayed" are split after the first charge.
-        let last_with_effect = calls.iter().rposition(|call| call.effects() > 0);
+        let last_with_effect = calls.iter().rposition(|call| call.effect_count() > 0);
         let mut current = Vec::new();
         for (index, call) in calls.into_iter().enumerate() {
             let ends_task =
-                trace.verdict() != Verdict::Duplicate && call.effects() > 0 && Some(index) != last_with_effect;
+                trace.verdict() != Verdict::Duplicate && call.effect_count() > 0 && Some(index) != last_with_effect;
             current.push(call);
             if ends_task {
                 tasks.push(Task { calls: std::mem::take(&mut current), ..agent_task.clone() });
@@ -101,8 +102,8 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
 /// All of an agent's calls as one provisional task, for [`split_by_operation`]. `None` if the agent made no call.
 fn read_agent(trace: &Trace, agent: AgentId) -> Option<Task> {
     let (tool, _) = trace.tool_call_of(agent);
-    let mut task = Task::new(Format::Record, tool.into(), Vec::new());
-    task.trace_id = (trace.agents().len() > 1).then(|| agent_number(agent).into());
+    let mut task = Task::new(LogFormat::Record, tool.into(), Vec::new());
+    task.trace_or_session_id = (trace.agents().len() > 1).then(|| agent_number(agent).into());
     let mut reader = Reader {
         trace,
         task,
@@ -133,10 +134,10 @@ struct Reader<'a> {
     lookup_by_message: BTreeMap<MessageId, usize>,
 }
 
-fn outcome(response: Response) -> Outcome {
+fn outcome(response: Response) -> CallOutcome {
     match response {
-        Response::Broken { refused: true } => Outcome::NotSent,
-        _ => response.status().map_or(Outcome::Reset, Outcome::Status),
+        Response::Broken { refused: true } => CallOutcome::NotSent,
+        _ => response.status().map_or(CallOutcome::ConnectionReset, CallOutcome::Status),
     }
 }
 
@@ -152,7 +153,7 @@ impl Reader<'_> {
                 }
             }
             EventKind::TimedOut { attempt } | EventKind::Resending { attempt, .. } => {
-                self.end_attempt(attempt, End { at, outcome: Outcome::TimedOut });
+                self.end_attempt(attempt, TimedOutcome { at, outcome: CallOutcome::TimedOut });
             }
             EventKind::Reported(status) => self.task.report = Some(TimedReport { at, status }),
             // A response arrived after the client had stopped waiting.
@@ -162,7 +163,8 @@ impl Reader<'_> {
                     && let call = &mut self.task.calls[index.call]
                     && call.timed_out_at().is_some()
                 {
-                    call.late_response = answer.status().map(|status| End { at, outcome: Outcome::Status(status) });
+                    call.late_response =
+                        answer.status().map(|status| TimedOutcome { at, outcome: CallOutcome::Status(status) });
                 }
             }
             EventKind::ReadFailed { lookup } => self.end_lookup(lookup, Found::Failed),
@@ -195,7 +197,7 @@ impl Reader<'_> {
         }
     }
 
-    fn end_attempt(&mut self, attempt: u32, end: End) {
+    fn end_attempt(&mut self, attempt: u32, end: TimedOutcome) {
         if let Some(index) = self.last_call_by_attempt.get(&attempt) {
             self.task.calls[*index].end.get_or_insert(end);
         }
@@ -212,13 +214,13 @@ impl Reader<'_> {
                 self.task.calls.push(Call {
                     sent_at: at,
                     is_logged_by_client: true,
-                    key: key.map_or(Key::Absent, |key| Key::Known(self.trace.key_text(key).into())),
+                    key: key.map_or(LoggedKey::Absent, |key| LoggedKey::Known(self.trace.key_text(key).into())),
                     arguments: (!arguments.is_empty()).then(|| Arc::new(Arguments::from_payload(arguments.clone()))),
                     // Two calls in a row within one attempt mean that the HTTP library sent the request again.
                     is_transport_retry: previous.is_some_and(|previous| previous + 1 == index),
                     // A link says why a call belongs to its task. A simulated agent has only one task, which is as
                     // certain as if the log had named the task. `split_by_operation` replaces a real client's links.
-                    link: (index > 0).then_some(Link::Name),
+                    grouping_reason: (index > 0).then_some(LinkReason::SameTaskName),
                     ..Call::default()
                 });
             }
@@ -235,7 +237,7 @@ impl Reader<'_> {
                 self.lookup_by_message.insert(message.id, self.task.lookups.len());
                 // A later event replaces `Nothing` if the lookup fails or finds an effect.
                 let found = if is_lost { Found::Lost } else { Found::Nothing };
-                self.task.lookups.push(Lookup { at, operation: "lookup".into(), by_key: false, found });
+                self.task.lookups.push(Lookup { at, operation: "lookup".into(), is_by_key: false, found });
             }
             Payload::Finding { to, .. } | Payload::LookupFailed { to } if is_lost => self.end_lookup(to, Found::Lost),
             _ => {}
@@ -251,7 +253,7 @@ impl Reader<'_> {
                 deliveries.push(Delivery { arrived_at: at, ..Delivery::default() });
             }
             Payload::Response { attempt, answer, .. } => {
-                self.end_attempt(attempt, End { at, outcome: outcome(answer) });
+                self.end_attempt(attempt, TimedOutcome { at, outcome: outcome(answer) });
             }
             Payload::Finding { to, found: Some(_), .. } => self.end_lookup(to, Found::Something),
             _ => {}

@@ -22,12 +22,12 @@ use retryscope_core::trace::{
     Trace,
 };
 
-use super::{ONE_WAY_MIN_NS, ROUND_TRIP_MIN_NS, ReceivedResponse, received_response, refusal, scenario_args};
+use super::{ONE_WAY_MIN_NS, ROUND_TRIP_MIN_NS, ReceivedResponse, received_response, refusal_of_status, scenario_args};
 use crate::import::input::time::MILLISECOND_NS;
-use crate::import::task::{Call, Delivery, Key as LoggedKey, Outcome, Task};
+use crate::import::task::{Call, CallOutcome, Delivery, LoggedKey, Task};
 
 /// `source` names the file, and `scenario` is the one that explains the task.
-pub(in crate::import) fn trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
+pub(in crate::import) fn build_trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
     let mut builder = TraceBuilder::new(task, scenario);
     // Responses are added after all commits, because a replayed response may refer to the commit of any call.
     let responses: Vec<PendingResponse> = (0..task.calls.len()).flat_map(|call| builder.add_call(call)).collect();
@@ -67,7 +67,7 @@ struct PendingResponse {
     /// False if only the client logged the response, which a gateway may then have sent.
     is_from_service: bool,
     is_replay: bool,
-    outcome: Outcome,
+    outcome: CallOutcome,
     sent_at: u64,
     /// `None` if the log does not show the response reaching the client.
     arrives_at: Option<u64>,
@@ -213,7 +213,7 @@ impl<'a> TraceBuilder<'a> {
             first_request.get_or_insert(request);
 
             // If the service did not log the status of its response, the client's log supplies it.
-            let outcome = delivery.status.map(Outcome::Status).or(own_response.map(|response| response.outcome));
+            let outcome = delivery.status.map(CallOutcome::Status).or(own_response.map(|response| response.outcome));
             if let (Some(responded_at), Some(outcome)) = (responded_at, outcome) {
                 responses.push(PendingResponse {
                     call: index,
@@ -264,7 +264,7 @@ impl<'a> TraceBuilder<'a> {
         match arrives_at {
             Some(at) => self.add_event(at, Phase::RequestArrives, EventKind::Arrived(id)),
             // The request never left, so no arrival is missing from the log.
-            None if call.outcome() == Some(Outcome::NotSent) => {}
+            None if call.outcome() == Some(CallOutcome::NotSent) => {}
             None => self.half_logged.push(id),
         }
         id
@@ -275,8 +275,8 @@ impl<'a> TraceBuilder<'a> {
         let (answer, service_event) = if outcome.status().is_none() {
             // The connection broke or was never made. Every real response has a status, because the importer gives
             // even a tool's result the nearest HTTP status.
-            (Response::Broken { refused: outcome == Outcome::NotSent }, None)
-        } else if let Some(refusal) = outcome.status().and_then(refusal) {
+            (Response::Broken { refused: outcome == CallOutcome::NotSent }, None)
+        } else if let Some(refusal) = outcome.status().and_then(refusal_of_status) {
             // The service turned the request down, as with a 409.
             (Response::Refused(refusal), Some(EventKind::Refused { refusal, request }))
         } else if outcome.is_success() {
@@ -380,7 +380,7 @@ impl<'a> TraceBuilder<'a> {
                 }
                 continue;
             }
-            if end.outcome == Outcome::TimedOut {
+            if end.outcome == CallOutcome::TimedOut {
                 self.add_event(at, Phase::Timeout, EventKind::TimedOut { attempt });
             }
             // Only the client's own log shows when it sent the next call, and so how long it paused.

@@ -12,7 +12,7 @@ use crate::evidence::json_size;
 use crate::evidence::{fields, words};
 
 /// These options and their values are ignored, because a retry may wait longer or print its result differently.
-const ATTEMPT_OPTIONS: &str = "--max-time --connect-timeout --timeout --request-timeout --retry --retry-delay \
+const IGNORED_OPTIONS: &str = "--max-time --connect-timeout --timeout --request-timeout --retry --retry-delay \
     --cli-read-timeout --cli-connect-timeout --output --jq";
 /// These are ignored too, and take no value.
 const IGNORED_FLAGS: &str = "-v -vv -q --silent --quiet --verbose --debug --";
@@ -22,7 +22,7 @@ const OPERAND: &str = "operand";
 
 /// The arguments by which a retry of a command is recognised.
 #[derive(Debug, Default)]
-pub(super) struct Identity {
+pub(super) struct ComparedArguments {
     pub fields: Map<String, Value>,
     /// The idempotency key. A retry may change it, so it is left out of `fields`.
     ///
@@ -34,7 +34,7 @@ pub(super) struct Identity {
     pub credential_headers: BTreeMap<String, String>,
 }
 
-impl Identity {
+impl ComparedArguments {
     /// An option is assumed to take the next word as its value, unless that is an option too.
     pub(super) fn of_arguments(arguments: &[String]) -> Self {
         let mut identity = Self::default();
@@ -49,7 +49,7 @@ impl Identity {
                 Some((name, value)) => (name, value),
                 None => (word.as_str(), arguments.next_if(|next| !is_option(next)).map_or("", String::as_str)),
             };
-            if !words::list_contains(ATTEMPT_OPTIONS, name) {
+            if !words::list_contains(IGNORED_OPTIONS, name) {
                 identity.add_argument(name.trim_start_matches('-'), value);
             }
         }
@@ -98,7 +98,7 @@ pub(super) fn is_ignored_flag(word: &str) -> bool {
 /// JSON objects and arrays are parsed, so that their spacing and order do not matter.
 pub(super) fn json_or_text(text: &str) -> Value {
     if text.trim_start().starts_with(['{', '['])
-        && let Some(parsed) = json_size::parse(text)
+        && let Some(parsed) = json_size::parse_within_limits(text)
     {
         return parsed;
     }

@@ -4,7 +4,7 @@
 
 use serde_json::{Value, json};
 
-use super::arguments::Identity;
+use super::arguments::ComparedArguments;
 use super::programs::ProgramWrite;
 use super::{ProgramKind, syntax};
 use crate::evidence::{fields, words};
@@ -26,7 +26,7 @@ const COMPUTED_KEY: &str = "$unknown";
 /// The write that the code makes without starting another program. `literals` are its [`string_literals`].
 pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -> Option<ProgramWrite> {
     let calls: Vec<&str> = called_names(code).filter(|name| !words::list_contains(HARMLESS_CALLS, name)).collect();
-    let is_write = (sends_post(code, &calls, literals) && !are_all_posts_reads(literals))
+    let is_write = (sends_post(code, &calls, literals) && !posts_only_read(literals))
         || calls_method(&calls, CREATING_METHODS)
         || writes_rows(code, &calls, literals)
         || calls_writing_tool(&calls)
@@ -36,11 +36,15 @@ pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -
     }
 
     let key_name = literals.iter().find(|literal| fields::is_key(literal)).cloned();
-    // A retry is recognised by its `Identity`, which here is the code itself.
-    let mut identity = Identity { key: idempotency_key(code, literals), key_name, ..Identity::default() };
+    // A retry is recognised by its `ComparedArguments`, which here is the code itself.
+    let mut identity =
+        ComparedArguments { key: idempotency_key(code, literals), key_name, ..ComparedArguments::default() };
     // Timeouts are ignored, because a retry may raise them.
     identity.add("code", without_timeouts(code).into());
-    Some(ProgramWrite { kind: ProgramKind::Script, ..ProgramWrite::new(interpreter, Access::MayWrite, identity) })
+    Some(ProgramWrite {
+        program_kind: ProgramKind::Script,
+        ..ProgramWrite::new(interpreter, Access::MayWrite, identity)
+    })
 }
 
 /// The code without the patches that it passes to Codex's `apply_patch`. Their text is stored, and does not run.
@@ -175,7 +179,7 @@ fn called_names(code: &str) -> impl Iterator<Item = &str> {
 
 /// Whether the `POST` requests only read. They are judged by the code's GraphQL documents if there are any, and
 /// otherwise by their URLs, such as `/search`.
-fn are_all_posts_reads(literals: &[String]) -> bool {
+fn posts_only_read(literals: &[String]) -> bool {
     let mut urls = literals.iter().filter(|literal| literal.contains("://")).peekable();
     if urls.peek().is_none() {
         return false;

@@ -9,13 +9,13 @@
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use super::budget::Budget;
+use super::budget::ExpansionBudget;
 use super::preconditions::{self, Preconditions};
 use super::programs::{self, ProgramWrite};
-use super::syntax::{Command, Input, Parser};
+use super::syntax::{Command, Parser, StandardInput};
 use super::visibility::{PrintedFile, Visibility};
-use super::wrappers::{self, Inner, Wrapped};
-use super::{Source, WriteList, code};
+use super::wrappers::{self, InnerSource, WrappedCommand};
+use super::{SourceText, WriteList, code};
 use crate::evidence::words;
 use crate::import::failure::command::PlaceInCommand;
 use crate::import::limit::{Limit, SHELL_DEPTH_MAX};
@@ -25,16 +25,16 @@ const INFALLIBLE: &str = "echo printf cat head tail tee true sleep date done fi 
 /// The program name for a write in code that a tool runs directly, without a command such as `python`.
 const UNKNOWN_INTERPRETER: &str = "code";
 
-pub(super) fn find_writes(source: &Source) -> WriteList {
+pub(super) fn find_writes(source: &SourceText) -> WriteList {
     let mut finder = Finder {
         parser: Parser::with_budget_for(source.text()),
-        budget: Budget::for_source(source.text()),
+        budget: ExpansionBudget::for_source(source.text()),
         list: WriteList::default(),
         written_files: HashMap::new(),
     };
     match source {
-        Source::Shell(line) => finder.search_line(line, None, &Scope::default()),
-        Source::Code(code) => {
+        SourceText::Shell(line) => finder.search_line(line, None, &Scope::default()),
+        SourceText::Code(code) => {
             // A coding agent may edit files by passing a patch to `apply_patch`. The text in a patch does not run.
             finder.search_code(&code::without_patches(code), UNKNOWN_INTERPRETER, &Scope::default());
         }
@@ -72,7 +72,7 @@ impl Scope {
 struct Finder {
     parser: Parser,
     /// Limits the bytes that are read or copied, because a line may run the same text many times.
-    budget: Budget,
+    budget: ExpansionBudget,
     list: WriteList,
     /// The files that the line has written, by name.
     written_files: HashMap<String, Rc<str>>,
@@ -80,7 +80,7 @@ struct Finder {
 
 impl Finder {
     /// `input` is the standard input of the line's first command.
-    fn search_line(&mut self, line: &str, mut input: Option<Input>, scope: &Scope) {
+    fn search_line(&mut self, line: &str, mut input: Option<StandardInput>, scope: &Scope) {
         if !self.try_spend_on(line) {
             return;
         }
@@ -123,13 +123,13 @@ impl Finder {
         self.list.note_fallible_step();
         // In `curl A; curl B`, an error message from curl may be about B, and so proves nothing about A.
         if programs::base_name(program) == "curl" {
-            self.list.note_curl();
+            self.list.mark_followed_by_curl();
         }
 
-        if let Some(Wrapped { target, inner }) = wrappers::wrapped_command(&command) {
+        if let Some(WrappedCommand { target, inner }) = wrappers::wrapped_command(&command) {
             self.search_inner(inner, command.input, &scope.nested_on(&target));
         } else if let Some(code) = programs::inline_code(&command) {
-            self.search_code(code, programs::unversioned(programs::base_name(program)), scope);
+            self.search_code(code, programs::without_version(programs::base_name(program)), scope);
         } else if let Some(write) = programs::write_of(&command) {
             self.add_write(write, scope);
         } else if let Some(file) = programs::script_file(&command)
@@ -157,17 +157,17 @@ impl Finder {
     fn try_spend_on(&mut self, text: &str) -> bool {
         let is_affordable = self.budget.try_spend(text.len());
         if !is_affordable {
-            self.list.limits_reached.insert(Limit::Growth);
+            self.list.limits_reached.insert(Limit::Expansion);
         }
         is_affordable
     }
 
-    fn search_inner(&mut self, inner: Inner, input: Option<Input>, scope: &Scope) {
+    fn search_inner(&mut self, inner: InnerSource, input: Option<StandardInput>, scope: &Scope) {
         match inner {
-            Inner::Command(words) => self.search_command(Command { words, input, ..Command::default() }, scope),
-            Inner::Line(line) => self.search_line(&line, input, scope),
-            Inner::StandardInput => {
-                let script = input.as_ref().and_then(Input::text).unwrap_or_default();
+            InnerSource::Command(words) => self.search_command(Command { words, input, ..Command::default() }, scope),
+            InnerSource::Line(line) => self.search_line(&line, input, scope),
+            InnerSource::StandardInput => {
+                let script = input.as_ref().and_then(StandardInput::text).unwrap_or_default();
                 self.search_line(script, None, scope);
             }
         }
@@ -193,7 +193,7 @@ impl Finder {
             is_detached: scope.is_detached,
             visibility: scope.visibility,
             preconditions: scope.preconditions.clone(),
-            ..PlaceInCommand::new(write.kind)
+            ..PlaceInCommand::new(write.program_kind)
         };
         self.list.add(write, &scope.target, place);
     }

@@ -10,9 +10,9 @@ use std::collections::VecDeque;
 use serde_json::{Map, Value};
 
 use super::ProgramKind;
-use super::arguments::{Identity, json_or_text};
+use super::arguments::{ComparedArguments, json_or_text};
 use super::programs::ProgramWrite;
-use super::syntax::Input;
+use super::syntax::StandardInput;
 use crate::evidence::{fields, payload, words};
 use crate::import::access::Access;
 use crate::import::query;
@@ -23,10 +23,10 @@ const POWERSHELL_CLIENTS: &str = "curl wget invoke-restmethod invoke-webrequest 
 const METHODS: &str = "GET HEAD POST PUT PATCH DELETE OPTIONS";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Client {
+enum HttpClient {
     Curl,
     /// `gh api` or `glab api`.
-    GitApi,
+    GhOrGlabApi,
     Httpie,
     Wget,
     /// A command such as `Invoke-RestMethod`. PowerShell ignores case, so a capitalised `Curl` or `Wget` command is
@@ -34,12 +34,12 @@ enum Client {
     PowerShell,
 }
 
-impl Client {
+impl HttpClient {
     fn of_command(program: &str, arguments: &[String]) -> Option<Self> {
         match program {
             "curl" => Some(Self::Curl),
             "wget" => Some(Self::Wget),
-            "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GitApi),
+            "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GhOrGlabApi),
             "http" | "https" | "xh" => Some(Self::Httpie),
             _ if words::list_contains(POWERSHELL_CLIENTS, &program.to_lowercase()) => Some(Self::PowerShell),
             _ => None,
@@ -56,7 +56,7 @@ impl Client {
     /// Whether the short option with this letter takes a value.
     fn takes_value(self, letter: char) -> bool {
         let letters = match self {
-            Self::Curl | Self::GitApi | Self::PowerShell => "XHdFouwmAbcerTxKEYyzUCD",
+            Self::Curl | Self::GhOrGlabApi | Self::PowerShell => "XHdFouwmAbcerTxKEYyzUCD",
             Self::Httpie => "aAopPs",
             // wget reads `-nv` as `-n` with the value `v`.
             Self::Wget => "aABDeiIlnoOPQRtTUwX",
@@ -67,7 +67,7 @@ impl Client {
 
 /// The part of a request that an option sets.
 #[derive(Clone, Copy)]
-enum Part {
+enum RequestPart {
     Method,
     Url,
     Header,
@@ -81,17 +81,17 @@ enum Part {
     Other,
 }
 
-impl Part {
+impl RequestPart {
     /// `None` for an option that is not known to take a value.
-    fn set_by(option: &str, client: Client) -> Option<Self> {
-        let has_curl_letters = !matches!(client, Client::Httpie | Client::Wget);
+    fn set_by(option: &str, client: HttpClient) -> Option<Self> {
+        let has_curl_letters = !matches!(client, HttpClient::Httpie | HttpClient::Wget);
         Some(match option {
             "-X" if has_curl_letters => Self::Method,
             "-H" if has_curl_letters => Self::Header,
             "-d" if has_curl_letters => Self::Body,
             "-F" if has_curl_letters => Self::Field,
             // For HTTPie, these only choose the body's encoding.
-            "--json" | "--form" if client == Client::Httpie => return None,
+            "--json" | "--form" if client == HttpClient::Httpie => return None,
             "--request" | "--method" | "-Method" | "-method" => Self::Method,
             "--url" | "-Uri" | "-uri" => Self::Url,
             "--header" => Self::Header,
@@ -99,9 +99,9 @@ impl Part {
                 Self::Body
             }
             "--form" | "--form-string" | "--data-urlencode" | "--field" | "--raw-field" => Self::Field,
-            "-f" if client == Client::GitApi => Self::Field,
-            "-q" | "-t" | "--jq" if client == Client::GitApi => Self::Other,
-            "-w" | "--write-out" if client == Client::Curl => Self::WriteOut,
+            "-f" if client == HttpClient::GhOrGlabApi => Self::Field,
+            "-q" | "-t" | "--jq" if client == HttpClient::GhOrGlabApi => Self::Other,
+            "-w" | "--write-out" if client == HttpClient::Curl => Self::WriteOut,
             "--output" | "--user" | "--cookie" | "--cacert" | "--proxy" | "--auth" | "--timeout" => Self::Other,
             _ if option.starts_with("--data") => Self::Body,
             _ if option.len() == 2 && option.ends_with(|letter| client.takes_value(letter)) => Self::Other,
@@ -111,7 +111,7 @@ impl Part {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Request {
+pub(super) struct HttpRequest {
     method: Option<String>,
     /// The arguments that may be the URL. The value of `--url` comes first.
     url_candidates: VecDeque<String>,
@@ -123,20 +123,20 @@ pub(super) struct Request {
     prints_status: bool,
 }
 
-impl Request {
+impl HttpRequest {
     /// `None` if the program is not an HTTP client.
-    pub(super) fn parse(program: &str, arguments: &[String], input: Option<&Input>) -> Option<Self> {
-        let client = Client::of_command(program, arguments)?;
-        let is_httpie = client == Client::Httpie;
+    pub(super) fn parse(program: &str, arguments: &[String], input: Option<&StandardInput>) -> Option<Self> {
+        let client = HttpClient::of_command(program, arguments)?;
+        let is_httpie = client == HttpClient::Httpie;
         let mut arguments = arguments.iter().map(String::as_str);
-        if client == Client::GitApi {
+        if client == HttpClient::GhOrGlabApi {
             // Skip the word `api`.
             arguments.next();
         }
 
         // HTTPie posts whatever it gets on its standard input.
         let mut request = Self { has_body: is_httpie && input.is_some(), ..Self::default() };
-        let input = input.and_then(Input::text);
+        let input = input.and_then(StandardInput::text);
         while let Some(word) = arguments.next() {
             if !word.starts_with('-') {
                 if is_httpie {
@@ -152,7 +152,7 @@ impl Request {
                 request.method.get_or_insert_with(|| "GET".to_owned());
             }
 
-            if let Some(part) = Part::set_by(&option, client) {
+            if let Some(part) = RequestPart::set_by(&option, client) {
                 let value = attached_value.or_else(|| arguments.next()).unwrap_or_default();
                 // `-d @-` and `--input -` read the standard input.
                 request.set(part, if matches!(value, "@-" | "-") { input.unwrap_or(value) } else { value });
@@ -160,7 +160,7 @@ impl Request {
         }
 
         if is_httpie && let Some(input) = input {
-            request.set(Part::Body, input);
+            request.set(RequestPart::Body, input);
         }
         Some(request)
     }
@@ -169,26 +169,33 @@ impl Request {
     fn add_httpie_item(&mut self, word: &str) {
         let separator_and_value = word.find([':', '=']).map(|at| &word[at..]).unwrap_or_default();
         if self.url_candidates.is_empty() {
-            self.set(if words::list_contains(METHODS, &word.to_uppercase()) { Part::Method } else { Part::Url }, word);
+            self.set(
+                if words::list_contains(METHODS, &word.to_uppercase()) {
+                    RequestPart::Method
+                } else {
+                    RequestPart::Url
+                },
+                word,
+            );
         } else if separator_and_value.starts_with(":=") {
             // `amount:=5`
-            self.set(Part::Field, &word.replacen(":=", "=", 1));
+            self.set(RequestPart::Field, &word.replacen(":=", "=", 1));
         } else if separator_and_value.starts_with(':') {
             // `Idempotency-Key:k1`
-            self.set(Part::Header, word);
+            self.set(RequestPart::Header, word);
         } else if !separator_and_value.starts_with("==") {
             // `to=ann`
-            self.set(Part::Field, word);
+            self.set(RequestPart::Field, word);
         }
     }
 
-    fn set(&mut self, part: Part, value: &str) {
-        self.has_body |= matches!(part, Part::Body | Part::Field);
+    fn set(&mut self, part: RequestPart, value: &str) {
+        self.has_body |= matches!(part, RequestPart::Body | RequestPart::Field);
         match part {
-            Part::Method => self.method = Some(value.to_uppercase()),
-            Part::Url => self.url_candidates.push_front(value.to_owned()),
-            Part::Header => self.headers.push(value.to_owned()),
-            Part::Body => match json_or_text(value) {
+            RequestPart::Method => self.method = Some(value.to_uppercase()),
+            RequestPart::Url => self.url_candidates.push_front(value.to_owned()),
+            RequestPart::Header => self.headers.push(value.to_owned()),
+            RequestPart::Body => match json_or_text(value) {
                 Value::Object(members) => self.body.extend(members),
                 Value::String(_) if is_form(value) => {
                     let pairs = form_urlencoded::parse(value.as_bytes());
@@ -196,16 +203,16 @@ impl Request {
                 }
                 other => _ = self.body.insert(query::RAW_BODY_MEMBER.to_owned(), other),
             },
-            Part::Field => {
+            RequestPart::Field => {
                 let (name, value) = value.split_once('=').unwrap_or((query::RAW_BODY_MEMBER, value));
                 self.body.insert(name.to_owned(), value.into());
             }
-            Part::WriteOut => {
+            RequestPart::WriteOut => {
                 let last_variable = value.rsplit("%{").next().unwrap_or_default();
                 self.prints_status =
                     last_variable.starts_with("http_code}") || last_variable.starts_with("response_code}");
             }
-            Part::Other => {}
+            RequestPart::Other => {}
         }
     }
 
@@ -217,7 +224,7 @@ impl Request {
         url.map_or("", String::as_str)
     }
 
-    /// The write, with the [`Identity`] by which its retry is recognised. `None` if the request is safe to repeat.
+    /// The write, with the [`ComparedArguments`] by which its retry is recognised. `None` if the request is safe to repeat.
     pub(super) fn into_write(self, program: &str) -> Option<ProgramWrite> {
         let method = self.method.as_deref().unwrap_or(if self.has_body { "POST" } else { "GET" });
         let url = self.url().to_owned();
@@ -226,7 +233,7 @@ impl Request {
             return None;
         }
 
-        let mut identity = Identity { key: payload::find_key(&body), ..Identity::default() };
+        let mut identity = ComparedArguments { key: payload::find_key(&body), ..ComparedArguments::default() };
         for (name, value) in self.headers.iter().filter_map(|header| header.split_once(':')) {
             let name = name.to_lowercase();
             if fields::is_credential(&name) {
@@ -239,13 +246,13 @@ impl Request {
         identity.add("url", url.trim_matches('/').into());
         identity.add("body", body);
 
-        let kind = if program == "curl" {
+        let program_kind = if program == "curl" {
             ProgramKind::Curl { prints_status: self.prints_status }
         } else {
             ProgramKind::Client
         };
         Some(ProgramWrite {
-            kind,
+            program_kind,
             subcommand: method.to_owned(),
             tool_kind: ToolKind::Http,
             ..ProgramWrite::new(program, Access::MayWrite, identity)
@@ -260,9 +267,9 @@ fn is_form(body: &str) -> bool {
 
 /// Splits a word into an option and its attached value. `--data=x` gives `--data` and `x`, `-XPOST` gives `-X` and
 /// `POST`, and `-sSd` gives only `-d`.
-fn split_option(word: &str, client: Client) -> (String, Option<&str>) {
+fn split_option(word: &str, client: HttpClient) -> (String, Option<&str>) {
     // PowerShell's `-Method` has one dash, like a cluster. So first check whether the whole word is a known option.
-    let is_single_option = word.starts_with("--") || Part::set_by(word, client).is_some();
+    let is_single_option = word.starts_with("--") || RequestPart::set_by(word, client).is_some();
     if is_single_option {
         return match word.split_once('=') {
             Some((option, value)) => (option.to_owned(), Some(value)),

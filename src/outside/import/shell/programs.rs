@@ -12,7 +12,7 @@
 //! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
 //! | Runner, script or unknown program with standard input | A verb, even as the last argument | `mailer send < a.eml` | `grep send < a.txt` |
 //!
-//! A write's [`Identity`] holds the arguments by which its retry is recognised. For `chat send --to ann --timeout 5`,
+//! A write's [`ComparedArguments`] holds the arguments by which its retry is recognised. For `chat send --to ann --timeout 5`,
 //! that is `{"to": "ann"}`.
 //!
 //! The end of the file answers other questions about a command, such as which script or inline code it runs.
@@ -20,8 +20,8 @@
 mod service;
 
 use self::service::service_write;
-use super::arguments::{Identity, is_ignored_flag};
-use super::syntax::{Command, Input};
+use super::arguments::{ComparedArguments, is_ignored_flag};
+use super::syntax::{Command, StandardInput};
 use super::wrappers::skip_options;
 use super::{ProgramKind, http};
 use crate::evidence::words;
@@ -56,25 +56,25 @@ const DRY_RUN_OPTIONS: [&str; 3] = ["--help", "--dry-run", "--dryrun"];
 pub(super) struct ProgramWrite {
     pub program: String,
     /// Decides how the program's errors are read: as those of curl, another client or a script.
-    pub kind: ProgramKind,
+    pub program_kind: ProgramKind,
     /// Decides which fix is recommended, such as one for HTTP or for SQL.
     pub tool_kind: ToolKind,
     /// The operation within the program, such as `issue create` or `POST`. Empty if the program has only one.
     pub subcommand: String,
     /// For example, `Create` if each call makes something new, or `MayWrite` if it only might.
     pub access: Access,
-    pub identity: Identity,
+    pub compared_arguments: ComparedArguments,
 }
 
 impl ProgramWrite {
-    pub(super) fn new(program: &str, access: Access, identity: Identity) -> Self {
+    pub(super) fn new(program: &str, access: Access, compared_arguments: ComparedArguments) -> Self {
         Self {
             program: program.to_owned(),
-            kind: ProgramKind::Client,
+            program_kind: ProgramKind::Client,
             tool_kind: ToolKind::Command,
             subcommand: String::new(),
             access,
-            identity,
+            compared_arguments,
         }
     }
 }
@@ -89,11 +89,11 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
     let input = command.input.as_ref();
 
     // These clients take their standard input as the body or the statement.
-    if let Some(request) = http::Request::parse(program, arguments, input) {
+    if let Some(request) = http::HttpRequest::parse(program, arguments, input) {
         return request.into_write(program);
     }
-    if words::list_contains(DATABASE_CLIENTS, unversioned(program)) || program == "redis-cli" {
-        return database_write(program, arguments, input.and_then(Input::text));
+    if words::list_contains(DATABASE_CLIENTS, without_version(program)) || program == "redis-cli" {
+        return database_write(program, arguments, input.and_then(StandardInput::text));
     }
 
     let service = SERVICE_CLIENTS.iter().find(|(clients, _)| words::list_contains(clients, program));
@@ -102,7 +102,7 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
         words::list_contains(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P"));
     let is_path_without_extension = path.contains('/') && !program.contains('.');
     let mut write = if is_sender {
-        ProgramWrite::new(program, Access::Create, Identity::of_arguments(arguments))
+        ProgramWrite::new(program, Access::Create, ComparedArguments::of_arguments(arguments))
     } else if let Some((_, subcommand_words_max)) = service {
         service_write(program, arguments, *subcommand_words_max)?
     } else if is_script_runner(program) {
@@ -111,28 +111,28 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
         // The last argument is the method, as in `shop.Orders/CreateOrder`.
         let method = arguments.last()?.rsplit(['/', '.']).next()?;
         let access = Access::of_name(method).filter(|access| access.may_duplicate())?;
-        ProgramWrite::new(program, access, Identity::of_arguments(arguments))
+        ProgramWrite::new(program, access, ComparedArguments::of_arguments(arguments))
     } else if has_script_extension(path) || is_path_without_extension {
         script_write(path, arguments).or_else(|| stdin_sender_write(command))?
     } else {
         unknown_program_write(program, arguments).or_else(|| stdin_sender_write(command))?
     };
 
-    add_input_to_identity(&mut write.identity, input);
+    add_input_to_identity(&mut write.compared_arguments, input);
     Some(write)
 }
 
 /// `mail ann < a.txt` and `mail ann < b.txt` are different writes.
-fn add_input_to_identity(identity: &mut Identity, input: Option<&Input>) {
+fn add_input_to_identity(identity: &mut ComparedArguments, input: Option<&StandardInput>) {
     match input {
-        Some(Input::Text(text)) => identity.add("input", (**text).into()),
-        Some(Input::File(path)) => identity.add("input file", base_name(path).into()),
+        Some(StandardInput::Text(text)) => identity.add("input", (**text).into()),
+        Some(StandardInput::File(path)) => identity.add("input file", base_name(path).into()),
         // In `render | mail ann`, a retry may produce the same message with another command than `render`. So the
         // commands before the pipe identify the write only if it has no arguments.
-        Some(Input::Output(fingerprint)) if identity.fields.is_empty() => {
+        Some(StandardInput::Piped(fingerprint)) if identity.fields.is_empty() => {
             identity.add("input commands", fingerprint.bits().into());
         }
-        Some(Input::Output(_)) | None => {}
+        Some(StandardInput::Piped(_)) | None => {}
     }
 }
 
@@ -152,8 +152,8 @@ fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
         None => return None,
     };
     Some(ProgramWrite {
-        kind: ProgramKind::Script,
-        ..ProgramWrite::new(base_name(path), access, Identity::of_arguments(arguments))
+        program_kind: ProgramKind::Script,
+        ..ProgramWrite::new(base_name(path), access, ComparedArguments::of_arguments(arguments))
     })
 }
 
@@ -179,7 +179,7 @@ fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramW
     let (subcommand, options) = arguments.split_at(subcommand_length);
     Some(ProgramWrite {
         subcommand: unified_subcommand(subcommand),
-        ..ProgramWrite::new(program, Access::MayWrite, Identity::of_arguments(options))
+        ..ProgramWrite::new(program, Access::MayWrite, ComparedArguments::of_arguments(options))
     })
 }
 
@@ -205,7 +205,7 @@ fn stdin_sender_write(command: &Command) -> Option<ProgramWrite> {
     let options = [&arguments[verb_index + 1..], &arguments[..subcommand_start]].concat();
     Some(ProgramWrite {
         subcommand: unified_subcommand(&arguments[subcommand_start..=verb_index]),
-        ..ProgramWrite::new(program, Access::MayWrite, Identity::of_arguments(&options))
+        ..ProgramWrite::new(program, Access::MayWrite, ComparedArguments::of_arguments(&options))
     })
 }
 
@@ -239,7 +239,7 @@ fn database_write(program: &str, arguments: &[String], input: Option<&str>) -> O
 
     // `RETURNING id` changes only the output, so a retry that adds it is the same write.
     let text = text.split(" RETURNING ").next().unwrap_or(&text);
-    let mut identity = Identity::default();
+    let mut identity = ComparedArguments::default();
     // When writes are compared, a value with spaces may be taken for prose that a retry can reword. A statement must
     // match exactly, so its whitespace is removed.
     identity.add("statement", text.split_whitespace().collect::<String>().trim_end_matches(';').into());
@@ -260,13 +260,13 @@ pub(super) fn base_name(path: &str) -> &str {
 }
 
 /// `python` for `python3.12`, and `tsx` for `tsx@latest`.
-pub(super) fn unversioned(program: &str) -> &str {
+pub(super) fn without_version(program: &str) -> &str {
     let program = program.split('@').next().unwrap_or(program);
     program.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '.')
 }
 
 pub(super) fn is_script_runner(program: &str) -> bool {
-    words::list_contains(INTERPRETERS, unversioned(program))
+    words::list_contains(INTERPRETERS, without_version(program))
         || words::list_contains(TASK_RUNNERS, program)
         || program == "cargo"
 }
@@ -274,7 +274,7 @@ pub(super) fn is_script_runner(program: &str) -> bool {
 /// The code that an interpreter gets as an argument or on its standard input.
 pub(super) fn inline_code(command: &Command) -> Option<&str> {
     let (program, arguments) = command.words.split_first()?;
-    if !words::list_contains(INTERPRETERS, unversioned(base_name(program))) {
+    if !words::list_contains(INTERPRETERS, without_version(base_name(program))) {
         return None;
     }
 
@@ -318,7 +318,7 @@ pub(super) fn is_client(path: &str) -> bool {
 }
 
 fn is_http_or_database_client(program: &str) -> bool {
-    words::list_contains("curl wget", program) || words::list_contains(DATABASE_CLIENTS, unversioned(program))
+    words::list_contains("curl wget", program) || words::list_contains(DATABASE_CLIENTS, without_version(program))
 }
 
 /// Whether some arguments of another command are themselves a command that certainly writes.

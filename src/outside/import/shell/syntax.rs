@@ -10,10 +10,10 @@ use std::collections::{BTreeSet, HashMap};
 use std::mem;
 use std::rc::Rc;
 
-use super::budget::Budget;
-use super::tokens::{self, Piece, Token, Word};
+use super::budget::ExpansionBudget;
+use super::tokens::{self, Token, Word, WordPiece};
 use crate::evidence::{Fingerprint, words};
-use crate::import::limit::{Limit, WORDS_MAX};
+use crate::import::limit::{Limit, TOKENS_MAX};
 
 /// Reserved words that make the order of commands depend on more than `&&` and `||`.
 const NESTING: &str = "if while until for case function { !";
@@ -47,15 +47,15 @@ impl Separator {
 
 /// A command's standard input.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Input {
+pub(super) enum StandardInput {
     /// Text that the line spells out. It is an `Rc`, so that `echo hi | cat | cat` need not copy the text.
     Text(Rc<str>),
     File(Rc<str>),
     /// The output of other commands, identified by their words and their own input.
-    Output(Fingerprint),
+    Piped(Fingerprint),
 }
 
-impl Input {
+impl StandardInput {
     pub(super) fn text(&self) -> Option<&str> {
         if let Self::Text(text) = self { Some(text) } else { None }
     }
@@ -73,7 +73,7 @@ pub(super) struct Command {
     /// The program and its arguments, without quotes and redirections.
     pub words: Vec<String>,
     /// Its standard input, if the line gives it any.
-    pub input: Option<Input>,
+    pub input: Option<StandardInput>,
     /// The file that the command itself overwrites: `out` in `echo hi > out`.
     pub overwritten_file: Option<String>,
     /// The file in which the command's output ends up. In `curl URL | jq . >> out`, that is `out` for both commands.
@@ -84,7 +84,7 @@ pub(super) struct Command {
 
 /// A line that is partly parsed. A *group* is a subshell, a loop, a branch or `{ ... }`.
 #[derive(Default)]
-struct Line {
+struct PartialLine {
     finished: Vec<Command>,
     current: Command,
     /// An operator such as `>`, which is waiting for its file name.
@@ -98,7 +98,7 @@ struct Line {
 }
 
 struct OpenGroup {
-    /// The index of its first command in `Line::finished`.
+    /// The index of its first command in `PartialLine::finished`.
     start: usize,
     closing_token: &'static str,
 }
@@ -108,7 +108,7 @@ struct OpenGroup {
 pub(super) struct Parser {
     variables: HashMap<String, String>,
     /// Limits the bytes that variables expand to, because each `A=$A$A` doubles a value.
-    budget: Budget,
+    budget: ExpansionBudget,
     /// The size limits that stopped the parser from reading a line fully.
     pub limits_reached: BTreeSet<Limit>,
 }
@@ -116,15 +116,15 @@ pub(super) struct Parser {
 impl Parser {
     /// `source` is the whole text that the tool runs.
     pub(super) fn with_budget_for(source: &str) -> Self {
-        Self { variables: HashMap::new(), budget: Budget::for_source(source), limits_reached: BTreeSet::new() }
+        Self { variables: HashMap::new(), budget: ExpansionBudget::for_source(source), limits_reached: BTreeSet::new() }
     }
 
     /// The commands in the order in which they start. A substitution comes before the command that contains it.
     pub(super) fn parse(&mut self, line: &str) -> Vec<Command> {
         match tokens::tokenize(line) {
             Ok(tokens) => self.group_into_commands(&tokens),
-            Err(tokens::Error::Unclosed) => self.split_roughly(line),
-            Err(tokens::Error::Limit(limit)) => {
+            Err(tokens::TokenizeError::Unclosed) => self.split_roughly(line),
+            Err(tokens::TokenizeError::Limit(limit)) => {
                 self.limits_reached.insert(limit);
                 self.split_roughly(line)
             }
@@ -134,7 +134,7 @@ impl Parser {
     /// The fallback if tokenising fails. It splits the line at every separator and space, even inside quotes.
     fn split_roughly(&mut self, line: &str) -> Vec<Command> {
         let mut commands = Vec::new();
-        let mut words_left = WORDS_MAX;
+        let mut words_left = TOKENS_MAX;
         for part in line.replace("\\\n", " ").split(['\n', ';', '|', '&', '(', ')']) {
             let mut unread = part.split_whitespace().map(|word| word.trim_matches(['\'', '"']).to_owned());
             let mut words: Vec<String> = unread.by_ref().take(words_left).collect();
@@ -144,7 +144,7 @@ impl Parser {
                 commands.push(Command { words, ..Command::default() });
             }
             if unread.next().is_some() {
-                self.limits_reached.insert(Limit::Words);
+                self.limits_reached.insert(Limit::Tokens);
                 break;
             }
         }
@@ -152,7 +152,7 @@ impl Parser {
     }
 
     fn group_into_commands(&mut self, tokens: &[Token<'_>]) -> Vec<Command> {
-        let mut line = Line::default();
+        let mut line = PartialLine::default();
         line.current.separator_before = Separator::Sequence;
         line.current.line_has_nesting = tokens.iter().any(starts_nesting);
 
@@ -174,7 +174,7 @@ impl Parser {
     }
 
     /// Handles an operator that ends the current command, such as `;`, `|` or `)`.
-    fn start_next_command(&mut self, line: &mut Line, operator: &str) {
+    fn start_next_command(&mut self, line: &mut PartialLine, operator: &str) {
         line.pending_redirection = None;
         // A line break after `&&` or `|` ends nothing, because the command is still to come.
         if operator == "\n" && line.current.words.is_empty() {
@@ -226,9 +226,9 @@ impl Parser {
         let mut text = String::new();
         for piece in &word.pieces {
             match piece {
-                Piece::Text(part) => text += part,
-                Piece::Parameter(source) => text += self.expand_variable(source).unwrap_or(source),
-                Piece::Substitution { source, tokens } => {
+                WordPiece::Text(part) => text += part,
+                WordPiece::Parameter(source) => text += self.expand_variable(source).unwrap_or(source),
+                WordPiece::Substitution { source, tokens } => {
                     let inner = self.group_into_commands(tokens);
                     // `$(echo a)` becomes `a`, but `$(date)` stays as it is written.
                     let output = inner.last().and_then(Command::constant_output);
@@ -244,14 +244,14 @@ impl Parser {
     fn expand_variable(&mut self, source: &str) -> Option<&str> {
         let value = self.variables.get(source.trim_matches(['$', '{', '}']))?;
         if !self.budget.try_spend(value.len()) {
-            self.limits_reached.insert(Limit::Growth);
+            self.limits_reached.insert(Limit::Expansion);
             return None;
         }
         Some(value)
     }
 }
 
-impl Line {
+impl PartialLine {
     fn add_word(&mut self, word: String) {
         // `done` closes a loop only at the start of a command, and not in `echo done`.
         if self.current.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
@@ -285,7 +285,7 @@ impl Line {
         // In `mail < <(render)`, `mail` reads the output of `render`, and a second operator replaces the file name.
         // Known limit: only the operator is hashed, so `< <(render)` and `< <(date)` count as the same input.
         if self.pending_redirection == Some("<") {
-            self.current.input = Some(Input::Output(Fingerprint::of(operator)));
+            self.current.input = Some(StandardInput::Piped(Fingerprint::of(operator)));
         }
         self.pending_redirection = Some(operator);
         self.current.is_redirected = true;
@@ -299,9 +299,9 @@ impl Line {
             self.set_final_output_file(&word);
         }
         match operator {
-            "<<<" => self.current.input = Some(Input::Text(word.into())),
+            "<<<" => self.current.input = Some(StandardInput::Text(word.into())),
             "<" if word == "/dev/null" => self.current.input = None,
-            "<" => self.current.input = Some(Input::File(word.into())),
+            "<" => self.current.input = Some(StandardInput::File(word.into())),
             ">" => self.current.overwritten_file = Some(word),
             _ => {}
         }
@@ -353,25 +353,25 @@ impl Command {
     }
 
     fn constant_output(&self) -> Option<Rc<str>> {
-        if let Input::Text(text) = self.piped_output()? { Some(text) } else { None }
+        if let StandardInput::Text(text) = self.piped_output()? { Some(text) } else { None }
     }
 
     /// What the next command in its pipeline reads.
-    fn piped_output(&self) -> Option<Input> {
+    fn piped_output(&self) -> Option<StandardInput> {
         match self.words.as_slice() {
             [program] if program == "cat" => self.input.clone(),
-            [program, file] if program == "cat" && file != "-" => Some(Input::File(file.as_str().into())),
+            [program, file] if program == "cat" && file != "-" => Some(StandardInput::File(file.as_str().into())),
             [program, arguments @ ..] if program == "echo" || program == "printf" => {
-                Some(Input::Text(arguments.join(" ").into()))
+                Some(StandardInput::Text(arguments.join(" ").into()))
             }
-            words => Some(Input::Output(Fingerprint::of((words, &self.input)))),
+            words => Some(StandardInput::Piped(Fingerprint::of((words, &self.input)))),
         }
     }
 }
 
 fn starts_nesting(token: &Token<'_>) -> bool {
     match token {
-        Token::Word(word) => word.constant().is_some_and(|word| words::list_contains(NESTING, word)),
+        Token::Word(word) => word.literal_text().is_some_and(|word| words::list_contains(NESTING, word)),
         Token::Control(operator) => *operator == "(",
         Token::Redirection(_) => false,
     }

@@ -6,7 +6,7 @@
 //! The tokenizer never backtracks, so its time is linear in the length of the line. Of Bash's additions, it knows
 //! `$'...'`, `<<<`, `&>` and `|&`.
 
-use crate::import::limit::{Limit, SHELL_DEPTH_MAX, WORDS_MAX};
+use crate::import::limit::{Limit, SHELL_DEPTH_MAX, TOKENS_MAX};
 
 /// The longer of two operators that start alike comes first.
 const OPERATORS: [&str; 21] = [
@@ -30,11 +30,11 @@ pub(super) enum Token<'a> {
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Word<'a> {
-    pub pieces: Vec<Piece<'a>>,
+    pub pieces: Vec<WordPiece<'a>>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Piece<'a> {
+pub(super) enum WordPiece<'a> {
     /// Without quotes and escapes.
     Text(String),
     /// `$NAME`, `${...}` or `$((...))`, as written.
@@ -45,30 +45,30 @@ pub(super) enum Piece<'a> {
 
 impl Word<'_> {
     /// Its text, if it has no expansion.
-    pub(super) fn constant(&self) -> Option<&str> {
+    pub(super) fn literal_text(&self) -> Option<&str> {
         match self.pieces.as_slice() {
             [] => Some(""),
-            [Piece::Text(text)] => Some(text),
+            [WordPiece::Text(text)] => Some(text),
             _ => None,
         }
     }
 
     fn push(&mut self, letter: char) {
         match self.pieces.last_mut() {
-            Some(Piece::Text(text)) => text.push(letter),
-            _ => self.pieces.push(Piece::Text(letter.into())),
+            Some(WordPiece::Text(text)) => text.push(letter),
+            _ => self.pieces.push(WordPiece::Text(letter.into())),
         }
     }
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Error {
+pub(super) enum TokenizeError {
     /// A quote, an expansion or a here-document is not closed.
     Unclosed,
     Limit(Limit),
 }
 
-pub(super) fn tokenize(line: &str) -> Result<Vec<Token<'_>>, Error> {
+pub(super) fn tokenize(line: &str) -> Result<Vec<Token<'_>>, TokenizeError> {
     Tokenizer { rest: line, depth: 0, token_count: 0 }.read_tokens(Until::End)
 }
 
@@ -92,7 +92,7 @@ impl Quoting {
 }
 
 /// A here-document whose text starts on the next line.
-struct PendingDocument {
+struct PendingHereDocument {
     delimiter: String,
     /// The index of the empty word that the text will replace.
     placeholder: usize,
@@ -107,30 +107,30 @@ struct Tokenizer<'a> {
 }
 
 impl<'a> Tokenizer<'a> {
-    fn read_tokens(&mut self, until: Until) -> Result<Vec<Token<'a>>, Error> {
+    fn read_tokens(&mut self, until: Until) -> Result<Vec<Token<'a>>, TokenizeError> {
         let mut tokens = Vec::new();
-        let mut documents: Vec<PendingDocument> = Vec::new();
+        let mut documents: Vec<PendingHereDocument> = Vec::new();
         let mut open_parentheses = 0_usize;
         loop {
             self.skip_blanks();
             if self.rest.is_empty() {
                 let is_complete = until == Until::End && documents.is_empty();
-                return if is_complete { Ok(tokens) } else { Err(Error::Unclosed) };
+                return if is_complete { Ok(tokens) } else { Err(TokenizeError::Unclosed) };
             }
             // Operators count towards the limit on words too.
             self.token_count += 1;
-            if self.token_count > WORDS_MAX {
-                return Err(Error::Limit(Limit::Words));
+            if self.token_count > TOKENS_MAX {
+                return Err(TokenizeError::Limit(Limit::Tokens));
             }
 
             if self.eat("\n") {
-                for (index, PendingDocument { delimiter, placeholder }) in documents.drain(..).enumerate() {
+                for (index, PendingHereDocument { delimiter, placeholder }) in documents.drain(..).enumerate() {
                     // In `cat <<A <<B`, the line break after the first document's delimiter has not been consumed yet.
                     if index > 0 {
                         self.take_until('\n')?;
                     }
                     let text = self.read_here_document(&delimiter)?;
-                    tokens[placeholder] = Token::Word(Word { pieces: vec![Piece::Text(text)] });
+                    tokens[placeholder] = Token::Word(Word { pieces: vec![WordPiece::Text(text)] });
                 }
                 tokens.push(Token::Control("\n"));
                 continue;
@@ -140,9 +140,9 @@ impl<'a> Tokenizer<'a> {
                 None => tokens.push(Token::Word(self.read_word()?)),
                 Some("<<" | "<<-") => {
                     self.skip_blanks();
-                    let delimiter = self.read_word()?.constant().ok_or(Error::Unclosed)?.to_owned();
+                    let delimiter = self.read_word()?.literal_text().ok_or(TokenizeError::Unclosed)?.to_owned();
                     tokens.push(Token::Redirection("<<<"));
-                    documents.push(PendingDocument { delimiter, placeholder: tokens.len() });
+                    documents.push(PendingHereDocument { delimiter, placeholder: tokens.len() });
                     tokens.push(Token::Word(Word::default()));
                 }
                 Some(operator) if operator.contains(['<', '>']) => tokens.push(Token::Redirection(operator)),
@@ -186,7 +186,7 @@ impl<'a> Tokenizer<'a> {
     }
 
     /// The lines before the delimiter. They are not expanded. Stops before the delimiter's line break.
-    fn read_here_document(&mut self, delimiter: &str) -> Result<String, Error> {
+    fn read_here_document(&mut self, delimiter: &str) -> Result<String, TokenizeError> {
         let mut lines = Vec::new();
         while !self.rest.is_empty() {
             let start = self.rest;
@@ -203,10 +203,10 @@ impl<'a> Tokenizer<'a> {
             lines.push(line.trim_end_matches('\r'));
             self.eat("\n");
         }
-        Err(Error::Unclosed)
+        Err(TokenizeError::Unclosed)
     }
 
-    fn read_word(&mut self) -> Result<Word<'a>, Error> {
+    fn read_word(&mut self) -> Result<Word<'a>, TokenizeError> {
         let mut word = Word::default();
         while !self.rest.is_empty() && !self.rest.starts_with(WORD_ENDS) {
             if self.eat("'") {
@@ -224,7 +224,7 @@ impl<'a> Tokenizer<'a> {
         Ok(word)
     }
 
-    fn read_letter_or_expansion(&mut self, word: &mut Word<'a>, quoting: Quoting) -> Result<(), Error> {
+    fn read_letter_or_expansion(&mut self, word: &mut Word<'a>, quoting: Quoting) -> Result<(), TokenizeError> {
         if self.eat_continuation() {
             return Ok(());
         }
@@ -234,16 +234,16 @@ impl<'a> Tokenizer<'a> {
             '\\' if self.rest.starts_with(|letter| quoting.can_escape(letter)) => word.push(self.take_letter()?),
             '$' if self.rest.starts_with("((") || self.rest.starts_with('{') => {
                 self.skip_brackets()?;
-                word.pieces.push(Piece::Parameter(self.consumed_since(start)));
+                word.pieces.push(WordPiece::Parameter(self.consumed_since(start)));
             }
             '$' if self.rest.starts_with(is_name_letter) => {
                 self.take_while(is_name_letter);
-                word.pieces.push(Piece::Parameter(self.consumed_since(start)));
+                word.pieces.push(WordPiece::Parameter(self.consumed_since(start)));
             }
             '$' if self.rest.starts_with('(') => {
                 self.eat("(");
                 let tokens = self.read_substitution(Until::ClosingParenthesis)?;
-                word.pieces.push(Piece::Substitution { source: self.consumed_since(start), tokens });
+                word.pieces.push(WordPiece::Substitution { source: self.consumed_since(start), tokens });
             }
             '`' => {
                 // Read the text between the backquotes as if it were the whole line, and then continue after them.
@@ -251,16 +251,16 @@ impl<'a> Tokenizer<'a> {
                 let after_backquotes = std::mem::replace(&mut self.rest, inner_line);
                 let tokens = self.read_substitution(Until::End)?;
                 self.rest = after_backquotes;
-                word.pieces.push(Piece::Substitution { source: self.consumed_since(start), tokens });
+                word.pieces.push(WordPiece::Substitution { source: self.consumed_since(start), tokens });
             }
             letter => word.push(letter),
         }
         Ok(())
     }
 
-    fn read_substitution(&mut self, until: Until) -> Result<Vec<Token<'a>>, Error> {
+    fn read_substitution(&mut self, until: Until) -> Result<Vec<Token<'a>>, TokenizeError> {
         if self.depth == SHELL_DEPTH_MAX {
-            return Err(Error::Limit(Limit::ShellDepth));
+            return Err(TokenizeError::Limit(Limit::ShellDepth));
         }
         self.depth += 1;
         let tokens = self.read_tokens(until);
@@ -269,7 +269,7 @@ impl<'a> Tokenizer<'a> {
     }
 
     /// The rest of `$'...'`. Numeric escapes are not decoded.
-    fn read_escaped_string(&mut self, word: &mut Word<'a>) -> Result<(), Error> {
+    fn read_escaped_string(&mut self, word: &mut Word<'a>) -> Result<(), TokenizeError> {
         loop {
             match self.take_letter()? {
                 '\'' => return Ok(()),
@@ -284,7 +284,7 @@ impl<'a> Tokenizer<'a> {
     }
 
     /// Moves from an opening bracket to just after the matching closing bracket.
-    fn skip_brackets(&mut self) -> Result<(), Error> {
+    fn skip_brackets(&mut self) -> Result<(), TokenizeError> {
         let opening = self.take_letter()?;
         let closing = if opening == '{' { '}' } else { ')' };
         let mut open_brackets = 1_usize;
@@ -304,8 +304,8 @@ impl<'a> Tokenizer<'a> {
         &start[..start.len() - self.rest.len()]
     }
 
-    fn take_letter(&mut self) -> Result<char, Error> {
-        let letter = self.rest.chars().next().ok_or(Error::Unclosed)?;
+    fn take_letter(&mut self) -> Result<char, TokenizeError> {
+        let letter = self.rest.chars().next().ok_or(TokenizeError::Unclosed)?;
         self.rest = &self.rest[letter.len_utf8()..];
         Ok(letter)
     }
@@ -328,8 +328,8 @@ impl<'a> Tokenizer<'a> {
     }
 
     /// The text before `end`, which is consumed too.
-    fn take_until(&mut self, end: char) -> Result<&'a str, Error> {
-        let (taken, rest) = self.rest.split_once(end).ok_or(Error::Unclosed)?;
+    fn take_until(&mut self, end: char) -> Result<&'a str, TokenizeError> {
+        let (taken, rest) = self.rest.split_once(end).ok_or(TokenizeError::Unclosed)?;
         self.rest = rest;
         Ok(taken)
     }
@@ -345,10 +345,10 @@ mod tests {
 
     /// Words are in square brackets, and their expansions in angle brackets.
     fn outline(tokens: &[Token<'_>]) -> String {
-        let piece = |piece: &Piece<'_>| match piece {
-            Piece::Text(text) => text.clone(),
-            Piece::Parameter(source) => format!("<{source}>"),
-            Piece::Substitution { tokens, .. } => format!("<{}>", outline(tokens)),
+        let piece = |piece: &WordPiece<'_>| match piece {
+            WordPiece::Text(text) => text.clone(),
+            WordPiece::Parameter(source) => format!("<{source}>"),
+            WordPiece::Substitution { tokens, .. } => format!("<{}>", outline(tokens)),
         };
         let token = |token: &Token<'_>| match token {
             Token::Word(word) => format!("[{}]", word.pieces.iter().map(piece).collect::<String>()),
@@ -386,7 +386,7 @@ mod tests {
     #[test]
     fn an_unclosed_line_is_refused() {
         for line in ["'a", "\"a", "$(a", "`a", "${a", "$((a)", "$'a\\'", "a <<E", "a <<E\nb"] {
-            assert_eq!(tokenize(line), Err(Error::Unclosed), "{line}");
+            assert_eq!(tokenize(line), Err(TokenizeError::Unclosed), "{line}");
         }
     }
 }

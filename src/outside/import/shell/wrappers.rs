@@ -49,20 +49,20 @@ const SSH_VALUE_OPTIONS: &str = "-b -c -D -E -e -F -i -J -L -l -m -O -o -p -R -S
 /// How many arguments are searched for a wrapper's subcommand, such as `ssh` in `gcloud compute ssh`.
 const SUBCOMMAND_WORDS_MAX: usize = 3;
 
-pub(super) struct Wrapped {
+pub(super) struct WrappedCommand {
     /// The host or container on which the inner command runs. Empty if the wrapper names none.
     pub target: String,
-    pub inner: Inner,
+    pub inner: InnerSource,
 }
 
-impl Wrapped {
-    const fn without_target(inner: Inner) -> Self {
+impl WrappedCommand {
+    const fn without_target(inner: InnerSource) -> Self {
         Self { target: String::new(), inner }
     }
 }
 
 /// What a wrapper runs.
-pub(super) enum Inner {
+pub(super) enum InnerSource {
     /// A program and its arguments.
     Command(Vec<String>),
     /// A shell line that has yet to be parsed.
@@ -72,14 +72,14 @@ pub(super) enum Inner {
 }
 
 /// `None` if the command is not a known wrapper.
-pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
+pub(super) fn wrapped_command(command: &Command) -> Option<WrappedCommand> {
     let (program, arguments) = command.words.split_first()?;
     let program = programs::base_name(program);
     if program == "eval" {
-        return Some(Wrapped::without_target(Inner::Line(arguments.join(" "))));
+        return Some(WrappedCommand::without_target(InnerSource::Line(arguments.join(" "))));
     }
     if words::list_contains(SHELLS, program) {
-        return Some(Wrapped::without_target(shell_script(arguments)?));
+        return Some(WrappedCommand::without_target(shell_script(arguments)?));
     }
 
     if program == "ssh" {
@@ -90,14 +90,14 @@ pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
         && let Some(option) = arguments.iter().position(|word| word == "--command" || word == "-C")
     {
         let line = arguments.get(option + 1)?.clone();
-        return Some(Wrapped { target: arguments[..option].join(" "), inner: Inner::Line(line) });
+        return Some(WrappedCommand { target: arguments[..option].join(" "), inner: InnerSource::Line(line) });
     }
     if words::list_contains(CONTAINER_PROGRAMS, program) {
         return container_command(arguments);
     }
 
     if let Some(inner) = WRAPPERS.iter().find_map(|wrapper| wrapper.inner_words(program, arguments)) {
-        return Some(Wrapped::without_target(Inner::Command(inner.to_vec())));
+        return Some(WrappedCommand::without_target(InnerSource::Command(inner.to_vec())));
     }
 
     // `kubectl exec POD -- COMMAND`, `doppler run -- COMMAND` and many more. In `npm run test -- ARGUMENTS`, however,
@@ -107,21 +107,21 @@ pub(super) fn wrapped_command(command: &Command) -> Option<Wrapped> {
         return None;
     }
     let separator = after_verb.iter().position(|word| word == "--")?;
-    Some(Wrapped::without_target(Inner::Command(after_verb[separator + 1..].to_vec())))
+    Some(WrappedCommand::without_target(InnerSource::Command(after_verb[separator + 1..].to_vec())))
 }
 
 /// The host and the command in `ssh HOST COMMAND`.
-fn ssh_command(arguments: &[String]) -> Option<Wrapped> {
+fn ssh_command(arguments: &[String]) -> Option<WrappedCommand> {
     let takes_value = |option: &str| words::list_contains(SSH_VALUE_OPTIONS, option);
     let (host, rest) = skip_options(arguments, takes_value).split_first()?;
     // The remote shell parses the joined words again.
     let line = skip_options(rest, takes_value).join(" ");
-    let inner = if line.is_empty() { Inner::StandardInput } else { Inner::Line(line) };
-    Some(Wrapped { target: host.clone(), inner })
+    let inner = if line.is_empty() { InnerSource::StandardInput } else { InnerSource::Line(line) };
+    Some(WrappedCommand { target: host.clone(), inner })
 }
 
 /// The container and the command in `docker exec CONTAINER COMMAND` or `docker run IMAGE COMMAND`.
-fn container_command(arguments: &[String]) -> Option<Wrapped> {
+fn container_command(arguments: &[String]) -> Option<WrappedCommand> {
     let takes_value = |option: &str| !option.contains('=') && !words::list_contains(CONTAINER_FLAGS, option);
     let (container, rest) = skip_options(after_exec_or_run(arguments)?, takes_value).split_first()?;
 
@@ -132,7 +132,7 @@ fn container_command(arguments: &[String]) -> Option<Wrapped> {
         command.push(image_without_tag.to_owned());
     }
     command.extend_from_slice(rest);
-    Some(Wrapped { target: container.clone(), inner: Inner::Command(command) })
+    Some(WrappedCommand { target: container.clone(), inner: InnerSource::Command(command) })
 }
 
 fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
@@ -142,7 +142,7 @@ fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
 
 /// Treats an unknown program as a wrapper if its arguments hold a client that writes, as in `retry curl ...`.
 /// A *client* is a program that is known to call a server, such as `curl`, `psql` or `gh`.
-pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Limit> {
+pub(super) fn client_in_arguments(command: &Command) -> Result<Option<InnerSource>, Limit> {
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };
     // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.
     let start = match arguments.iter().position(|word| word == "-exec") {
@@ -167,10 +167,10 @@ pub(super) fn client_in_arguments(command: &Command) -> Result<Option<Inner>, Li
         // The command is either quoted in this one argument, or starts with it.
         let quoted: Vec<String> = word.split_whitespace().map(str::to_owned).collect();
         if programs::is_certain_write(&quoted) {
-            return Ok(Some(Inner::Line(word.clone())));
+            return Ok(Some(InnerSource::Line(word.clone())));
         }
         if programs::is_certain_write(&arguments[index..]) {
-            return Ok(Some(Inner::Command(arguments[index..].to_vec())));
+            return Ok(Some(InnerSource::Command(arguments[index..].to_vec())));
         }
     }
     Ok(None)
@@ -203,12 +203,12 @@ impl Wrapper {
 }
 
 /// The script that a shell gets as an argument or on its standard input. `None` if the shell runs a file.
-fn shell_script(arguments: &[String]) -> Option<Inner> {
+fn shell_script(arguments: &[String]) -> Option<InnerSource> {
     if let Some(option) = arguments.iter().position(|word| is_command_option(word)) {
-        return Some(Inner::Line(arguments[option + 1..].join(" ")));
+        return Some(InnerSource::Line(arguments[option + 1..].join(" ")));
     }
     let names_file = arguments.iter().any(|word| !word.starts_with('-'));
-    if names_file { None } else { Some(Inner::StandardInput) }
+    if names_file { None } else { Some(InnerSource::StandardInput) }
 }
 
 /// Whether a word is the option in `bash -c`, `bash -lc`, `pwsh -Command` or `cmd /c`.

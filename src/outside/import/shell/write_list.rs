@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};
 
-use super::Write;
-use super::arguments::Identity;
+use super::CommandWrite;
+use super::arguments::ComparedArguments;
 use super::preconditions::Preconditions;
 use super::programs::ProgramWrite;
 use crate::import::failure::command::PlaceInCommand;
@@ -17,7 +17,7 @@ use crate::import::limit::{Limit, WRITES_MAX};
 #[derive(Debug, Default)]
 pub(in crate::import) struct WriteList {
     /// In the order in which they run.
-    pub writes: Vec<Write>,
+    pub writes: Vec<CommandWrite>,
     /// The part of the command line beyond these limits was not read, and may have further writes.
     pub limits_reached: BTreeSet<Limit>,
 }
@@ -30,7 +30,7 @@ impl WriteList {
             tool_kind,
             subcommand,
             access,
-            identity: Identity { fields, key, key_name, credential_headers },
+            compared_arguments: ComparedArguments { fields, key, key_name, credential_headers },
             ..
         } = write;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
@@ -39,19 +39,21 @@ impl WriteList {
         let identity_json = identity_as_json(target, &subcommand, &fields);
 
         // Equal writes in one line become one entry. They share one result, which does not show how many of them ran.
-        let same_write =
-            self.writes.iter_mut().find(|earlier| earlier.program == program && earlier.identity == identity_json);
+        let same_write = self
+            .writes
+            .iter_mut()
+            .find(|earlier| earlier.program == program && earlier.compared_arguments == identity_json);
         if let Some(earlier) = same_write {
             // In `cd app && curl X; curl X`, one entry stands for both requests. A failed `cd` stops only the first, so
             // the entry must no longer depend on it.
             earlier.place_in_command.preconditions = Preconditions::default();
         } else if self.writes.len() < WRITES_MAX {
-            self.writes.push(Write {
+            self.writes.push(CommandWrite {
                 program,
                 operation,
                 tool_kind,
                 access,
-                identity: identity_json,
+                compared_arguments: identity_json,
                 key,
                 key_name,
                 credential_headers,
@@ -70,7 +72,7 @@ impl WriteList {
     }
 
     /// Notes that curl runs after the writes so far. An error message from curl may then not be theirs.
-    pub(super) fn note_curl(&mut self) {
+    pub(super) fn mark_followed_by_curl(&mut self) {
         for write in &mut self.writes {
             write.place_in_command.is_followed_by_curl = true;
         }

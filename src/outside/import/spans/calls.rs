@@ -19,11 +19,11 @@ use std::collections::HashMap;
 use super::request::{Protocol, Request};
 use super::roles::{self, SpanRole};
 use super::span::{Activity, Span};
-use super::tree::{Nearest, SpanIndex, SpanTree};
+use super::tree::{NearestSpans, SpanIndex, SpanTree};
 use crate::evidence::Fingerprint;
 use crate::import::access::Access;
 use crate::import::limit::{Limit, LimitHit, SPAN_DEPTH_MAX};
-use crate::import::task::{Call, Delivery, End};
+use crate::import::task::{Call, Delivery, TimedOutcome};
 
 /// An index into a list of [`CallNode`]s.
 pub(super) type NodeIndex = usize;
@@ -36,15 +36,15 @@ pub(super) struct CallNode {
     pub outermost_span: SpanIndex,
     pub call: Call,
     /// Identifies what was called, such as the method, path and query. A retry has the route of its first attempt.
-    pub route: Fingerprint,
+    pub grouping_route: Fingerprint,
     /// Whether it reads or writes.
     pub access: Access,
     /// A hash of the value of `--task-field`.
-    pub task_name: Option<Fingerprint>,
+    pub task_field_hash: Option<Fingerprint>,
     /// The span of its first delivery.
     pub server_span: Option<SpanIndex>,
     /// If a service made this call while it handled another one, the delivery of that other call.
-    pub outer_delivery: Option<DeliveryRef>,
+    pub enclosing_delivery: Option<DeliveryRef>,
     pub is_tool_or_inside_tool: bool,
     /// When the tool that made it failed, in nanoseconds. The agent sees that failure even if the request succeeds,
     /// and may retry at once.
@@ -54,7 +54,7 @@ pub(super) struct CallNode {
 impl CallNode {
     fn new(index: SpanIndex, span: &Span, request: &Request) -> Self {
         let is_logged_by_client = !span.kind.is_server_or_consumer();
-        let end = span.end.zip(request.outcome).map(|(at, outcome)| End { at, outcome });
+        let end = span.end.zip(request.outcome).map(|(at, outcome)| TimedOutcome { at, outcome });
         let call = Call {
             sent_at: span.start,
             is_logged_by_client,
@@ -71,11 +71,11 @@ impl CallNode {
             span: index,
             outermost_span: index,
             call,
-            route: request.route,
+            grouping_route: request.route,
             access: request.access,
-            task_name: request.task_name,
+            task_field_hash: request.task_field_hash,
             server_span: None,
-            outer_delivery: None,
+            enclosing_delivery: None,
             is_tool_or_inside_tool: request.protocol == Protocol::Tool,
             tool_failed_at: None,
         }
@@ -99,7 +99,7 @@ pub(super) struct Calls {
     pub nodes: Vec<CallNode>,
     pub node_by_span: HashMap<SpanIndex, NodeIndex>,
     pub delivery_by_span: HashMap<SpanIndex, DeliveryRef>,
-    pub limits: Vec<LimitHit>,
+    pub limit_hits: Vec<LimitHit>,
 }
 
 impl Calls {
@@ -122,7 +122,7 @@ impl Calls {
 pub(super) fn collect(tree: &SpanTree, roles: &[SpanRole]) -> Calls {
     let enclosing_requests = roles::enclosing_requests(tree, roles);
     let mut builder =
-        Builder { tree, roles, enclosing_requests, calls: Calls::default(), nodes_by_wrapper: HashMap::new() };
+        CallsBuilder { tree, roles, enclosing_requests, calls: Calls::default(), nodes_by_wrapper: HashMap::new() };
     builder.add_calls();
     builder.inherit_failures_of_steps();
     // A call takes facts such as its arguments and its key from the tool around it.
@@ -134,22 +134,23 @@ pub(super) fn collect(tree: &SpanTree, roles: &[SpanRole]) -> Calls {
     // A call that lies below a server's span was made while the service handled that delivery.
     for node in &mut builder.calls.nodes {
         let enclosing = builder.enclosing_requests.above(node.outermost_span);
-        node.outer_delivery = enclosing.and_then(|enclosing| builder.calls.delivery_by_span.get(&enclosing)).copied();
+        node.enclosing_delivery =
+            enclosing.and_then(|enclosing| builder.calls.delivery_by_span.get(&enclosing)).copied();
     }
     builder.calls
 }
 
-struct Builder<'a> {
+struct CallsBuilder<'a> {
     tree: &'a SpanTree,
     roles: &'a [SpanRole],
     /// Finds the nearest span that is a call, a wrapper, a delivery or a request that is not imported.
-    enclosing_requests: Nearest<'a>,
+    enclosing_requests: NearestSpans<'a>,
     calls: Calls,
     /// The nodes below each wrapper, in sending order.
     nodes_by_wrapper: HashMap<SpanIndex, Vec<NodeIndex>>,
 }
 
-impl<'a> Builder<'a> {
+impl<'a> CallsBuilder<'a> {
     fn spans_with_role(&self, role: SpanRole) -> impl Iterator<Item = (SpanIndex, &'a Span, &'a Request)> + use<'a> {
         let roles = self.roles;
         let spans = self.tree.spans.iter().enumerate().filter(move |(index, _)| roles[*index] == role);
@@ -175,7 +176,7 @@ impl<'a> Builder<'a> {
             }
             // If a write has more wrappers than were read, the user is warned.
             if request.access.may_duplicate() && self.wrappers(index).nth(SPAN_DEPTH_MAX).is_some() {
-                self.calls.limits.push(span.reached_limit(Limit::SpanDepth));
+                self.calls.limit_hits.push(span.limit_hit_here(Limit::SpanDepth));
             }
         }
     }
@@ -202,7 +203,7 @@ impl<'a> Builder<'a> {
             if let Some(outcome) = step.failure
                 && call.succeeded()
             {
-                call.end = Some(End { at: step.end_or_start(), outcome });
+                call.end = Some(TimedOutcome { at: step.end_or_start(), outcome });
                 call.response = None;
             }
         }

@@ -32,7 +32,7 @@ use crate::evidence::Source;
 use crate::import::options::TrackedOptions;
 use crate::import::write_kind::WriteKind;
 
-struct Write {
+struct AttributedWrite {
     delivery: DeliveryRef,
     span: WriteSpan,
     at: u64,
@@ -76,7 +76,7 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
         // because a killed service may never have committed the write.
         let may_lack_server_span = work.may_lack_server_span(index);
         if let Some(cause) = attributor.attribute(index, may_lack_server_span) {
-            writes.push(Write {
+            writes.push(AttributedWrite {
                 delivery: cause.delivery,
                 span: write_span,
                 at: span.end_or_start(),
@@ -100,7 +100,7 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
     }
     if options.has_effect_option() {
         if tree.spans.iter().any(|span| matches!(span.activity, Activity::Effect { .. })) {
-            apply_effect_option(calls, options);
+            count_only_named_effects(calls, options);
         } else {
             warnings.push("No span matches --effect, so effects are inferred from responses.".to_owned());
         }
@@ -109,12 +109,12 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
 }
 
 /// The user has said what an effect looks like, as in `--effect "INSERT charges"`, and the log has such spans.
-fn apply_effect_option(calls: &mut Calls, options: &TrackedOptions) {
+fn count_only_named_effects(calls: &mut Calls, options: &TrackedOptions) {
     for node in calls.nodes.iter_mut().filter(|node| !node.call.deliveries.is_empty()) {
         // Without logged writes, the importer would infer an effect from a status such as 201. Here the named spans are
         // the only effects, so every delivery's count is observed, even if that count is zero.
         for delivery in &mut node.call.deliveries {
-            delivery.source = Some(Source::Observed);
+            delivery.effect_source = Some(Source::Observed);
         }
 
         // Not every request is meant to have the named effect. `POST /cart` succeeds without a charge, and must not be

@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 use super::record::SpanRecord;
 use crate::evidence::secrets::is_redacted;
 use crate::import::model_url::is_model_url;
-use crate::import::tool::named_arguments;
+use crate::import::tool::parse_named_arguments;
 use crate::import::transcript::content;
 
 /// The attributes that say which kind of step a span is, as in `gen_ai.operation.name = "execute_tool"`.
@@ -89,10 +89,10 @@ impl SpanRecord {
         let input = self.attribute_ending_with(&ARGUMENT_ENDINGS)?;
         // A JSON object is still read if only some of its fields are redacted.
         let is_hidden = input.as_str().is_some_and(|text| !text.starts_with('{') && is_redacted(text));
-        if is_hidden { None } else { Some(named_arguments(input.clone())) }
+        if is_hidden { None } else { Some(parse_named_arguments(input.clone())) }
     }
 
-    pub(super) fn tool_result(&self) -> Option<content::Unwrapped> {
+    pub(super) fn tool_result(&self) -> Option<content::UnwrappedResult> {
         if self.runs_tool() { self.attribute_ending_with(&RESULT_ENDINGS).map(content::unwrapped_result) } else { None }
     }
 }

@@ -23,16 +23,16 @@ use super::tree::SpanTree;
 use crate::evidence::Fingerprint;
 use crate::evidence::history::RETRY_WINDOW_NS;
 use crate::import::failure;
-use crate::import::task::Outcome;
+use crate::import::task::CallOutcome;
 
 /// The position in the log of an orphan that deserves a warning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::import) struct Orphan {
-    pub file: usize,
+pub(in crate::import) struct OrphanSpan {
+    pub file_index: usize,
     pub line: usize,
 }
 
-pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Orphan> {
+pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<OrphanSpan> {
     let orphans: Vec<_> = nodes.iter().filter_map(|node| orphaned_write(tree, node)).collect();
     if orphans.is_empty() {
         return Vec::new();
@@ -43,14 +43,14 @@ pub(super) fn find(tree: &SpanTree, nodes: &[CallNode]) -> Vec<Orphan> {
     let mut suspects = Vec::new();
     for (span, request) in orphans {
         // If only the service exports spans, every request lacks its parent.
-        if !clients.exports_spans(span, request) {
+        if !clients.has_client_spans(span, request) {
             continue;
         }
         // If the client logged a success for this request, only a span between the two is missing, such as a proxy's.
         // Claiming a success uses it up, so that it explains only one orphan.
         let client_saw_success = clients.claim_unpaired_success(span, request);
         if !client_saw_success && traffic.may_hide_repeat(span, request) {
-            suspects.push(Orphan { file: span.file, line: span.line });
+            suspects.push(OrphanSpan { file_index: span.file_index, line: span.line });
         }
     }
     suspects
@@ -67,7 +67,7 @@ fn orphaned_write<'a>(tree: &'a SpanTree, node: &CallNode) -> Option<(&'a Span, 
         return None;
     }
 
-    let was_rejected = request.outcome.and_then(Outcome::status).is_some_and(failure::is_rejection);
+    let was_rejected = request.outcome.and_then(CallOutcome::status).is_some_and(failure::is_rejection);
     // Consuming a message from a queue is not assumed to be a write.
     let may_write = node.access.may_duplicate() && request.protocol != Protocol::Message && !was_rejected;
     if may_write { Some((span, request)) } else { None }
@@ -81,7 +81,7 @@ struct Traffic<'a> {
     /// When the last request arrived, by trace and route.
     last_arrival_in_trace: HashMap<(&'a str, Fingerprint), u64>,
     /// When the first write with an unknown outcome was sent, by trace.
-    first_failure_in_trace: HashMap<&'a str, u64>,
+    first_ambiguous_write_at: HashMap<&'a str, u64>,
     /// How many requests arrived with each key, by route.
     key_uses: HashMap<(&'a str, Fingerprint), usize>,
 }
@@ -92,7 +92,7 @@ impl<'a> Traffic<'a> {
         for node in nodes {
             let span = &tree.spans[node.span];
             if node.access.may_duplicate() && node.call.is_ambiguous() {
-                traffic.first_failure_in_trace.entry(&span.trace).or_insert(span.start);
+                traffic.first_ambiguous_write_at.entry(&span.trace_id).or_insert(span.start);
             }
         }
 
@@ -104,7 +104,7 @@ impl<'a> Traffic<'a> {
             let Some(request) = span.request() else { continue };
             let route = route(span, request);
             traffic.arrivals.entry(route).or_default().push(span.start);
-            traffic.last_arrival_in_trace.insert((&span.trace, route), span.start);
+            traffic.last_arrival_in_trace.insert((&span.trace_id, route), span.start);
             if let Some(key) = request.key.text() {
                 *traffic.key_uses.entry((key, route)).or_default() += 1;
             }
@@ -126,18 +126,18 @@ impl<'a> Traffic<'a> {
         let next_arrival = arrivals.get(arrivals.partition_point(|at| *at < orphan.start) + 1);
         let is_followed_soon =
             next_arrival.is_some_and(|at| at.saturating_sub(orphan.end_or_start()) <= RETRY_WINDOW_NS);
-        let is_followed_in_trace = self.last_arrival_in_trace[&(&*orphan.trace, route)] > orphan.start;
+        let is_followed_in_trace = self.last_arrival_in_trace[&(&*orphan.trace_id, route)] > orphan.start;
         if is_followed_soon || is_followed_in_trace {
             return true;
         }
 
         // The orphan may itself be a retry. That takes an earlier failed write in its trace, and another arrival on
         // its route.
-        let follows_failure = self.first_failure_in_trace.get(&*orphan.trace).is_some_and(|at| *at < orphan.start);
+        let follows_failure = self.first_ambiguous_write_at.get(&*orphan.trace_id).is_some_and(|at| *at < orphan.start);
         follows_failure && arrivals.len() > 1
     }
 }
 
 fn route(server: &Span, request: &Request) -> Fingerprint {
-    Fingerprint::of((&server.service, request.route_without_ids.unwrap_or(request.route)))
+    Fingerprint::of((&server.service_name, request.route_without_ids.unwrap_or(request.route)))
 }

@@ -8,9 +8,9 @@ use serde_json::{Map, Value};
 
 use crate::evidence::{self, fields};
 use crate::import::failure;
-use crate::import::input::item::{Attributes, invalid, number_text, trim_punctuation};
+use crate::import::input::item::{Attributes, invalid_member, number_text, trim_punctuation};
 use crate::import::input::time::SECOND_NS;
-use crate::import::task::{Outcome, is_success};
+use crate::import::task::{CallOutcome, is_success};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::import) enum SpanKind {
@@ -34,7 +34,7 @@ impl SpanKind {
             "3" | "client" => Self::Client,
             "4" | "producer" => Self::Producer,
             "5" | "consumer" => Self::Consumer,
-            _ => return Err(invalid("kind", &text.into(), "0 to 5, or a name such as SPAN_KIND_CLIENT")),
+            _ => return Err(invalid_member("kind", &text.into(), "0 to 5, or a name such as SPAN_KIND_CLIENT")),
         }))
     }
 
@@ -66,7 +66,7 @@ pub(in crate::import) struct SpanRecord {
     pub attributes: Attributes,
     pub has_failed: bool,
     /// The status message.
-    pub message: String,
+    pub status_message: String,
     /// The request body, if it was logged.
     pub body: Option<Map<String, Value>>,
     pub response: Option<evidence::Response>,
@@ -76,10 +76,12 @@ pub(in crate::import) struct SpanRecord {
 pub(in crate::import) fn text_of(value: &Value) -> Option<Cow<'_, str>> {
     match value {
         // Jaeger and Zipkin store a list as JSON text.
-        Value::String(text) if text.starts_with("[\"") => match evidence::json_size::parse::<Vec<String>>(text) {
-            Some(list) => list.into_iter().next().map(Cow::Owned),
-            None => Some(text.into()),
-        },
+        Value::String(text) if text.starts_with("[\"") => {
+            match evidence::json_size::parse_within_limits::<Vec<String>>(text) {
+                Some(list) => list.into_iter().next().map(Cow::Owned),
+                None => Some(text.into()),
+            }
+        }
         Value::String(text) => Some(text.into()),
         Value::Number(number) => Some(number_text(number).into()),
         Value::Bool(flag) => Some(flag.to_string().into()),
@@ -172,7 +174,7 @@ impl SpanRecord {
             .filter(|status| *status > 0)
     }
 
-    fn grpc_outcome(&self) -> Option<Outcome> {
+    fn grpc_outcome(&self) -> Option<CallOutcome> {
         let code = self.attribute_as_text(&["rpc.grpc.status_code", "rpc.response.status_code", "grpc.status_code"])?;
         Some(failure::outcome_of_grpc_status(&code))
     }
@@ -183,7 +185,7 @@ impl SpanRecord {
         let names = ["error.type", "exception.type", "exception.message", "error.message"];
         let mut parts: Vec<Cow<'_, str>> = Vec::new();
         let attributes = names.iter().filter_map(|name| self.attribute_as_text(&[name]));
-        for part in attributes.chain([self.message.as_str().into()]) {
+        for part in attributes.chain([self.status_message.as_str().into()]) {
             if !part.is_empty() && part.parse::<i32>().is_err() && !parts.contains(&part) {
                 parts.push(part);
             }
@@ -192,41 +194,41 @@ impl SpanRecord {
     }
 
     /// The outcome that the span states, or else a guess from its duration. `None` if the span has not ended.
-    pub(super) fn outcome_for_caller(&self) -> Option<Outcome> {
+    pub(super) fn outcome_for_caller(&self) -> Option<CallOutcome> {
         let duration = self.end?.saturating_sub(self.start);
         // Some libraries only say that no response came. After a long wait, that is taken for a timeout.
-        let guessed_outcome = if duration > SECOND_NS { Outcome::TimedOut } else { Outcome::Reset };
+        let guessed_outcome = if duration > SECOND_NS { CallOutcome::TimedOut } else { CallOutcome::ConnectionReset };
         Some(self.stated_outcome().unwrap_or(guessed_outcome))
     }
 
     /// `None` if the span shows neither a response nor the reason why none came.
-    fn stated_outcome(&self) -> Option<Outcome> {
+    fn stated_outcome(&self) -> Option<CallOutcome> {
         if let Some(outcome) = self.grpc_outcome() {
             return Some(outcome);
         }
         match self.http_status() {
             // A failed span with a successful status got the headers of the response, but not its whole body.
             Some(status) if is_success(status) && self.has_failed => {
-                Some(failure::outcome_of_transport_error(&self.error_message()).unwrap_or(Outcome::Status(status)))
+                Some(failure::outcome_of_transport_error(&self.error_message()).unwrap_or(CallOutcome::Status(status)))
             }
-            Some(status) => Some(Outcome::Status(status)),
+            Some(status) => Some(CallOutcome::Status(status)),
             None if self.method().is_some() => failure::outcome_of_transport_error(&self.error_message()),
             None => self.outcome_from_texts(),
         }
     }
 
     /// The outcome of a span without status codes, such as a tool run, from its error message and its result.
-    fn outcome_from_texts(&self) -> Option<Outcome> {
+    fn outcome_from_texts(&self) -> Option<CallOutcome> {
         let message = self.error_message();
         let outcome_in_result = self.tool_result().map(|result| failure::outcome_of_text(&result.text));
         let failure_in_result = outcome_in_result.filter(|outcome| !outcome.is_success());
         if !self.has_failed && message.is_empty() {
-            return Some(failure_in_result.unwrap_or(Outcome::SUCCESS));
+            return Some(failure_in_result.unwrap_or(CallOutcome::SUCCESS));
         }
 
         match failure::outcome_of_span_error(&message) {
             // The tool responded with an unexplained error. Its result may name the cause.
-            Some(Outcome::Failed) => Some(failure_in_result.unwrap_or(Outcome::Failed)),
+            Some(CallOutcome::UnexplainedError) => Some(failure_in_result.unwrap_or(CallOutcome::UnexplainedError)),
             Some(outcome) => Some(outcome),
             // A vague message such as "Error" does not even show that a response arrived.
             None => failure_in_result,

@@ -20,7 +20,7 @@ use crate::import::access::Access;
 use crate::import::limit::Limit;
 use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
-use crate::import::task::{Key, Outcome, excerpt};
+use crate::import::task::{CallOutcome, LoggedKey, excerpt};
 use crate::import::tool::{Payload, ToolUses, response_with_object_id};
 use crate::import::tool_kind::ToolKind;
 
@@ -67,13 +67,13 @@ pub(super) struct Request {
     pub access: Access,
     /// False if it is [`Inclusion::Excluded`].
     pub is_selected: bool,
-    pub key: Key,
+    pub key: LoggedKey,
     pub arguments: Option<Arc<Arguments>>,
     /// The value of `--task-field` in the payload.
-    pub task_name: Option<Fingerprint>,
+    pub task_field_hash: Option<Fingerprint>,
     pub message_id: Option<Fingerprint>,
     /// How it ended for the client. For a server span, this is the status that the server sent.
-    pub outcome: Option<Outcome>,
+    pub outcome: Option<CallOutcome>,
     pub response: Option<Box<evidence::Response>>,
     /// The start of the error message, or else of the tool's result.
     pub result_excerpt: Option<Box<str>>,
@@ -82,9 +82,9 @@ pub(super) struct Request {
     /// Whether an HTTP library sent it again by itself.
     pub is_transport_retry: bool,
     /// Whether it is a tool that runs a command or code.
-    pub is_command: bool,
+    pub is_shell_or_code: bool,
     /// The importer's size limits that left a part of the span unread.
-    pub limits: Box<[Limit]>,
+    pub limits_reached: Box<[Limit]>,
 }
 
 impl Request {
@@ -100,14 +100,21 @@ impl Request {
         } else {
             CallDetails::from_attributes_and_body(record, protocol, options)
         };
-        let CallDetails { operation, tool_kind, access: guessed_access, payload, is_command, mut limits } = call;
+        let CallDetails {
+            operation,
+            tool_kind,
+            access: guessed_access,
+            payload,
+            is_shell_or_code,
+            limits_reached: mut limits,
+        } = call;
 
         // The query is parsed like a payload, so that the same rules find its key and hash its parameters.
         let query = Payload::new(&operation, query_parameters(record), options);
         // The key may be in an attribute, the payload or the query. The first that is known wins.
         let mut key = attributes::idempotency_key(record, options);
-        key.fill_from(&payload.key);
-        key.fill_from(&query.key);
+        key.fill_if_missing(&payload.key);
+        key.fill_if_missing(&query.key);
 
         let target = match (record.method(), record.path()) {
             (Some(method), Some(path)) => strings.intern(&format!("{} {path}", method.to_uppercase())),
@@ -140,15 +147,15 @@ impl Request {
             is_selected: inclusion != Inclusion::Excluded,
             arguments,
             key,
-            task_name: payload.task_field_value.or(query.task_field_value),
+            task_field_hash: payload.task_field_hash.or(query.task_field_hash),
             message_id: record.attribute_as_text(&MESSAGE_IDS).map(Fingerprint::of),
             outcome: ending.outcome,
             response: ending.response,
             result_excerpt: ending.excerpt,
             is_replay: record.is_replay(),
             is_transport_retry: record.is_transport_retry(),
-            is_command,
-            limits: limits.into(),
+            is_shell_or_code,
+            limits_reached: limits.into(),
         }
     }
 
@@ -180,8 +187,8 @@ struct CallDetails {
     tool_kind: ToolKind,
     access: Access,
     payload: Payload,
-    is_command: bool,
-    limits: Vec<Limit>,
+    is_shell_or_code: bool,
+    limits_reached: Vec<Limit>,
 }
 
 impl CallDetails {
@@ -190,26 +197,27 @@ impl CallDetails {
         // A tool's key is one of its arguments, so a span that omits them may have had a key. With `--key-attribute`,
         // the user has said where the key is logged, so a span without it had none.
         let is_key_hidden = input.is_none() && !options.has_key_option();
-        let ToolUses { mut uses, limits } = ToolUses::of_call(&record.operation(), input.unwrap_or_default(), options);
+        let ToolUses { mut uses, limits_reached } =
+            ToolUses::of_call(&record.operation(), input.unwrap_or_default(), options);
 
         // `uses` has one item for each write in a shell command, or else a single item. A span is one call, so only the
         // first is judged.
-        let mut limits = Vec::from_iter(limits);
+        let mut limits_reached = Vec::from_iter(limits_reached);
         if uses.len() > 1 {
-            limits.push(Limit::WritesInSpan);
+            limits_reached.push(Limit::WritesInSpan);
         }
         let mut first_use = uses.swap_remove(0);
         if is_key_hidden {
-            first_use.payload.key = Key::Unknown;
+            first_use.payload.key = LoggedKey::Unknown;
         }
 
         Self {
-            is_command: first_use.is_command(),
+            is_shell_or_code: first_use.is_shell_or_code(),
             operation: first_use.tool_name,
             tool_kind: if record.attribute(&["mcp.method.name"]).is_some() { ToolKind::Mcp } else { first_use.kind },
             access: first_use.access,
             payload: first_use.payload,
-            limits,
+            limits_reached,
         }
     }
 
@@ -223,15 +231,15 @@ impl CallDetails {
             access: guess_access(record, protocol, &operation, options),
             payload: body.map(|body| Payload::new(&operation, body, options)).unwrap_or_default(),
             operation: operation.into(),
-            is_command: false,
-            limits: Vec::new(),
+            is_shell_or_code: false,
+            limits_reached: Vec::new(),
         }
     }
 }
 
 /// How a call ended.
 struct Ending {
-    outcome: Option<Outcome>,
+    outcome: Option<CallOutcome>,
     response: Option<Box<evidence::Response>>,
     /// The start of the error, or else of the tool's result.
     excerpt: Option<Box<str>>,
@@ -242,11 +250,11 @@ struct Ending {
 impl Ending {
     fn of(record: &SpanRecord) -> Self {
         let outcome = if record.kind.is_server_or_consumer() {
-            record.status_sent_by_server().map(Outcome::Status)
+            record.status_sent_by_server().map(CallOutcome::Status)
         } else {
             record.outcome_for_caller()
         };
-        let has_succeeded = outcome.is_some_and(Outcome::is_success);
+        let has_succeeded = outcome.is_some_and(CallOutcome::is_success);
         let result = record.tool_result();
 
         let response = match &result {
@@ -274,7 +282,7 @@ fn route(target: &str, query: &Payload) -> Fingerprint {
 
 /// Like [`route`], but equal for `?client_order_id=7` and `?client_order_id=8`, because a retry may make up a new ID.
 fn route_without_ids(target: &str, query: &Payload) -> Option<Fingerprint> {
-    let query_hashes = query.arguments.as_ref()?.payload_without_ids()?;
+    let query_hashes = query.arguments.as_ref()?.fingerprints_without_made_up_ids()?;
     Some(hash_route(target, Some(query_hashes.essential)))
 }
 
@@ -328,7 +336,7 @@ fn guess_access(record: &SpanRecord, protocol: Protocol, operation: &str, option
     }
     match protocol {
         Protocol::Http => {
-            let by_payload = record.body.clone().and_then(|body| Access::of_payload(&Value::Object(body)));
+            let by_payload = record.body.clone().and_then(|body| Access::of_graphql_or_json_rpc(&Value::Object(body)));
             let by_path = || Access::of_request(record.method().unwrap_or_default(), record.path().unwrap_or_default());
             by_payload.unwrap_or_else(by_path)
         }

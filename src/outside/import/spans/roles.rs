@@ -23,7 +23,7 @@ use std::collections::HashSet;
 
 use super::request::{Protocol, Request};
 use super::span::{Activity, Span};
-use super::tree::{Nearest, SpanIndex, SpanTree};
+use super::tree::{NearestSpans, SpanIndex, SpanTree};
 use crate::import::options::TrackedOptions;
 
 /// A span's part in the path of a call.
@@ -39,12 +39,12 @@ pub(super) enum SpanRole {
     /// A proxy's span for a request that it forwards.
     Proxy,
     /// A request that is not imported, such as a `GET`. Its writes are not counted as effects.
-    Unrelated,
+    IgnoredRequest,
 }
 
 /// How far along the path of a call a span lies, judged by the roles of its ancestors.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Position {
+enum CallPathPosition {
     OutsideCall,
     /// The client has sent the call.
     BelowCall,
@@ -59,11 +59,11 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
     let mut roles = candidate_calls(tree, options);
     // A *hop* is a span like those in the table: any candidate call, or any handler.
     let hops = tree.nearest_by_span(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
-    let only_forwards = proxies::find_gateways(tree, &roles, &hops);
+    let only_forwards = proxies::find_proxies(tree, &roles, &hops);
 
-    let mut position_of_children = vec![Position::OutsideCall; tree.spans.len()];
+    let mut position_of_children = vec![CallPathPosition::OutsideCall; tree.spans.len()];
     for &index in &tree.top_down {
-        let position = tree.parent(index).map_or(Position::OutsideCall, |parent| position_of_children[parent]);
+        let position = tree.parent(index).map_or(CallPathPosition::OutsideCall, |parent| position_of_children[parent]);
         let caller = hops.above(index);
 
         match &tree.spans[index].activity {
@@ -84,10 +84,10 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
         }
 
         position_of_children[index] = match roles[index] {
-            SpanRole::Call | SpanRole::Wrapper => Position::BelowCall,
-            SpanRole::Proxy => Position::BelowProxy,
-            SpanRole::Delivery => Position::BelowDelivery,
-            SpanRole::Unrelated => Position::OutsideCall,
+            SpanRole::Call | SpanRole::Wrapper => CallPathPosition::BelowCall,
+            SpanRole::Proxy => CallPathPosition::BelowProxy,
+            SpanRole::Delivery => CallPathPosition::BelowDelivery,
+            SpanRole::IgnoredRequest => CallPathPosition::OutsideCall,
             SpanRole::Other => position,
         };
     }
@@ -95,7 +95,7 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
 }
 
 /// For each span, the nearest span around it that is a call, a wrapper, a delivery or an unrelated request.
-pub(super) fn enclosing_requests<'a>(tree: &'a SpanTree, roles: &[SpanRole]) -> Nearest<'a> {
+pub(super) fn enclosing_requests<'a>(tree: &'a SpanTree, roles: &[SpanRole]) -> NearestSpans<'a> {
     tree.nearest_by_span(|index| !matches!(roles[index], SpanRole::Other | SpanRole::Proxy))
 }
 
@@ -104,28 +104,28 @@ const fn is_handler(span: &Span) -> bool {
 }
 
 /// Decides whether a client span that may write is a call of its own.
-fn client_role(request: &Request, position: Position, options: &TrackedOptions) -> SpanRole {
+fn client_role(request: &Request, position: CallPathPosition, options: &TrackedOptions) -> SpanRole {
     match position {
         // A proxy's outgoing request continues the client's call.
-        Position::BelowProxy => SpanRole::Other,
+        CallPathPosition::BelowProxy => SpanRole::Other,
         // A message that a service sends is part of its work on the request, unless `--match` names the message.
-        Position::BelowDelivery if request.protocol == Protocol::Message && !options.has_match_option() => {
+        CallPathPosition::BelowDelivery if request.protocol == Protocol::Message && !options.has_match_option() => {
             SpanRole::Other
         }
         _ => SpanRole::Call,
     }
 }
 
-fn handler_role(request: &Request, position: Position, caller_is_tool: bool, only_forwards: bool) -> SpanRole {
+fn handler_role(request: &Request, position: CallPathPosition, caller_is_tool: bool, only_forwards: bool) -> SpanRole {
     // The call has already arrived. This is an inner layer of the same server, or a consumer that works for the call.
-    if position == Position::BelowDelivery {
+    if position == CallPathPosition::BelowDelivery {
         return SpanRole::Other;
     }
     if request.has_read_only_method() {
-        return SpanRole::Unrelated;
+        return SpanRole::IgnoredRequest;
     }
-    if position == Position::OutsideCall {
-        return if request.is_selected { SpanRole::Delivery } else { SpanRole::Unrelated };
+    if position == CallPathPosition::OutsideCall {
+        return if request.is_selected { SpanRole::Delivery } else { SpanRole::IgnoredRequest };
     }
 
     // The handler is below a selected call, so it is normally imported with that call. It need not be selected itself,
@@ -134,7 +134,7 @@ fn handler_role(request: &Request, position: Position, caller_is_tool: bool, onl
     // A tool is different, because it can send several requests, such as `POST /charges` and `POST /metrics`. A handler
     // directly below the tool could be serving either request, so it is imported only if it is selected itself.
     if caller_is_tool && !request.is_selected {
-        return SpanRole::Unrelated;
+        return SpanRole::IgnoredRequest;
     }
     if only_forwards { SpanRole::Proxy } else { SpanRole::Delivery }
 }
@@ -144,7 +144,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     // A span's *purpose* is the nearest model request, tool run or handler around it. For example, a `POST` directly
     // inside a model request only talks to the model.
     let purposes = tree.nearest_by_span(|index| match &tree.spans[index].activity {
-        Activity::Model | Activity::Handler(_) => true,
+        Activity::ModelRequest | Activity::Handler(_) => true,
         Activity::Client(request) => request.protocol == Protocol::Tool,
         _ => false,
     });
@@ -157,7 +157,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
         let is_for_model = !has_match_option
             && purposes
                 .at_or_above(index)
-                .is_some_and(|purpose| matches!(tree.spans[purpose].activity, Activity::Model));
+                .is_some_and(|purpose| matches!(tree.spans[purpose].activity, Activity::ModelRequest));
         if request.is_selected && !request.has_read_only_method() && !is_for_model {
             roles[index] = SpanRole::Call;
         }
@@ -175,7 +175,8 @@ fn unmark_unknown_spans_around_reads(tree: &SpanTree, roles: &mut [SpanRole]) {
     for (index, span) in tree.spans.iter().enumerate() {
         if let Some(parent) = tree.parent(index)
             && has_unknown_protocol(&tree.spans[parent])
-            && (matches!(span.activity, Activity::Model) || span.request().is_some_and(Request::has_read_only_method))
+            && (matches!(span.activity, Activity::ModelRequest)
+                || span.request().is_some_and(Request::has_read_only_method))
         {
             roles[parent] = SpanRole::Other;
         }
@@ -183,7 +184,7 @@ fn unmark_unknown_spans_around_reads(tree: &SpanTree, roles: &mut [SpanRole]) {
 }
 
 /// Inside a tool, a span of unknown protocol is only part of the tool's work, unless a server answered that span.
-fn unmark_unknown_spans_inside_tools(tree: &SpanTree, purposes: &Nearest<'_>, roles: &mut [SpanRole]) {
+fn unmark_unknown_spans_inside_tools(tree: &SpanTree, purposes: &NearestSpans<'_>, roles: &mut [SpanRole]) {
     let servers = (0..tree.spans.len()).filter(|index| tree.spans[*index].kind.is_server_or_consumer());
     let answered_by_server: HashSet<SpanIndex> = servers
         .filter_map(|server| tree.parent(server))

@@ -14,34 +14,34 @@ use retryscope_core::trace::Report;
 
 use super::record::{SpanId, SpanKind, SpanRecord};
 use super::request::{Inclusion, Protocol, Request};
-use super::sql::{self, Boundary, Statement};
+use super::sql::{self, Statement, TransactionBoundary};
 use crate::evidence::{Fingerprint, spelling};
 use crate::import::failure;
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 use crate::import::limit::{Limit, LimitHit};
 use crate::import::memory::{self, CALL_WEIGHT, MemoryUsage};
 use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
-use crate::import::task::Outcome;
+use crate::import::task::CallOutcome;
 use crate::import::unmatched::OptionValue;
 
 #[derive(Debug)]
 pub(in crate::import) struct Span {
     pub(super) id: Fingerprint,
     pub(super) parent: Option<Fingerprint>,
-    pub(in crate::import) trace: Arc<str>,
-    pub(in crate::import) service: Arc<str>,
-    pub(super) name: Fingerprint,
+    pub(in crate::import) trace_id: Arc<str>,
+    pub(in crate::import) service_name: Arc<str>,
+    pub(super) name_hash: Fingerprint,
     pub(super) kind: SpanKind,
     pub(super) activity: Activity,
     /// In nanoseconds, like `end`.
     pub(super) start: u64,
     pub(super) end: Option<u64>,
     /// How it ended, if it failed.
-    pub(super) failure: Option<Outcome>,
+    pub(super) failure: Option<CallOutcome>,
     pub(super) annotations: Option<Box<Annotations>>,
-    pub(super) format: Format,
-    pub(super) file: usize,
+    pub(super) format: LogFormat,
+    pub(super) file_index: usize,
     pub(super) line: usize,
 }
 
@@ -50,7 +50,7 @@ pub(in crate::import) struct Span {
 pub(super) enum Activity {
     Other,
     /// A request to a language model. Neither it nor its HTTP requests are checked for duplicates.
-    Model,
+    ModelRequest,
     /// The client's side of a request, a message or a tool run.
     Client(Box<Request>),
     /// The server's side of a request, or the processing of a message.
@@ -75,14 +75,14 @@ pub(super) struct Annotations {
     /// The agent's final report, in a run that retryscope exported.
     pub report: Option<Report>,
     /// Whether this is a run that retryscope exported with all its effects.
-    pub has_complete_ledger: bool,
+    pub shows_every_effect: bool,
 }
 
 /// Where a span was read.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::import) struct SpanSource {
-    pub format: Format,
-    pub file: usize,
+    pub format: LogFormat,
+    pub file_index: usize,
     pub line: usize,
 }
 
@@ -106,19 +106,19 @@ impl Span {
         Self {
             id: record.id.fingerprint().unwrap_or_else(|| Fingerprint::of((&record.name, record.start, record.end))),
             parent: record.parent.fingerprint(),
-            trace: strings.intern(&record.id.trace),
-            service: strings.intern(&record.service),
-            name: Fingerprint::of(&record.name),
+            trace_id: strings.intern(&record.id.trace),
+            service_name: strings.intern(&record.service),
+            name_hash: Fingerprint::of(&record.name),
             kind: record.kind,
             activity: activity(record, options, strings),
             start: record.start,
             end: record.end,
             // A failed span that never ended has no outcome. It counts as a lost connection, which leaves its effect
             // open.
-            failure: has_failed.then(|| record.outcome_for_caller().unwrap_or(Outcome::Reset)),
+            failure: has_failed.then(|| record.outcome_for_caller().unwrap_or(CallOutcome::ConnectionReset)),
             annotations: (annotations != Annotations::default()).then(|| Box::new(annotations)),
             format: source.format,
-            file: source.file,
+            file_index: source.file_index,
             line: source.line,
         }
     }
@@ -129,10 +129,10 @@ impl Span {
     }
 
     /// The span's share of the memory that an import may use.
-    pub(in crate::import) fn usage(&self) -> MemoryUsage {
+    pub(in crate::import) fn memory_usage(&self) -> MemoryUsage {
         // Memory is measured in ordinary spans. A HAR entry or a tool run counts as `CALL_WEIGHT` ordinary spans.
-        let weight = if self.format == Format::Har || self.is_tool() { CALL_WEIGHT } else { 1 };
-        let span_names = [&*self.trace, &*self.service];
+        let weight = if self.format == LogFormat::Har || self.is_tool() { CALL_WEIGHT } else { 1 };
+        let span_names = [&*self.trace_id, &*self.service_name];
         let Some(request) = self.request() else {
             return MemoryUsage { weight, text_bytes: memory::bytes_for_long_names(span_names) };
         };
@@ -149,7 +149,7 @@ impl Span {
     }
 
     /// Identifies what was called, such as `POST /charges` or the tool `pay`.
-    pub(super) fn route(&self) -> Option<Fingerprint> {
+    pub(super) fn logged_route(&self) -> Option<Fingerprint> {
         self.request().map(|request| request.route)
     }
 
@@ -166,11 +166,11 @@ impl Span {
     pub(super) fn handler_and_input_id(&self) -> Fingerprint {
         let request = self.request();
         let input = request.and_then(|request| request.message_id).or(self.parent);
-        Fingerprint::of((&self.service, request.map(|request| &request.target), input))
+        Fingerprint::of((&self.service_name, request.map(|request| &request.target), input))
     }
 
-    pub(super) const fn reached_limit(&self, limit: Limit) -> LimitHit {
-        LimitHit { limit, file: self.file, line: self.line }
+    pub(super) const fn limit_hit_here(&self, limit: Limit) -> LimitHit {
+        LimitHit { limit, file_index: self.file_index, line: self.line }
     }
 
     pub(super) fn end_or_start(&self) -> u64 {
@@ -195,7 +195,7 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
             .and_then(|report| Report::named(report.split(':').next()?)),
         // An export that may lack effects has the outcome `not known, REASON`. With `--effect`, the user's own spans
         // count as the effects instead of the exported ones, so the export no longer vouches for their completeness.
-        has_complete_ledger: !options.has_effect_option()
+        shows_every_effect: !options.has_effect_option()
             && record
                 .string_attribute(&["retryscope.outcome"])
                 .is_some_and(|outcome| !outcome.starts_with("not known")),
@@ -207,7 +207,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
     let system = record.database().map(Fingerprint::of);
 
     let is_effect = if options.has_effect_option() {
-        options.matched.note_matches(OptionValue::Effect, &options.given.selection.effects, matches)
+        options.matched.matches_any_and_record(OptionValue::Effect, &options.given.selection.effects, matches)
     } else {
         // This is how retryscope marks an effect when it exports a run.
         record.name.starts_with("commit") && record.attribute(&["retryscope.charge"]).is_some()
@@ -236,7 +236,7 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
         return as_request(record, inclusion, options, strings);
     }
     if record.calls_model() {
-        return Activity::Model;
+        return Activity::ModelRequest;
     }
     // An MCP request that runs no tool, such as `tools/list`, cannot make a duplicate.
     if record.kind == SpanKind::Internal || record.attribute(&["mcp.method.name"]).is_some() {
@@ -256,14 +256,18 @@ fn statement(record: &SpanRecord, options: &TrackedOptions) -> Option<Statement>
         [record.statement(), record.string_attribute(&["db.operation.name", "db.operation"]), Some(&record.name)];
     match texts.into_iter().flatten().find_map(sql::classify)? {
         // A failed `COMMIT` proves neither a commit nor a rollback. Its writes are judged as if it had not been logged.
-        Statement::Transaction(Boundary::Commit) if record.has_failed => None,
+        Statement::Transaction(TransactionBoundary::Commit) if record.has_failed => None,
         // With `--effect`, only the spans that it names count as writes.
         Statement::Write(_) if options.has_effect_option() => None,
         // A write that timed out or lost its connection may have been applied. After any other error, it wrote nothing,
         // and so counts as a read.
         write @ Statement::Write(_) if record.has_failed => {
             let outcome = failure::outcome_of_span_error(&record.error_message());
-            Some(if matches!(outcome, Some(Outcome::TimedOut | Outcome::Reset)) { write } else { Statement::Read })
+            Some(if matches!(outcome, Some(CallOutcome::TimedOut | CallOutcome::ConnectionReset)) {
+                write
+            } else {
+                Statement::Read
+            })
         }
         statement => Some(statement),
     }

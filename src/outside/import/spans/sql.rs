@@ -31,12 +31,12 @@ const CONDITIONS: [[&str; 2]; 6] = [
 pub(in crate::import) enum Statement {
     Read,
     Write(WriteKind),
-    Transaction(Boundary),
+    Transaction(TransactionBoundary),
 }
 
 /// A statement that controls a transaction. Savepoints are identified by their names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::import) enum Boundary {
+pub(in crate::import) enum TransactionBoundary {
     Begin,
     Commit,
     Rollback,
@@ -86,7 +86,7 @@ fn classify_one(tokens: &[&str]) -> Option<Statement> {
             return None;
         }
         // `SELECT create_order($1)` calls a function whose name suggests a write.
-        ("select", [function, "(", ..]) if Access::name_writes(function) => {
+        ("select", [function, "(", ..]) if Access::name_suggests_write(function) => {
             return Some(Statement::Write(WriteKind::Overwrite));
         }
         _ => {}
@@ -118,13 +118,13 @@ fn verb_index(tokens: &[&str]) -> Option<usize> {
 }
 
 /// `None` unless the statement controls a transaction. A savepoint's name is its last token.
-fn boundary(verb: &str, tokens: &[&str]) -> Option<Boundary> {
+fn boundary(verb: &str, tokens: &[&str]) -> Option<TransactionBoundary> {
     match verb {
-        "begin" | "begin_tx" | "start" | "starttransaction" => Some(Boundary::Begin),
-        "commit" | "committransaction" => Some(Boundary::Commit),
-        "rollback" if tokens.contains(&"to") => Some(Boundary::RollbackTo(Fingerprint::of(tokens.last()))),
-        "rollback" | "aborttransaction" => Some(Boundary::Rollback),
-        "savepoint" => Some(Boundary::Savepoint(Fingerprint::of(tokens.last()))),
+        "begin" | "begin_tx" | "start" | "starttransaction" => Some(TransactionBoundary::Begin),
+        "commit" | "committransaction" => Some(TransactionBoundary::Commit),
+        "rollback" if tokens.contains(&"to") => Some(TransactionBoundary::RollbackTo(Fingerprint::of(tokens.last()))),
+        "rollback" | "aborttransaction" => Some(TransactionBoundary::Rollback),
+        "savepoint" => Some(TransactionBoundary::Savepoint(Fingerprint::of(tokens.last()))),
         _ => None,
     }
 }
@@ -138,7 +138,7 @@ fn increments(tokens: &[&str]) -> bool {
 }
 
 /// The operation and table, such as `INSERT orders`. OpenTelemetry's conventions name a span that way.
-pub(in crate::import) fn summary(statement: &str) -> Option<String> {
+pub(in crate::import) fn operation_and_table(statement: &str) -> Option<String> {
     let statement = unquoted(statement);
     let tokens = tokens(&statement);
     let is_listed = |token: &str, list: &str| words::list_contains(list, &token.to_lowercase());

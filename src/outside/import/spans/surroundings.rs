@@ -5,7 +5,7 @@
 //! task: after `DELETE /orders/7`, another `POST /orders` is intended. `/orders` is the *collection* of both.
 //!
 //! A [`CallNode`] has a call's own `span`, such as `POST /orders`. If a tool or an SDK made the call, `outermost_span`
-//! is the span of that wrapper. A span's `service` is the program that logged the span, which here is the client.
+//! is the span of that wrapper. A span's `service_name` is the program that logged the span, which here is the client.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -15,10 +15,10 @@ use retryscope_core::trace::Report;
 use super::calls::CallNode;
 use super::request::{Protocol, Request};
 use super::span::{Activity, Annotations, Span};
-use super::tree::{Nearest, SpanIndex, SpanTree};
+use super::tree::{NearestSpans, SpanIndex, SpanTree};
 use crate::evidence::Fingerprint;
 use crate::import::access::{self, Access};
-use crate::import::task::{Found, Lookup, Outcome, TimedReport};
+use crate::import::task::{CallOutcome, Found, Lookup, TimedReport};
 
 /// How many reads during a task are examined.
 const READS_MAX: usize = 200;
@@ -27,10 +27,10 @@ pub(super) struct Surroundings<'a> {
     tree: &'a SpanTree,
     // A span inherits some attributes (`Annotations`) from its ancestors, such as its task's name. These three find the
     // nearest span that has each annotation.
-    tasks: Nearest<'a>,
-    conversations: Nearest<'a>,
+    nearest_with_task: NearestSpans<'a>,
+    nearest_with_conversation: NearestSpans<'a>,
     /// This annotation marks a run that retryscope exported with all its effects.
-    complete_ledgers: Nearest<'a>,
+    nearest_with_every_effect: NearestSpans<'a>,
     /// The reads of each trace, in order. A read inside another, such as the `GET` of a search tool, is left out.
     reads: HashMap<&'a str, Vec<SpanIndex>>,
     /// When each deletion succeeded, by client, trace and collection.
@@ -52,11 +52,11 @@ impl<'a> Surroundings<'a> {
         for (index, span) in tree.spans.iter().enumerate() {
             let Activity::Client(request) = &span.activity else { continue };
             if request.access == Access::Read && enclosing_reads.above(index).is_none() {
-                reads.entry(&span.trace).or_default().push(index);
+                reads.entry(&span.trace_id).or_default().push(index);
             }
 
             if let Some(collection) = deletes_from(request)
-                && request.outcome.is_some_and(Outcome::is_success)
+                && request.outcome.is_some_and(CallOutcome::is_success)
             {
                 deletions.entry(collection_id(span, collection)).or_default().push(span.end_or_start());
             }
@@ -67,25 +67,25 @@ impl<'a> Surroundings<'a> {
 
         Self {
             tree,
-            tasks: nearest_annotated(tree, |annotations| annotations.task.is_some()),
-            conversations: nearest_annotated(tree, |annotations| annotations.conversation.is_some()),
-            complete_ledgers: nearest_annotated(tree, |annotations| annotations.has_complete_ledger),
+            nearest_with_task: nearest_annotated(tree, |annotations| annotations.task.is_some()),
+            nearest_with_conversation: nearest_annotated(tree, |annotations| annotations.conversation.is_some()),
+            nearest_with_every_effect: nearest_annotated(tree, |annotations| annotations.shows_every_effect),
             reads,
             deletions,
         }
     }
 
     pub(super) fn task_name_hash(&self, span: SpanIndex) -> Option<Fingerprint> {
-        self.tree.spans[self.tasks.at_or_above(span)?].annotations.as_ref()?.task
+        self.tree.spans[self.nearest_with_task.at_or_above(span)?].annotations.as_ref()?.task
     }
 
     pub(super) fn conversation(&self, span: SpanIndex) -> Option<Fingerprint> {
-        self.tree.spans[self.conversations.at_or_above(span)?].annotations.as_ref()?.conversation
+        self.tree.spans[self.nearest_with_conversation.at_or_above(span)?].annotations.as_ref()?.conversation
     }
 
     /// Whether the span is in a run that retryscope exported with all its effects.
-    pub(super) fn is_in_export_with_all_effects(&self, span: SpanIndex) -> bool {
-        self.complete_ledgers.at_or_above(span).is_some()
+    pub(super) fn shows_every_effect(&self, span: SpanIndex) -> bool {
+        self.nearest_with_every_effect.at_or_above(span).is_some()
     }
 
     /// How many deletions from the call's collection the client had made in this trace before it sent the call.
@@ -100,7 +100,7 @@ impl<'a> Surroundings<'a> {
         let path_collection = request.target.strip_prefix("POST ").map(Collection::Path);
         let tool_collection = match self.tree.spans[node.outermost_span].tool_request() {
             // A refund may undo a charge, but not an earlier refund.
-            Some(tool) if !access::undoes(&tool.operation) => Some(Collection::AllTools),
+            Some(tool) if !access::may_undo(&tool.operation) => Some(Collection::AllTools),
             _ => None,
         };
         let collections = path_collection.into_iter().chain(tool_collection);
@@ -119,7 +119,7 @@ impl<'a> Surroundings<'a> {
 
         let span = &self.tree.spans[parent];
         let status = if let Some(annotations) = span.annotations.as_deref()
-            && (annotations.report.is_some() || annotations.has_complete_ledger)
+            && (annotations.report.is_some() || annotations.shows_every_effect)
         {
             // Only a run that retryscope exported has either annotation. Such a run states its report. If it states
             // none, the agent made none.
@@ -143,7 +143,7 @@ impl<'a> Surroundings<'a> {
         }
 
         let call_span = &self.tree.spans[first.span];
-        let Some(reads) = self.reads.get(&*self.tree.spans[first.outermost_span].trace) else { return Vec::new() };
+        let Some(reads) = self.reads.get(&*self.tree.spans[first.outermost_span].trace_id) else { return Vec::new() };
         let calls_ended_at = last.call.ended_at().unwrap_or(last.call.sent_at);
         let task_ended_at = report.map_or(calls_ended_at, |report| report.at.max(calls_ended_at));
         let first_read = reads.partition_point(|read| self.tree.spans[*read].start < first.call.sent_at);
@@ -156,7 +156,7 @@ impl<'a> Surroundings<'a> {
         for index in reads_during_task {
             let span = &self.tree.spans[*index];
             let Some(request) = read_request(span) else { continue };
-            let is_from_same_client = span.service == call_span.service;
+            let is_from_same_client = span.service_name == call_span.service_name;
             if !is_from_same_client {
                 continue;
             }
@@ -172,7 +172,7 @@ impl<'a> Surroundings<'a> {
     }
 }
 
-fn nearest_annotated(tree: &SpanTree, has: fn(&Annotations) -> bool) -> Nearest<'_> {
+fn nearest_annotated(tree: &SpanTree, has: fn(&Annotations) -> bool) -> NearestSpans<'_> {
     tree.nearest_by_span(|index| tree.spans[index].annotations.as_deref().is_some_and(has))
 }
 
@@ -192,7 +192,7 @@ fn collection_id(span: &Span, collection: Collection<'_>) -> Fingerprint {
         Collection::Path(path) => Some(path.trim_end_matches('/')),
         Collection::AllTools => None,
     };
-    Fingerprint::of((&span.service, &span.trace, path))
+    Fingerprint::of((&span.service_name, &span.trace_id, path))
 }
 
 /// The collection that a request such as `DELETE /orders/7`, or a tool such as `cancel_order`, deletes from.
@@ -201,7 +201,7 @@ fn deletes_from(request: &Request) -> Option<Collection<'_>> {
         let (collection, _item) = path.trim_end_matches('/').rsplit_once('/')?;
         return Some(Collection::Path(collection));
     }
-    let is_undoing_tool = request.protocol == Protocol::Tool && access::undoes(&request.operation);
+    let is_undoing_tool = request.protocol == Protocol::Tool && access::may_undo(&request.operation);
     if is_undoing_tool { Some(Collection::AllTools) } else { None }
 }
 
@@ -212,15 +212,16 @@ fn first_path_segment(request: &Request) -> Option<&str> {
 
 fn lookup(span: &Span, request: &Request, nodes: &[CallNode]) -> Lookup {
     let mut keys = nodes.iter().filter_map(|node| node.call.key.text());
-    let by_key = keys.any(|key| request.key.text() == Some(key) || request.target.split('/').any(|part| part == key));
+    let is_by_key =
+        keys.any(|key| request.key.text() == Some(key) || request.target.split('/').any(|part| part == key));
     let found = match request.outcome {
-        Some(Outcome::Status(404)) => Found::Nothing,
-        Some(Outcome::TimedOut) => Found::Lost,
+        Some(CallOutcome::Status(404)) => Found::Nothing,
+        Some(CallOutcome::TimedOut) => Found::Lost,
         // A successful response may be an empty list, so it does not show that anything was found.
-        Some(Outcome::Status(..400)) | None => Found::Unknown,
+        Some(CallOutcome::Status(..400)) | None => Found::Unknown,
         Some(_) => Found::Failed,
     };
-    Lookup { at: span.start, operation: request.operation.clone(), by_key, found }
+    Lookup { at: span.start, operation: request.operation.clone(), is_by_key, found }
 }
 
 /// A warning about the tasks of an exported run for which nothing was sent.

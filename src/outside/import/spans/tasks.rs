@@ -8,7 +8,7 @@
 //! ```
 //!
 //! A *delivery* is one arrival of a call at a service. The shop sends `POST /charges` while it handles a delivery of
-//! `POST /orders`, which is called the charge's `outer_delivery`.
+//! `POST /orders`, which is called the charge's `enclosing_delivery`.
 //!
 //! Calls are grouped from the top down, because a retry above explains a repeat below. Effects are counted from the
 //! bottom up, because an effect below is also an effect of the call above.
@@ -24,11 +24,11 @@ use std::collections::{BTreeMap, HashMap};
 use super::calls::{CallNode, DeliveryRef, NodeIndex};
 use super::request::Protocol;
 use super::surroundings::Surroundings;
-use super::tree::{Nearest, SpanTree};
+use super::tree::{NearestSpans, SpanTree};
 use crate::evidence::Fingerprint;
-use crate::evidence::history::Membership;
+use crate::evidence::history::TaskMembership;
 use crate::import::finding::FindingKind;
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Task, split_into_tasks};
 use crate::import::{count, downstream};
@@ -39,7 +39,7 @@ struct Level {
     /// One node for each call, in sending order.
     nodes: Vec<CallNode>,
     /// For each node, its task within this level.
-    memberships: Vec<Membership>,
+    memberships: Vec<TaskMembership>,
     /// For each node, the top task that it serves.
     top_task_ids: Vec<TopTaskId>,
 }
@@ -83,7 +83,7 @@ impl WorstTasks {
 
 /// Groups the calls in `nodes` into tasks, counts their effects, and passes the tasks to report to `emit`.
 pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOptions, emit: &mut dyn FnMut(Task)) {
-    let builder = Builder {
+    let builder = TaskBuilder {
         tree,
         surroundings: Surroundings::new(tree),
         enclosing_handlers: tree.nearest_by_span(|index| tree.spans[index].kind.is_server_or_consumer()),
@@ -122,7 +122,7 @@ fn emit_worst(top_task: Option<Task>, worst_below: WorstTasks, emit: &mut dyn Fn
     }
 }
 
-/// Sorts the calls into levels, and renumbers each `outer_delivery` to point into the level above.
+/// Sorts the calls into levels, and renumbers each `enclosing_delivery` to point into the level above.
 fn into_levels(tree: &SpanTree, nodes: Vec<CallNode>) -> Vec<Level> {
     let depths = nesting_depths(tree, &nodes);
     let mut sorted: Vec<(NodeIndex, CallNode)> = nodes.into_iter().enumerate().collect();
@@ -134,7 +134,7 @@ fn into_levels(tree: &SpanTree, nodes: Vec<CallNode>) -> Vec<Level> {
         let depth = depths[old_index];
         levels.resize_with(depth + 1, Level::default);
         index_in_level[old_index] = levels[depth].nodes.len();
-        if let Some(outer) = &mut node.outer_delivery {
+        if let Some(outer) = &mut node.enclosing_delivery {
             outer.node = index_in_level[outer.node];
         }
         levels[depth].nodes.push(node);
@@ -154,32 +154,32 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
 
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
-        depths[node] = nodes[node].outer_delivery.map_or(0, |outer| depths[outer.node] + 1);
+        depths[node] = nodes[node].enclosing_delivery.map_or(0, |outer| depths[outer.node] + 1);
     }
     depths
 }
 
-struct Builder<'a> {
+struct TaskBuilder<'a> {
     tree: &'a SpanTree,
     /// What the other spans say about a task, such as the agent's lookups and the status that it reported.
     surroundings: Surroundings<'a>,
     /// For each span, the nearest span around it in which a service handles a request or a message.
-    enclosing_handlers: Nearest<'a>,
+    enclosing_handlers: NearestSpans<'a>,
     options: &'a TrackedOptions,
 }
 
-impl Builder<'_> {
+impl TaskBuilder<'_> {
     /// Builds a task, counts its effects and credits them to the level above. `None` if it only reads.
     fn build_task(&self, nodes: Vec<CallNode>, above: Option<&mut Level>) -> Option<Task> {
         let first = &nodes[0];
         let span = &self.tree.spans[first.span];
         let request = span.request()?;
         // `outermost_span` is the tool or SDK span around the call. If there is none, it is the call's own span.
-        let trace = &self.tree.spans[first.outermost_span].trace;
+        let trace = &self.tree.spans[first.outermost_span].trace_id;
         let agent_report = self.surroundings.report(&nodes);
         let mut task = Task {
-            file: span.file,
-            trace_id: (!trace.is_empty()).then(|| trace.clone()),
+            file_index: span.file_index,
+            trace_or_session_id: (!trace.is_empty()).then(|| trace.clone()),
             // The call that is most harmful to repeat decides: `Read < Idempotent < MayWrite < Create`.
             access: nodes.iter().map(|node| node.access).max()?,
             lookups: self.surroundings.lookups(&nodes, agent_report),
@@ -191,12 +191,12 @@ impl Builder<'_> {
             ..Task::new(span.format, request.operation.clone(), Vec::new())
         };
         // Counting needs to know whether spans may be missing. Sampling keeps or drops each trace as a whole.
-        let coverage = count::Coverage {
-            shows_every_effect: self.surroundings.is_in_export_with_all_effects(first.span),
-            has_one_trace: nodes.iter().all(|node| self.tree.spans[node.span].trace == span.trace),
+        let coverage = count::LogCoverage {
+            shows_every_effect: self.surroundings.shows_every_effect(first.span),
+            is_sampled_as_whole: nodes.iter().all(|node| self.tree.spans[node.span].trace_id == span.trace_id),
         };
 
-        let outer_deliveries: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.outer_delivery).collect();
+        let outer_deliveries: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.enclosing_delivery).collect();
         task.calls = self.calls_for_counting(nodes, span.format);
         let may_write = count::count_effects_unless_read_only(&mut task, coverage);
         if !may_write {
@@ -215,10 +215,10 @@ impl Builder<'_> {
     }
 
     /// Takes a task's calls out of their nodes, and corrects the facts that a single span gets wrong.
-    fn calls_for_counting(&self, mut nodes: Vec<CallNode>, format: Format) -> Vec<Call> {
+    fn calls_for_counting(&self, mut nodes: Vec<CallNode>, format: LogFormat) -> Vec<Call> {
         // A call may have had a key that its span omits. That is ruled out in a browser's HAR file, which has all
         // headers. It is also ruled out if the user has said where keys are logged, with `--key-attribute`.
-        let logs_every_key = format == Format::Har || self.options.has_key_option();
+        let logs_every_key = format == LogFormat::Har || self.options.has_key_option();
         if !logs_every_key {
             self.doubt_absent_keys(&mut nodes);
         }
@@ -240,7 +240,8 @@ impl Builder<'_> {
 
     fn notes(&self, nodes: &[CallNode]) -> Vec<String> {
         let mut task_notes = Vec::new();
-        if nodes.iter().any(|node| self.tree.spans[node.span].trace != self.tree.spans[node.outermost_span].trace) {
+        if nodes.iter().any(|node| self.tree.spans[node.span].trace_id != self.tree.spans[node.outermost_span].trace_id)
+        {
             task_notes
                 .push("The requests have no parent span. Each is attributed to the only tool that was running.".into());
         }
@@ -249,8 +250,8 @@ impl Builder<'_> {
         {
             task_notes.push("The client deleted something between its calls. That may have undone an effect.".into());
         }
-        if nodes[0].outer_delivery.is_some() {
-            let service = &self.tree.spans[nodes[0].span].service;
+        if nodes[0].enclosing_delivery.is_some() {
+            let service = &self.tree.spans[nodes[0].span].service_name;
             task_notes
                 .push(format!("These calls were made by the service '{service}' while it handled another request."));
         }

@@ -9,7 +9,7 @@ use super::record::SpanKind;
 use super::request::Protocol;
 use super::span::{Activity, Span};
 use crate::evidence::Fingerprint;
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 use crate::import::input::time::LATEST_NS;
 
 /// How many of a service's latest tool runs are tried as the sender of a request without a parent.
@@ -27,12 +27,12 @@ pub(super) struct SpanTree {
 }
 
 /// For each span, the nearest span of some kind among itself and its ancestors.
-pub(super) struct Nearest<'a> {
+pub(super) struct NearestSpans<'a> {
     tree: &'a SpanTree,
     by_span: Vec<Option<SpanIndex>>,
 }
 
-impl Nearest<'_> {
+impl NearestSpans<'_> {
     pub(super) fn at_or_above(&self, index: SpanIndex) -> Option<SpanIndex> {
         self.by_span[index]
     }
@@ -59,20 +59,20 @@ impl SpanTree {
         self.parents[index]
     }
 
-    pub(super) fn nearest_by_span(&self, is_wanted: impl Fn(SpanIndex) -> bool) -> Nearest<'_> {
+    pub(super) fn nearest_by_span(&self, is_wanted: impl Fn(SpanIndex) -> bool) -> NearestSpans<'_> {
         let mut by_span = vec![None; self.spans.len()];
         for &index in &self.top_down {
             by_span[index] =
                 if is_wanted(index) { Some(index) } else { self.parent(index).and_then(|parent| by_span[parent]) };
         }
-        Nearest { tree: self, by_span }
+        NearestSpans { tree: self, by_span }
     }
 }
 
 /// A Zipkin span without a timestamp takes the start time of its parent, or else of its trace.
 fn place_untimed(spans: &mut [Span]) {
     // A missing timestamp was read as 0.
-    let is_untimed = |span: &Span| span.start == 0 && span.format == Format::Zipkin;
+    let is_untimed = |span: &Span| span.start == 0 && span.format == LogFormat::Zipkin;
     if !spans.iter().any(is_untimed) {
         return;
     }
@@ -81,13 +81,13 @@ fn place_untimed(spans: &mut [Span]) {
     let mut trace_starts = HashMap::new();
     for span in spans.iter().filter(|span| !is_untimed(span)) {
         span_starts.insert(span.id, span.start);
-        let trace_start = trace_starts.entry(Fingerprint::of(&span.trace)).or_insert(span.start);
+        let trace_start = trace_starts.entry(Fingerprint::of(&span.trace_id)).or_insert(span.start);
         *trace_start = span.start.min(*trace_start);
     }
 
     for span in spans.iter_mut().filter(|span| is_untimed(span)) {
         let parent_start = span.parent.and_then(|parent| span_starts.get(&parent));
-        let trace_start = trace_starts.get(&Fingerprint::of(&span.trace));
+        let trace_start = trace_starts.get(&Fingerprint::of(&span.trace_id));
         span.start = parent_start.or(trace_start).copied().unwrap_or_default();
         // The span was read as starting at 0, so its end is its duration.
         span.end = span.end.map(|duration| span.start.saturating_add(duration).min(LATEST_NS));
@@ -140,13 +140,13 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
         let Activity::Client(request) = &span.activity else { continue };
         if request.protocol == Protocol::Tool {
             *run_counts.entry(tool_in_trace(span)).or_default() += 1;
-            let recent = recent_tools.entry(&span.service).or_default();
+            let recent = recent_tools.entry(&span.service_name).or_default();
             recent.truncate(RECENT_TOOLS_MAX - 1);
             recent.push_front(index);
         } else if span.is_root()
             && request.protocol == Protocol::Http
             && !request.has_read_only_method()
-            && let Some(recent) = recent_tools.get(&*span.service)
+            && let Some(recent) = recent_tools.get(&*span.service_name)
             && let Some(tool_run) = likely_sender(span, recent, spans)
         {
             let adoption = Adoption { tool_run, request: index };
@@ -178,7 +178,7 @@ fn likely_sender(request: &Span, earlier_tools: &VecDeque<SpanIndex>, spans: &[S
 
 /// Equal for all runs of one tool in one trace.
 fn tool_in_trace(tool: &Span) -> Fingerprint {
-    Fingerprint::of((&tool.trace, tool.request().map(|request| &request.target)))
+    Fingerprint::of((&tool.trace_id, tool.request().map(|request| &request.target)))
 }
 
 /// Orders spans parents first. A cycle is cut above its earliest span.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use serde_json::{Map, Value};
 
 use crate::evidence::arguments::Arguments;
-use crate::evidence::history::{Link, LoggedCall, Membership, Origin};
+use crate::evidence::history::{LinkReason, LoggedCall, RetryLocation, TaskMembership};
 use crate::evidence::payload::Fingerprints;
 use crate::evidence::secrets::is_redacted;
 use crate::evidence::{self, Fingerprint, Source};
@@ -23,10 +23,10 @@ pub(in crate::import) struct Call {
     /// Whether the log has the client's side of the call, and not only the service's.
     pub is_logged_by_client: bool,
     /// How the call ended for the client. `None` if the log does not say.
-    pub end: Option<End>,
+    pub end: Option<TimedOutcome>,
     /// A response that arrived after the client had timed out.
-    pub late_response: Option<End>,
-    pub key: Key,
+    pub late_response: Option<TimedOutcome>,
+    pub key: LoggedKey,
     pub arguments: Option<Arc<Arguments>>,
     /// Whether an HTTP library or a proxy sent it again, unknown to the caller.
     pub is_transport_retry: bool,
@@ -41,18 +41,18 @@ pub(in crate::import) struct Call {
     /// same command line.
     pub is_counted_elsewhere: bool,
     /// Why it belongs to the task. `None` for the first call.
-    pub link: Option<Link>,
+    pub grouping_reason: Option<LinkReason>,
     /// A task is divided into numbered *parts*. The calls of one part certainly belong together, like a call and its
     /// exact retry. A reworded retry starts a new part, because it may really be another task.
-    pub part: usize,
+    pub certain_group: usize,
     /// Whether the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::import) struct End {
+pub(in crate::import) struct TimedOutcome {
     pub at: u64,
-    pub outcome: Outcome,
+    pub outcome: CallOutcome,
 }
 
 /// How a call ended for its client. gRPC codes, and a tool's successes and rejections, are mapped to an HTTP status.
@@ -61,21 +61,21 @@ pub(in crate::import) struct End {
 ///
 /// | Outcome | Example | The importer revises it to `AmbiguousError` |
 /// |---|---|---|
-/// | `REJECTED` | "rate limit exceeded" | Never |
-/// | `Declined` | "template not found" | If the same call then succeeds, so its arguments were not at fault |
-/// | `Failed` | "something went wrong" | If the agent repeats the call instead of correcting it |
+/// | `DEFINITE_REJECTION` | "rate limit exceeded" | Never |
+/// | `ApparentRejection` | "template not found" | If the same call then succeeds, so its arguments were not at fault |
+/// | `UnexplainedError` | "something went wrong" | If the agent repeats the call instead of correcting it |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::import) enum Outcome {
+pub(in crate::import) enum CallOutcome {
     Status(u16),
     TimedOut,
     /// The connection broke after the request may have been sent.
-    Reset,
+    ConnectionReset,
     /// No connection was made.
     NotSent,
     /// An error message that is worded like a refusal.
-    Declined,
+    ApparentRejection,
     /// An error message without a known cause.
-    Failed,
+    UnexplainedError,
     /// An error without a status that may have followed an effect.
     AmbiguousError,
     /// A result that reports neither an error nor finished work, and that the agent took for a failure. For example,
@@ -83,22 +83,22 @@ pub(in crate::import) enum Outcome {
     Unconfirmed,
 }
 
-impl Outcome {
+impl CallOutcome {
     /// A success, with an invented status: the log need not contain a 200.
     pub(in crate::import) const SUCCESS: Self = Self::Status(200);
     /// A definite refusal, also with an invented status.
-    pub(in crate::import) const REJECTED: Self = Self::Status(400);
+    pub(in crate::import) const DEFINITE_REJECTION: Self = Self::Status(400);
 
     /// The HTTP status, or `None` if there was no response.
     ///
     /// An error message gets an invented status, because the stage can show a response only by its status. That status
-    /// does not say whether there was an effect: `Failed` and `AmbiguousError` both get 500. See `is_ambiguous`.
+    /// does not say whether there was an effect: `UnexplainedError` and `AmbiguousError` both get 500. See `is_ambiguous`.
     pub(in crate::import) const fn status(self) -> Option<u16> {
         match self {
             Self::Status(status) => Some(status),
-            Self::Declined => Some(400),
-            Self::Failed | Self::AmbiguousError | Self::Unconfirmed => Some(500),
-            Self::TimedOut | Self::Reset | Self::NotSent => None,
+            Self::ApparentRejection => Some(400),
+            Self::UnexplainedError | Self::AmbiguousError | Self::Unconfirmed => Some(500),
+            Self::TimedOut | Self::ConnectionReset | Self::NotSent => None,
         }
     }
 
@@ -110,8 +110,8 @@ impl Outcome {
     pub(in crate::import) fn is_ambiguous(self) -> bool {
         match self {
             Self::Status(status) => !is_success_or_redirect(status) && !failure::is_rejection(status),
-            Self::TimedOut | Self::Reset | Self::AmbiguousError | Self::Unconfirmed => true,
-            Self::NotSent | Self::Declined | Self::Failed => false,
+            Self::TimedOut | Self::ConnectionReset | Self::AmbiguousError | Self::Unconfirmed => true,
+            Self::NotSent | Self::ApparentRejection | Self::UnexplainedError => false,
         }
     }
 }
@@ -129,7 +129,7 @@ const fn is_success_or_redirect(status: u16) -> bool {
 
 /// A call's idempotency key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(in crate::import) enum Key {
+pub(in crate::import) enum LoggedKey {
     #[default]
     Absent,
     /// Redacted or not recorded, so two such keys may or may not be equal.
@@ -137,7 +137,7 @@ pub(in crate::import) enum Key {
     Known(Arc<str>),
 }
 
-impl Key {
+impl LoggedKey {
     pub(in crate::import) fn new(text: &str) -> Self {
         match text {
             "" => Self::Absent,
@@ -157,7 +157,7 @@ impl Key {
     }
 
     /// Takes the key that another record has for the same call, if that says more.
-    pub(in crate::import) fn fill_from(&mut self, other: &Self) {
+    pub(in crate::import) fn fill_if_missing(&mut self, other: &Self) {
         if self.text().is_none() && *other != Self::Absent {
             self.clone_from(other);
         }
@@ -177,7 +177,7 @@ pub(in crate::import) struct Delivery {
     pub uncertain_effects: usize,
     /// Whether its effects were observed, or inferred from a call that the service made to another service. `None` if
     /// only the response shows what happened.
-    pub source: Option<Source>,
+    pub effect_source: Option<Source>,
     /// Of its database writes, the kind that is most likely to have a second effect if repeated, such as an insert.
     pub write_kind: Option<WriteKind>,
     /// The number of database writes of that kind.
@@ -196,44 +196,44 @@ pub(in crate::import) struct Delivery {
     /// Whether its response is known to have been lost.
     pub is_response_lost: bool,
     /// Whether it is an HTTP request with nothing in between that could have copied it, such as a proxy.
-    pub is_direct: bool,
+    pub is_direct_http: bool,
 }
 
 impl Delivery {
     /// Whether the only evidence of its effect is that the service called another service, and that call succeeded.
     pub(in crate::import) fn is_inferred_from_downstream_call(&self) -> bool {
-        self.source == Some(Source::Inferred)
+        self.effect_source == Some(Source::Inferred)
     }
 }
 
 impl Call {
     /// Stores how the call relates to the other calls of its task.
-    pub(super) const fn set_membership(&mut self, membership: &Membership) {
-        self.link = membership.link;
-        self.part = membership.part;
+    pub(super) const fn set_membership(&mut self, membership: &TaskMembership) {
+        self.grouping_reason = membership.link;
+        self.certain_group = membership.certain_part;
         self.may_have_unfound_retry = membership.may_have_unfound_retry;
     }
 
-    pub(in crate::import) fn effects(&self) -> usize {
+    pub(in crate::import) fn effect_count(&self) -> usize {
         self.deliveries.iter().map(|delivery| delivery.effect_times.len()).sum()
     }
 
     pub(in crate::import) fn argument_map(&self) -> Map<String, Value> {
-        self.arguments.as_ref().map(|arguments| arguments.to_map()).unwrap_or_default()
+        self.arguments.as_ref().map(|arguments| arguments.to_shown_map()).unwrap_or_default()
     }
 
     /// Identifies the payload, apart from its key and fields that change by themselves, such as a timestamp.
-    pub(in crate::import) fn stable_payload(&self) -> Option<Fingerprint> {
+    pub(in crate::import) fn stable_payload_hash(&self) -> Option<Fingerprint> {
         Some(self.arguments.as_ref()?.fingerprints?.stable)
     }
 
     /// All hashes of the payload, from exact to loose. They leave out its key and any IDs that the caller made up.
     pub(in crate::import) fn payload_ignoring_caller_ids(&self) -> Option<Fingerprints> {
         let arguments = self.arguments.as_ref()?;
-        arguments.payload_without_ids().or(arguments.fingerprints)
+        arguments.fingerprints_without_made_up_ids().or(arguments.fingerprints)
     }
 
-    pub(in crate::import) fn outcome(&self) -> Option<Outcome> {
+    pub(in crate::import) fn outcome(&self) -> Option<CallOutcome> {
         self.end.map(|end| end.outcome)
     }
 
@@ -242,7 +242,7 @@ impl Call {
     }
 
     pub(in crate::import) fn timed_out_at(&self) -> Option<u64> {
-        self.end.filter(|end| end.outcome == Outcome::TimedOut).map(|end| end.at)
+        self.end.filter(|end| end.outcome == CallOutcome::TimedOut).map(|end| end.at)
     }
 
     pub(in crate::import) fn status(&self) -> Option<u16> {
@@ -259,10 +259,10 @@ impl Call {
             return **response;
         }
         let outcome = match self.outcome() {
-            Some(Outcome::Status(status)) if is_success(status) => evidence::Outcome::Success,
+            Some(CallOutcome::Status(status)) if is_success(status) => evidence::Outcome::Success,
             // Such a redirect may follow a successful form post, or only say that the URL has moved. `Unreadable` is
             // the outcome for a response that may pass for a success, but proves none.
-            Some(Outcome::Status(301 | 302)) => evidence::Outcome::Unreadable,
+            Some(CallOutcome::Status(301 | 302)) => evidence::Outcome::Unreadable,
             Some(outcome) if outcome.is_ambiguous() => evidence::Outcome::Ambiguous,
             Some(_) => evidence::Outcome::Rejected,
             None => evidence::Outcome::Ambiguous,
@@ -304,15 +304,15 @@ impl Call {
             host: None,
             client: Some(shared_hash),
             server: None,
-            name: None,
-            rerun: None,
+            task_name: None,
+            rerun_fingerprint: None,
             key: self.key.text().map(Fingerprint::of),
             arguments: self.arguments.as_deref(),
             scope: shared_hash,
             turn: Some(shared_hash),
             // By default, a repeat may come at any later time, and a retry is expected in the same scope.
             repeat_window: u64::MAX,
-            origin: Origin::RetriesInSameScope,
+            retry_location: RetryLocation::SameScope,
             sent_at: self.sent_at,
             ended_at: ended_at.unwrap_or(self.sent_at),
             succeeded: had_no_reason_to_retry,

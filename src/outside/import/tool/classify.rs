@@ -5,7 +5,7 @@
 
 use serde_json::{Map, Value};
 
-use super::{first_text, named_arguments};
+use super::{first_text, parse_named_arguments};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
 use crate::import::query;
@@ -89,7 +89,7 @@ fn http_request_access(name_words: &[String], input: &Map<String, Value>) -> Opt
     }
 
     let body = ["body", "json", "data"].iter().find_map(|name| input.get(*name)).cloned().unwrap_or_default();
-    let parsed_body = Value::Object(named_arguments(body));
+    let parsed_body = Value::Object(parse_named_arguments(body));
     Some(query::request_access(method, url.unwrap_or_default(), &parsed_body))
 }
 
@@ -97,7 +97,7 @@ fn http_request_access(name_words: &[String], input: &Map<String, Value>) -> Opt
 fn classify_query(tool: &str, name_words: &[String], input: &Map<String, Value>) -> Option<(Access, ToolKind)> {
     let query = first_text(input, &["sql", "query", "statement", "stmt", "q", "text"])?;
     if name_words.iter().any(|word| word == "graphql") || query.trim_start().starts_with("mutation") {
-        return Some((Access::of_payload(&Value::Object(input.clone()))?, ToolKind::Other));
+        return Some((Access::of_graphql_or_json_rpc(&Value::Object(input.clone()))?, ToolKind::Other));
     }
 
     if !input.contains_key("sql")

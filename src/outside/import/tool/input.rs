@@ -16,10 +16,10 @@ use crate::evidence::json_size;
 const UNNAMED_INPUT: &str = "input";
 
 /// A tool's input as named arguments. JSON in a string is parsed, and any other value is named `input`.
-pub(in crate::import) fn named_arguments(input: Value) -> Map<String, Value> {
+pub(in crate::import) fn parse_named_arguments(input: Value) -> Map<String, Value> {
     let input = match input {
         Value::String(text) if text.trim().is_empty() => Value::Null,
-        Value::String(text) => json_size::parse(&text).unwrap_or(Value::String(text)),
+        Value::String(text) => json_size::parse_within_limits(&text).unwrap_or(Value::String(text)),
         other => other,
     };
     let mut fields = match input {
@@ -39,11 +39,11 @@ pub(in crate::import) fn named_arguments(input: Value) -> Map<String, Value> {
     }
 }
 
-/// Whether [`named_arguments`] left JSON in a string unparsed because of its depth or size.
+/// Whether [`parse_named_arguments`] left JSON in a string unparsed because of its depth or size.
 pub(super) fn has_unparsed_json(input: &Map<String, Value>) -> bool {
     let json = input.get(UNNAMED_INPUT).and_then(Value::as_str).filter(|text| text.trim_start().starts_with('{'));
-    // `json_size::parse` refuses JSON that is too large or deep. `IgnoredAny` accepts any valid JSON.
+    // `json_size::parse_within_limits` refuses JSON that is too large or deep. `IgnoredAny` accepts any valid JSON.
     json.is_some_and(|json| {
-        json_size::parse::<Value>(json).is_none() && serde_json::from_str::<IgnoredAny>(json).is_ok()
+        json_size::parse_within_limits::<Value>(json).is_none() && serde_json::from_str::<IgnoredAny>(json).is_ok()
     })
 }

@@ -14,16 +14,16 @@ use crate::evidence::fields::is_key;
 use crate::evidence::{Fingerprint, payload, spelling};
 use crate::import::options::TrackedOptions;
 use crate::import::shell;
-use crate::import::task::Key;
+use crate::import::task::LoggedKey;
 use crate::import::unmatched::OptionValue;
 
 /// A tool's arguments or a request's body, split into its idempotency key and the rest.
 #[derive(Debug, Default)]
 pub(in crate::import) struct Payload {
-    pub key: Key,
+    pub key: LoggedKey,
     pub arguments: Option<Arc<Arguments>>,
     /// A hash of the argument that `--task-field` names, such as an order id.
-    pub task_field_value: Option<Fingerprint>,
+    pub task_field_hash: Option<Fingerprint>,
 }
 
 impl Payload {
@@ -51,9 +51,9 @@ impl Payload {
         }
         members.retain(|name, _| !is_key(name));
         Self {
-            key: key.map_or(Key::Absent, |key| Key::new(&key)),
+            key: key.map_or(LoggedKey::Absent, |key| LoggedKey::new(&key)),
             arguments: (!members.is_empty()).then(|| Arc::new(Arguments::from_payload_of_tool(operation, members))),
-            task_field_value: task_field_value.map(|name| Fingerprint::of(spelling::normalized_text(&name))),
+            task_field_hash: task_field_value.map(|name| Fingerprint::of(spelling::normalized_text(&name))),
         }
     }
 }
@@ -63,25 +63,25 @@ impl Payload {
 /// For `curl -H 'Idempotency-Key: k1' -d ref=r7 URL`, the shell parser has filled in `write` like this:
 ///
 /// - `key` is `k1`, and `key_name` is `idempotency-key`.
-/// - `identity`, the arguments by which a retry is recognised, is `{"url": "URL", "body": {"ref": "r7"}}`.
+/// - `compared_arguments`, the arguments by which a retry is recognised, is `{"url": "URL", "body": {"ref": "r7"}}`.
 ///
 /// | `--key-attribute` | Result |
 /// |---|---|
 /// | Not given, or `Idempotency-Key` | `k1` |
-/// | `ref` | `r7`, and `ref` is removed from `identity` |
+/// | `ref` | `r7`, and `ref` is removed from `compared_arguments` |
 /// | A name that the command lacks | `None` |
-pub(super) fn take_key(write: &mut shell::Write, options: &TrackedOptions) -> Option<String> {
+pub(super) fn take_key(write: &mut shell::CommandWrite, options: &TrackedOptions) -> Option<String> {
     let Some(name) = options.key_field_name() else { return write.key.take() };
     let option_matches_parsed_key = write.key_name.as_ref().is_some_and(|usual| usual.eq_ignore_ascii_case(name));
     let key = if option_matches_parsed_key {
         write.key.take()?
     } else {
-        payload::find_field(&write.identity, name).or_else(|| key_in_credential_header(write, name))?
+        payload::find_field(&write.compared_arguments, name).or_else(|| key_in_credential_header(write, name))?
     };
     options.matched.add(OptionValue::KeyAttribute);
 
     // If the key stayed among the compared arguments, a retry with a new key would look like another write.
-    if let Value::Object(fields) = &mut write.identity {
+    if let Value::Object(fields) = &mut write.compared_arguments {
         remove_field(fields, name);
     }
     Some(key)
@@ -89,10 +89,10 @@ pub(super) fn take_key(write: &mut shell::Write, options: &TrackedOptions) -> Op
 
 /// Finds the key in a header that is named like a credential, such as `X-Api-Key`. Reports show keys, so the value is
 /// replaced by its hash.
-fn key_in_credential_header(write: &shell::Write, name: &str) -> Option<String> {
+fn key_in_credential_header(write: &shell::CommandWrite, name: &str) -> Option<String> {
     let value = write.credential_headers.get(&name.to_lowercase())?;
     // A hash would make an empty or redacted value, or a variable such as `$TOKEN`, look like a known key.
-    let is_known = Key::new(value).text().is_some() && !value.contains(['$', '`']);
+    let is_known = LoggedKey::new(value).text().is_some() && !value.contains(['$', '`']);
     Some(if is_known { format!("hash-{:016x}", Fingerprint::of(value).bits()) } else { value.clone() })
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use super::{first_text, is_upper_case};
 use crate::evidence::words;
 use crate::import::access::Access;
-use crate::import::shell::Source;
+use crate::import::shell::SourceText;
 
 /// Words in the names of tools that run a command or code.
 const RUNNER_WORDS: &str = "bash shell sh terminal powershell cmd command exec execute execution run eval evaluate repl \
@@ -28,11 +28,11 @@ const COMMAND_FIELDS: [&str; 4] = ["command", "cmd", "commands", "input"];
 const CODE_FIELDS: [&str; 6] = ["code", "script", "expression", "function", "source", "cell_source"];
 
 /// The command or code that a tool runs. `None` for any other tool.
-pub(super) fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
+pub(super) fn source_text(tool: &str, input: &Map<String, Value>) -> Option<SourceText> {
     let name_words = words::split(tool);
     let runner_word_index = words::first_listed(RUNNER_WORDS, &name_words)?;
     // `save_command` and `create_run` store their argument.
-    if Access::name_writes(tool) {
+    if Access::name_suggests_write(tool) {
         return None;
     }
 
@@ -52,20 +52,22 @@ pub(super) fn source(tool: &str, input: &Map<String, Value>) -> Option<Source> {
     let field = COMMAND_FIELDS.into_iter().find(|field| input.contains_key(*field))?;
     match (field, &input[field]) {
         // In Codex's code mode, `exec` takes JavaScript that calls `tools.NAME(...)`.
-        ("input", Value::String(code)) if code.contains("tools.") || is_interpreter => Some(Source::Code(code.clone())),
+        ("input", Value::String(code)) if code.contains("tools.") || is_interpreter => {
+            Some(SourceText::Code(code.clone()))
+        }
         // For a tool that is not certainly a shell, `input` may be any data.
         ("input", _) if !is_shell_tool => None,
         // A command in capitals, such as `SET a 1`, is for Redis, a game or a device.
         (_, Value::String(line)) if !is_shell_tool && line.split(' ').next().is_some_and(is_upper_case) => None,
         ("commands", Value::Array(lines)) => {
-            Some(Source::Shell(lines.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("\n")))
+            Some(SourceText::Shell(lines.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("\n")))
         }
-        (_, command) => Source::shell(command),
+        (_, command) => SourceText::shell(command),
     }
 }
 
 /// The source in an argument such as `code` or `script`.
-fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Option<Source> {
+fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Option<SourceText> {
     let name_has = |wanted: &str| name_words.iter().any(|word| word == wanted);
     let code = first_text(input, &CODE_FIELDS)?;
     // A single word may be the name of a script or a function, unless the tool is named like `run_code`.
@@ -83,7 +85,7 @@ fn source_in_code_field(name_words: &[String], input: &Map<String, Value>) -> Op
         let names_shell = words::list_contains_any(SHELL_WORDS, name_words) && !name_has("exec");
         names_shell || (name_has("script") && starts_like_command(code))
     };
-    Some(if is_shell_code { Source::Shell(code.to_owned()) } else { Source::Code(code.to_owned()) })
+    Some(if is_shell_code { SourceText::Shell(code.to_owned()) } else { SourceText::Code(code.to_owned()) })
 }
 
 /// Whether a script starts with a shell, such as `#!/bin/sh` or `bash`, or with a program and an option.

@@ -10,7 +10,7 @@
 use serde_json::{Value, json};
 
 use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult, content, messages, responses};
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
 
 pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
@@ -29,11 +29,11 @@ pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
         "session_meta" | "turn_context" | "thread.started" => Vec::new(),
         _ => return None,
     };
-    Some(ParsedRecord { format: Some(Format::Codex), entries })
+    Some(ParsedRecord { format: Some(LogFormat::Codex), entries })
 }
 
 /// The session id, on a line that starts a session.
-pub(super) fn session(line: &Value) -> Option<&str> {
+pub(super) fn session_id(line: &Value) -> Option<&str> {
     match line["type"].as_str()? {
         "session_meta" => line["payload"]["id"].as_str(),
         "thread.started" => line["thread_id"].as_str(),
@@ -62,7 +62,7 @@ fn event_entries(event: &Value) -> Vec<Entry> {
             };
             vec![
                 mcp_call(id, &event["invocation"]),
-                Entry::Result(ToolResult { duration: duration_ns(event), ..result }),
+                Entry::Result(ToolResult { duration_ns: duration_ns(event), ..result }),
             ]
         }
         Some("exec_command_end") if !is_poll(event) => {
@@ -139,7 +139,7 @@ fn result_entry(id: &Value, item: &Value) -> Entry {
 
     let was_denied_by_user = item["status"] == "declined";
     let is_error = result.is_error || was_denied_by_user || item["status"] == "failed" || item["success"] == false;
-    Entry::Result(ToolResult { is_error, was_denied_by_user, duration: duration_ns(item), ..result })
+    Entry::Result(ToolResult { is_error, was_denied_by_user, duration_ns: duration_ns(item), ..result })
 }
 
 fn command_output(command: &Value) -> String {

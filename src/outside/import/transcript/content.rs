@@ -33,17 +33,17 @@ pub(super) fn message_text(content: &Value) -> String {
 }
 
 /// A tool's result without its envelope.
-pub(in crate::import) struct Unwrapped {
+pub(in crate::import) struct UnwrappedResult {
     /// If the envelope flags an error, the text starts with `Error: `.
     pub text: String,
     /// Whether `text` still has wrappers, because there were more than `RESULT_DEPTH_MAX`.
     pub is_too_deep: bool,
 }
 
-pub(in crate::import) fn unwrapped_result(output: &Value) -> Unwrapped {
+pub(in crate::import) fn unwrapped_result(output: &Value) -> UnwrappedResult {
     let no_call_id = Value::Null;
     let ToolResult { text, is_error, is_too_deep, .. } = ToolResult::from_output(&no_call_id, output);
-    Unwrapped { text: if is_error { format!("Error: {text}") } else { text }, is_too_deep }
+    UnwrappedResult { text: if is_error { format!("Error: {text}") } else { text }, is_too_deep }
 }
 
 impl ToolResult {
@@ -91,17 +91,17 @@ impl ToolResult {
             || wrapper["success"] == false
             || wrapper["status"] == "error";
         self.exit_code = self.exit_code.or(wrapper["metadata"]["exit_code"].as_i64());
-        if self.duration.is_none()
+        if self.duration_ns.is_none()
             && let Some(seconds) = wrapper["metadata"]["duration_seconds"].as_f64()
         {
-            self.duration = time::from_milliseconds(seconds * 1e3);
+            self.duration_ns = time::milliseconds_to_ns(seconds * 1e3);
         }
     }
 }
 
 /// A wrapper may itself be in a string, as JSON or as Python prints it.
 fn parse_embedded(text: &str) -> Option<Value> {
-    let json = if text.starts_with(['{', '[']) { json_size::parse(text) } else { None };
+    let json = if text.starts_with(['{', '[']) { json_size::parse_within_limits(text) } else { None };
     json.or_else(|| parse_python_repr(text))
 }
 

@@ -37,14 +37,14 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use self::changes::Changes;
-use self::events::Events;
+use self::events::HarnessEvents;
 use self::undos::Undos;
-use super::orphans::Orphan;
-use super::{Entry, Stamp};
+use super::orphans::OrphanResult;
+use super::{Entry, EntryOrigin};
 use crate::evidence::Fingerprint;
 use crate::import::access::Access;
-use crate::import::failure::{Receipt, command};
-use crate::import::format::Format;
+use crate::import::failure::{ResultConfirmation, command};
+use crate::import::format::LogFormat;
 use crate::import::limit::Limit;
 use crate::import::memory::{self, CONVERSATION_WEIGHT, MemoryUsage};
 use crate::import::options::TrackedOptions;
@@ -67,11 +67,11 @@ pub(super) struct Conversation {
     pub session_name: Arc<str>,
     /// Identifies the JSON object or array around the messages. In `{"messages": [...], "session_id": "s1"}`, the
     /// session id is read after the messages, and this number shows which conversation it belongs to.
-    pub container: usize,
+    pub container_id: usize,
     pub has_session_id: bool,
     /// The memory that counts towards the limit of an import. This never decreases.
-    pub memory: MemoryUsage,
-    step: u64,
+    pub memory_usage: MemoryUsage,
+    current_step: u64,
     turn: usize,
 
     // What the agent did and said.
@@ -86,7 +86,7 @@ pub(super) struct Conversation {
     // For skipping a call that is logged twice. For example, the Codex agent logs the model's request for a call, and
     // also an *event* when it runs the tool.
     seen_identities: HashSet<Fingerprint>,
-    events: Events,
+    events: HarnessEvents,
 
     // For pairing results with calls.
     /// Every call id so far, with the calls that still wait for a result under that id. The list is empty once they
@@ -110,13 +110,13 @@ pub(super) struct Conversation {
     /// The unrecognised commands that have timed out, and have not run again yet.
     timed_out_commands: HashSet<Fingerprint>,
     /// How many unrecognised commands ran again after a timeout.
-    pub rerun_commands: usize,
+    pub rerun_command_count: usize,
     /// The limits on size and depth that were reached, each with its line in the file.
-    pub limits: Vec<(Limit, usize)>,
+    pub limits_reached: Vec<(Limit, usize)>,
     /// The results that no call was waiting for.
-    pub orphans: Vec<Orphan>,
+    pub orphan_results: Vec<OrphanResult>,
     /// How many calls name no tool, and so cannot be matched with a retry.
-    pub nameless_calls: usize,
+    pub nameless_call_count: usize,
 }
 
 /// A tool call that may write, or one of the writes in a command.
@@ -136,10 +136,10 @@ struct Write {
     place_in_command: Option<command::PlaceInCommand>,
     /// How clearly a successful result confirms the work. `{"id": 7}` confirms it, and `{"status": "pending"}` does
     /// not. `None` until the write succeeds.
-    receipt: Option<Receipt>,
+    confirmation: Option<ResultConfirmation>,
     /// A hash of the argument that identifies the task, such as an order id. The user names it with `--task-field`.
-    task_field_value: Option<Fingerprint>,
-    format: Format,
+    task_field_hash: Option<Fingerprint>,
+    format: LogFormat,
     turn: usize,
     /// How often other tools had undone something before this write. In "charge, refund, charge", the charges have the
     /// counts 0 and 1, so the second charge is not taken for a duplicate.
@@ -157,7 +157,7 @@ struct Write {
 }
 
 impl Write {
-    const fn is_command(&self) -> bool {
+    const fn is_shell_or_code(&self) -> bool {
         self.place_in_command.is_some()
     }
 }
@@ -182,17 +182,17 @@ enum WaitingCall {
     Poll(WriteIndices),
     Read(usize),
     /// A local edit, or a write that the user's `--match` filter excludes from the check.
-    Change,
+    UncheckedChange,
     /// A call with which the agent only keeps notes, such as `TodoWrite`.
-    Note,
+    NoteTaking,
 }
 
 impl Conversation {
-    pub(super) fn new(session_name: &str, container: usize) -> Self {
+    pub(super) fn new(session_name: &str, container_id: usize) -> Self {
         Self {
             session_name: session_name.into(),
-            container,
-            memory: MemoryUsage {
+            container_id,
+            memory_usage: MemoryUsage {
                 // The fixed cost of an empty conversation. One unit of weight is about 512 bytes.
                 weight: CONVERSATION_WEIGHT,
                 text_bytes: memory::bytes_for_long_names([session_name]),
@@ -202,13 +202,19 @@ impl Conversation {
     }
 
     /// `format` is `None` if the entry's record fits several formats.
-    pub(super) fn add(&mut self, entry: Entry, stamp: Stamp, format: Option<Format>, options: &TrackedOptions) {
-        self.step += STEPS_PER_ENTRY;
+    pub(super) fn add(
+        &mut self,
+        entry: Entry,
+        stamp: EntryOrigin,
+        format: Option<LogFormat>,
+        options: &TrackedOptions,
+    ) {
+        self.current_step += STEPS_PER_ENTRY;
         self.has_session_id |= stamp.has_session_id;
         match entry {
             Entry::UserMessage => self.turn += 1,
             Entry::AssistantMessage(text) => self.set_last_message(&text),
-            Entry::Call(call) => self.add_call(call, stamp, format.unwrap_or(Format::OpenAiChat), options),
+            Entry::Call(call) => self.add_call(call, stamp, format.unwrap_or(LogFormat::OpenAiChat), options),
             Entry::Result(result) => self.add_result(&result, stamp),
         }
     }
@@ -217,7 +223,7 @@ impl Conversation {
         let Some(message) = excerpt(text) else { return };
         let bytes = message.len() + size_of::<(usize, Box<str>)>();
         let replaced = self.last_messages.insert(self.turn, message);
-        self.memory.text_bytes += bytes.saturating_sub(replaced.map_or(0, |message| message.len()));
+        self.memory_usage.text_bytes += bytes.saturating_sub(replaced.map_or(0, |message| message.len()));
     }
 
     pub(super) const fn tool_call_count(&self) -> usize {

@@ -8,14 +8,14 @@ use crate::evidence::Fingerprint;
 /// Identifies a conversation in an import.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct ConversationId {
-    pub file: usize,
+    pub file_index: usize,
     pub position: usize,
 }
 
 /// For each call, its *owner*: the longest conversation that has it. Only the owner counts and judges the call.
 /// The map's key is the call's *identity*: a hash that is equal in all its copies.
 #[derive(Debug, Default)]
-pub(in crate::import) struct Owners(HashMap<Fingerprint, Owner>);
+pub(in crate::import) struct CallOwners(HashMap<Fingerprint, Owner>);
 
 #[derive(Clone, Copy, Debug)]
 struct Owner {
@@ -23,16 +23,16 @@ struct Owner {
     call_count: usize,
 }
 
-impl Owners {
+impl CallOwners {
     /// `files` are in the order of the import.
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts>) -> Self {
         let mut owners = HashMap::new();
-        for (file, transcripts) in files.enumerate() {
+        for (file_index, transcripts) in files.enumerate() {
             // The import ignores a conversation that only repeats a trace in the same file. An ignored conversation
             // must not own a call, or nothing would judge that call.
             for (position, conversation) in transcripts.conversations_except_trace_copies().enumerate() {
                 let candidate =
-                    Owner { id: ConversationId { file, position }, call_count: conversation.tool_call_count() };
+                    Owner { id: ConversationId { file_index, position }, call_count: conversation.tool_call_count() };
                 for identity in conversation.call_identities.iter().flatten() {
                     let owner = owners.entry(*identity).or_insert(candidate);
                     if candidate.call_count > owner.call_count {

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::content::message_text;
 use super::{Entry, ParsedRecord};
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 
 pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
     let data = line.get("data")?;
@@ -21,10 +21,10 @@ pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
         }
         _ => return None,
     };
-    Some(ParsedRecord { format: Some(Format::Copilot), entries: entry.into_iter().collect() })
+    Some(ParsedRecord { format: Some(LogFormat::Copilot), entries: entry.into_iter().collect() })
 }
 
 /// The session id, on a line that starts a session.
-pub(super) fn session(line: &Value) -> Option<&str> {
+pub(super) fn session_id(line: &Value) -> Option<&str> {
     if line["type"] == "session.start" { line["data"]["sessionId"].as_str() } else { None }
 }

@@ -8,9 +8,9 @@ use serde_json::Value;
 use super::content;
 use crate::evidence::Fingerprint;
 use crate::import::failure;
-use crate::import::failure::command::Output;
-use crate::import::format::Format;
-use crate::import::task::Outcome;
+use crate::import::failure::command::ShellOutput;
+use crate::import::format::LogFormat;
+use crate::import::task::CallOutcome;
 
 /// A call id of at least this length is taken to be random, and so unique. A counter such as `call_1` is shorter.
 pub(super) const RANDOM_ID_BYTES_MIN: usize = 20;
@@ -57,7 +57,7 @@ pub(super) struct ToolResult {
     /// Whether it has no id, and answers the call just before it.
     pub is_for_latest_call: bool,
     /// How long the tool ran, in nanoseconds.
-    pub duration: Option<u64>,
+    pub duration_ns: Option<u64>,
     /// Whether it has too many nested wrappers, such as `{"content": ...}`, to remove them all from `text`.
     pub is_too_deep: bool,
 }
@@ -65,7 +65,7 @@ pub(super) struct ToolResult {
 impl ToolCall {
     /// A hash by which the call is recognised if a resumed session logs it again.
     /// `None` if another call could look the same.
-    pub(super) fn identity(&self, stamp: Stamp) -> Option<Fingerprint> {
+    pub(super) fn identity(&self, stamp: EntryOrigin) -> Option<Fingerprint> {
         // An id is unique only if it is long and the log names a session. (Logs of agent benchmarks name no session,
         // and reuse even long ids.) Any other id is combined with the id of its line.
         let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
@@ -79,13 +79,13 @@ impl ToolCall {
 
 impl ToolResult {
     /// How the call ended, judged by this result alone.
-    pub(super) fn outcome(&self) -> Outcome {
+    pub(super) fn outcome(&self) -> CallOutcome {
         if self.is_error { failure::outcome_of_error(&self.text) } else { failure::outcome_of_text(&self.text) }
     }
 
     /// Treats the result as everything that a command printed.
-    pub(super) fn as_command_output(&self) -> Output<'_> {
-        Output { text: &self.text, is_error: self.is_error, exit_code: self.exit_code, is_whole: true }
+    pub(super) fn as_command_output(&self) -> ShellOutput<'_> {
+        ShellOutput { text: &self.text, is_error: self.is_error, exit_code: self.exit_code, is_whole: true }
     }
 }
 
@@ -108,16 +108,16 @@ impl Entry {
 /// The entries in one record.
 pub(super) struct ParsedRecord {
     /// `None` if the record fits several formats.
-    pub format: Option<Format>,
+    pub format: Option<LogFormat>,
     pub entries: Vec<Entry>,
 }
 
 /// Where and when an entry was logged.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Stamp {
+pub(super) struct EntryOrigin {
     pub line: usize,
     /// In nanoseconds.
-    pub time: Option<u64>,
+    pub time_ns: Option<u64>,
     /// A hash of the line's `uuid` field and its time.
     pub line_id: Option<Fingerprint>,
     /// Whether the log names a session. Logs of agent benchmarks do not, and they reuse call ids.

@@ -4,21 +4,21 @@
 //! each action of an agent as a *traced step*. If an export has both, the import checks the steps, and treats the
 //! conversation as a copy of the steps.
 
-use super::{CallIndex, Transcripts};
+use super::{OrphanCallCounts, Transcripts};
 use crate::import::options::TrackedOptions;
 
 impl Transcripts {
     /// How many calls the file mentions without the import being able to read them.
     pub(in crate::import) fn unread_call_count(&self) -> usize {
         // In a Langfuse export, the model asks for `pay`, but no traced step ran that tool.
-        let untraced_calls = self.traced_steps.untraced_calls();
+        let untraced_calls = self.traced_steps.untraced_call_count();
         let messages_are_copy_of_steps = self.traced_steps.has_tools();
         if messages_are_copy_of_steps {
             return untraced_calls;
         }
 
         // A message has `{"type": "tool_use", "id": "a"}`, which names no tool.
-        let nameless_calls = self.conversations.iter().map(|conversation| conversation.nameless_calls).sum();
+        let nameless_calls = self.conversations.iter().map(|conversation| conversation.nameless_call_count).sum();
         // A message has `{"tool": "pay", "args": {}}`, which looks like a call.
         let calls_in_unknown_format = self.unread.count();
         // The three counts may include the same calls, so they are not added up.
@@ -27,7 +27,11 @@ impl Transcripts {
 
     /// The line numbers of the orphans to warn about. An *orphan* is a result whose call is not in its conversation.
     /// A session can continue in another file, so the call is first looked up in `calls`, which covers all files.
-    pub(in crate::import) fn orphan_result_lines(&self, calls: &CallIndex, options: &TrackedOptions) -> Vec<usize> {
+    pub(in crate::import) fn orphan_result_lines(
+        &self,
+        calls: &OrphanCallCounts,
+        options: &TrackedOptions,
+    ) -> Vec<usize> {
         let mut lines = self.traced_steps.orphan_result_lines(options);
         for conversation in self.conversations_except_trace_copies() {
             // With `--trace ID`, the user can restrict the import to one session.
@@ -53,6 +57,6 @@ impl Transcripts {
         // Traced steps have no count of reruns. So every conversation is used here, even a copy of the steps.
         let selected =
             self.conversations.iter().filter(|conversation| options.selects_trace(&conversation.session_name));
-        selected.map(|conversation| conversation.rerun_commands).sum()
+        selected.map(|conversation| conversation.rerun_command_count).sum()
     }
 }

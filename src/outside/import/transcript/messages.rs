@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::content::{self, message_text};
 use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult};
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 use crate::import::input::item::trim_punctuation;
 
 /// Lines that only Claude Code writes, and that hold no message.
@@ -50,16 +50,16 @@ pub(super) fn parse(record: &Value) -> Option<ParsedRecord> {
         if record["isMeta"] == true {
             parsed.entries.retain(|entry| !matches!(entry, Entry::UserMessage));
         }
-        return Some(ParsedRecord { format: Some(Format::ClaudeCode), ..parsed });
+        return Some(ParsedRecord { format: Some(LogFormat::ClaudeCode), ..parsed });
     }
 
     // Claude Code links its lines by `parentUuid`, so any other line with that field is also Claude Code's.
     let is_bookkeeping = CLAUDE_CODE_TYPES.contains(&kind) || record["parentUuid"].is_string();
     if is_bookkeeping {
-        return Some(ParsedRecord { format: Some(Format::ClaudeCode), entries: Vec::new() });
+        return Some(ParsedRecord { format: Some(LogFormat::ClaudeCode), entries: Vec::new() });
     }
     if GEMINI_NOTICES.contains(&kind) && ["id", "timestamp", "content"].iter().all(|name| record[name].is_string()) {
-        return Some(ParsedRecord { format: Some(Format::Gemini), entries: Vec::new() });
+        return Some(ParsedRecord { format: Some(LogFormat::Gemini), entries: Vec::new() });
     }
 
     // LangChain wraps a message in `data` or `kwargs`.
@@ -137,14 +137,14 @@ fn add_openai_calls(message: &Value, parsed: &mut ParsedRecord) {
         let input = ["arguments", "args", "input"].iter().find_map(|name| function.get(*name));
         let id = call.get("id").unwrap_or(&function["name"]);
         parsed.entries.push(Entry::call(id, &function["name"], input.unwrap_or(&Value::Null)));
-        parsed.format.get_or_insert(Format::OpenAiChat);
+        parsed.format.get_or_insert(LogFormat::OpenAiChat);
     }
 }
 
 /// Gemini CLI logs each call together with its result.
 fn add_gemini_cli_calls(message: &Value, parsed: &mut ParsedRecord) {
     for call in message["toolCalls"].as_array().into_iter().flatten() {
-        parsed.format = Some(Format::Gemini);
+        parsed.format = Some(LogFormat::Gemini);
         // In a JSON Lines session, a message is written again whenever it changes. The two ids together recognise
         // the same call in each copy.
         let id = Value::from(format!("{}{}", message["id"], call["id"]));
@@ -179,13 +179,13 @@ fn gemini_result(id: &Value, response: &Value, has_failed: bool) -> Entry {
 fn add_block(block: &Value, parsed: &mut ParsedRecord) {
     let kind = block["type"].as_str().unwrap_or_default();
     let (format, entry) = if kind.ends_with("tool_use") {
-        (Format::Anthropic, Entry::call(&block["id"], &block["name"], &block["input"]))
+        (LogFormat::Anthropic, Entry::call(&block["id"], &block["name"], &block["input"]))
     } else if kind.ends_with("tool_result") {
-        (Format::Anthropic, Entry::result(&block["tool_use_id"], &block["content"], block["is_error"] == true))
+        (LogFormat::Anthropic, Entry::result(&block["tool_use_id"], &block["content"], block["is_error"] == true))
     } else if let Some(call) = block.get("functionCall").or(block.get("function_call")) {
-        (Format::Gemini, Entry::call(id_or_name(call), &call["name"], &call["args"]))
+        (LogFormat::Gemini, Entry::call(id_or_name(call), &call["name"], &call["args"]))
     } else if let Some(result) = block.get("functionResponse").or(block.get("function_response")) {
-        (Format::Gemini, gemini_result(id_or_name(result), &result["response"], false))
+        (LogFormat::Gemini, gemini_result(id_or_name(result), &result["response"], false))
     } else {
         return;
     };

@@ -3,7 +3,7 @@
 //! A *conversation* is one agent's messages in one file. A *session* can have several conversations, for example if it
 //! is resumed in a new file. One file may then end with a call, and the next file start with the result.
 //!
-//! [`CallIndex`] looks for the call in the other conversations. If the call is not found, the import warns, because it
+//! [`OrphanCallCounts`] looks for the call in the other conversations. If the call is not found, the import warns, because it
 //! cannot check whether the agent repeated that call.
 
 use std::collections::HashMap;
@@ -15,7 +15,7 @@ use super::{RANDOM_ID_BYTES_MIN, Transcripts};
 use crate::evidence::Fingerprint;
 
 #[derive(Debug)]
-pub(super) struct Orphan {
+pub(super) struct OrphanResult {
     pub call_id: String,
     pub line: usize,
     /// Whether it leaves the outcome of its call open, as a timeout does.
@@ -36,16 +36,17 @@ pub(super) fn is_summary(record: &Value) -> bool {
 ///
 /// The map is indexed by a *scoped id*: a hash of the call id and of the session in which to look for it.
 #[derive(Debug, Default)]
-pub(in crate::import) struct CallIndex(HashMap<Fingerprint, usize>);
+pub(in crate::import) struct OrphanCallCounts(HashMap<Fingerprint, usize>);
 
-impl CallIndex {
+impl OrphanCallCounts {
     pub(in crate::import) fn new<'a>(files: impl Iterator<Item = &'a Transcripts> + Clone) -> Self {
         let conversations = files.flat_map(|file| &file.conversations);
 
         // Only the ids of orphans get an entry, so other ids take no memory.
         let mut counts = HashMap::new();
         for conversation in conversations.clone() {
-            let scoped_ids = conversation.orphans.iter().filter_map(|orphan| scoped_call_id(conversation, orphan));
+            let scoped_ids =
+                conversation.orphan_results.iter().filter_map(|orphan| scoped_call_id(conversation, orphan));
             counts.extend(scoped_ids.map(|scoped_id| (scoped_id, 0)));
         }
         if counts.is_empty() {
@@ -65,7 +66,7 @@ impl CallIndex {
     }
 
     /// Whether a conversation other than the orphan's own has its call.
-    pub(super) fn has_call_elsewhere(&self, conversation: &Conversation, orphan: &Orphan) -> bool {
+    pub(super) fn has_call_elsewhere(&self, conversation: &Conversation, orphan: &OrphanResult) -> bool {
         let Some(&count) = scoped_call_id(conversation, orphan).and_then(|scoped_id| self.0.get(&scoped_id)) else {
             return false;
         };
@@ -75,7 +76,7 @@ impl CallIndex {
 }
 
 /// The scoped id under which to look for an orphan's call. `None` if the import must warn in any case.
-fn scoped_call_id(conversation: &Conversation, orphan: &Orphan) -> Option<Fingerprint> {
+fn scoped_call_id(conversation: &Conversation, orphan: &OrphanResult) -> Option<Fingerprint> {
     if orphan.is_ambiguous {
         // After a timeout, a retry may follow. To match the retry to a call in another conversation, the import needs a
         // session id and a time. Without them it could miss a duplicate, so it must warn even if the call exists.

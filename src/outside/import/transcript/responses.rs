@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{Entry, ParsedRecord};
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 
 pub(super) fn parse(item: &Value) -> Option<ParsedRecord> {
     let id = item.get("call_id").unwrap_or(&item["id"]);
@@ -33,5 +33,5 @@ pub(super) fn parse(item: &Value) -> Option<ParsedRecord> {
         }
         _ => return None,
     };
-    Some(ParsedRecord { format: Some(Format::OpenAiResponses), entries })
+    Some(ParsedRecord { format: Some(LogFormat::OpenAiResponses), entries })
 }

@@ -17,8 +17,8 @@ use self::tools::is_named_after;
 use super::content::{self, message_text};
 use super::conversation::Conversation;
 use super::unread::requested_calls;
-use super::{Entry, Stamp};
-use crate::import::format::Format;
+use super::{Entry, EntryOrigin};
+use crate::import::format::LogFormat;
 use crate::import::input::item::trim_punctuation;
 use crate::import::input::time;
 use crate::import::memory::{self, MemoryUsage, TRACED_STEP_WEIGHT};
@@ -45,7 +45,7 @@ enum StepKind {
 
 #[derive(Debug)]
 struct TracedStep {
-    format: Format,
+    format: LogFormat,
     kind: StepKind,
     line: usize,
     name: Value,
@@ -73,11 +73,11 @@ impl TracedSteps {
     pub(super) fn add(&mut self, mut record: Value, line: usize, options: &TrackedOptions) -> Option<MemoryUsage> {
         let langfuse_type = record["type"].as_str().map(|kind| trim_punctuation(kind).to_uppercase());
         let (format, run_type) = match (record["run_type"].as_str(), langfuse_type.as_deref()) {
-            (Some(kind), _) => (Format::LangSmith, Some(kind)),
-            (None, Some(kind)) if LANGFUSE_TYPES.contains(&kind) => (Format::Langfuse, Some(kind)),
+            (Some(kind), _) => (LogFormat::LangSmith, Some(kind)),
+            (None, Some(kind)) if LANGFUSE_TYPES.contains(&kind) => (LogFormat::Langfuse, Some(kind)),
             (None, Some(_)) => return None,
             // A record without any type is a patch.
-            (None, None) => (Format::LangSmith, None),
+            (None, None) => (LogFormat::LangSmith, None),
         };
         let kind = run_type.map_or(StepKind::PatchOnly, |run_type| StepKind::of(run_type, &record, options));
 
@@ -126,7 +126,7 @@ impl TracedSteps {
         }
     }
 
-    fn find_or_insert(&mut self, id: Option<&str>, format: Format, line: usize) -> usize {
+    fn find_or_insert(&mut self, id: Option<&str>, format: LogFormat, line: usize) -> usize {
         if let Some(id) = id {
             if let Some(&index) = self.index_by_id.get(id) {
                 return index;
@@ -142,7 +142,7 @@ impl TracedSteps {
     }
 
     /// How many calls a model asked for, of tools that have no step.
-    pub(super) fn untraced_calls(&self) -> usize {
+    pub(super) fn untraced_call_count(&self) -> usize {
         let names = self.tool_names();
         let is_traced = |tool: &str| names.iter().any(|name| is_named_after(name, tool));
         // `final_result` and `final_answer` are pseudo-tools that carry the model's answer, so they have no step.
@@ -184,8 +184,8 @@ impl TracedSteps {
         let mut conversation = Conversation::new(trace, unused_container);
         for slot in slots {
             let step = &self.all[slot.step_index];
-            let time = if slot.kind == EntryKind::Call { step.start } else { step.end };
-            let stamp = Stamp { line: step.line, time, ..Stamp::default() };
+            let time_ns = if slot.kind == EntryKind::Call { step.start } else { step.end };
+            let stamp = EntryOrigin { line: step.line, time_ns, ..EntryOrigin::default() };
             conversation.add(step.entry(&slot), stamp, Some(step.format), options);
         }
         conversation
@@ -210,7 +210,7 @@ struct EntrySlot {
 }
 
 impl TracedStep {
-    fn new(format: Format, line: usize) -> Self {
+    fn new(format: LogFormat, line: usize) -> Self {
         Self {
             format,
             kind: StepKind::PatchOnly,
@@ -238,10 +238,10 @@ impl TracedStep {
             self.status_message = message;
         }
         if let Some(start) = take_field(record, &["startTime", "start_time"]) {
-            self.start = time::any_timestamp(&start);
+            self.start = time::parse_any_timestamp(&start);
         }
         if let Some(end) = take_field(record, &["endTime", "end_time"]) {
-            self.end = time::any_timestamp(&end);
+            self.end = time::parse_any_timestamp(&end);
         }
         if let Some(level) = take_field(record, &["level"]) {
             self.has_error_level = level == "ERROR";
@@ -271,7 +271,7 @@ impl TracedStep {
 
     /// `LangSmith` has no level, and writes a message only for an error.
     fn is_error(&self) -> bool {
-        self.has_error_level || (self.has_status_message() && self.format == Format::LangSmith)
+        self.has_error_level || (self.has_status_message() && self.format == LogFormat::LangSmith)
     }
 
     fn slots(&self, step_index: usize) -> Vec<EntrySlot> {
@@ -301,7 +301,7 @@ impl TracedStep {
                 let input = self.input.value();
                 // LangSmith wraps a single input in an object.
                 let is_wrapped =
-                    self.format == Format::LangSmith && input.as_object().is_some_and(|input| input.len() == 1);
+                    self.format == LogFormat::LangSmith && input.as_object().is_some_and(|input| input.len() == 1);
                 Entry::call(&id, &self.name, if is_wrapped { input.get("input").unwrap_or(&input) } else { &input })
             }
             EntryKind::Result => {

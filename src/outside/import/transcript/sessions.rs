@@ -6,9 +6,9 @@
 use std::collections::HashMap;
 
 use crate::evidence::Fingerprint;
-use crate::evidence::history::{Link, PAYLOAD_WINDOW_NS};
-use crate::import::count::{self, Coverage};
-use crate::import::task::{Call, Outcome, Task};
+use crate::evidence::history::{LinkReason, PAYLOAD_WINDOW_NS};
+use crate::import::count::{self, LogCoverage};
+use crate::import::task::{Call, CallOutcome, Task};
 
 /// Takes the tasks of all transcripts, and returns them in the same order.
 pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
@@ -30,7 +30,7 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
         }
 
         let last = &task.calls[task.calls.len() - 1];
-        if last.outcome().is_none_or(Outcome::is_ambiguous) {
+        if last.outcome().is_none_or(CallOutcome::is_ambiguous) {
             unresolved.insert(request_hash(&task, last), index);
         }
         tasks[index] = Some(task);
@@ -42,7 +42,7 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
 /// that the caller made up, and inessential fields such as a note.
 fn request_hash(task: &Task, call: &Call) -> Fingerprint {
     let essential_arguments = call.payload_ignoring_caller_ids().map(|payload| payload.essential);
-    let session = &task.trace_id;
+    let session = &task.trace_or_session_id;
     let tool = &task.operation;
     Fingerprint::of((session, tool, essential_arguments))
 }
@@ -56,15 +56,15 @@ fn may_precede(earlier: &Task, later: &Task) -> bool {
 
 fn join(mut earlier: Task, mut later: Task) -> Task {
     // Record why the retry belongs to the task: it has the same arguments.
-    later.calls[0].link = Some(Link::Payload);
+    later.calls[0].grouping_reason = Some(LinkReason::SamePayloadAfterFailure);
     earlier.calls.append(&mut later.calls);
     earlier.lookups.append(&mut later.lookups);
 
     // A *part* of a task is a group of calls that are certainly one operation. The same payload after a failure counts
     // as a certain retry, so all calls go into one part.
-    let part = earlier.calls[0].part;
+    let part = earlier.calls[0].certain_group;
     for call in &mut earlier.calls {
-        call.part = part;
+        call.certain_group = part;
         // A transcript's deliveries (arrivals at the service) are only inferred from its responses.
         // `count_effects_unless_read_only` infers them again for the joined task.
         call.deliveries.clear();
@@ -74,6 +74,6 @@ fn join(mut earlier: Task, mut later: Task) -> Task {
     // The earlier count and its notes covered only some of the calls, so discard them and count again.
     earlier.effect_source = None;
     earlier.notes.clear();
-    count::count_effects_unless_read_only(&mut earlier, Coverage::TRANSCRIPT);
+    count::count_effects_unless_read_only(&mut earlier, LogCoverage::TRANSCRIPT);
     earlier
 }

@@ -158,7 +158,7 @@ pub(in crate::import) fn may_have_call(json: &[u8]) -> bool {
 /// The tool's name and the id of each call in a model's output, which may be JSON in a string. The reader of Langfuse
 /// and `LangSmith` logs uses this to notice calls that were requested, but never traced.
 pub(super) fn requested_calls(output: &Value) -> Vec<(String, String)> {
-    let parsed = output.as_str().and_then(crate::evidence::json_size::parse);
+    let parsed = output.as_str().and_then(crate::evidence::json_size::parse_within_limits);
     let output = parsed.as_ref().unwrap_or(output);
     // LangChain keeps the provider's own form of the calls in `additional_kwargs`, which `find_calls` would skip.
     [output, &output["additional_kwargs"]]

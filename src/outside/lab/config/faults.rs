@@ -51,13 +51,13 @@ pub fn named(name: &str) -> Option<Fault> {
 }
 
 /// `None` if `--lost` decides what the client sees of a lost response.
-pub(in crate::lab) fn substitute(fault: &Fault) -> Option<LostResponseSubstitute> {
+pub(in crate::lab) fn lost_response_substitute(fault: &Fault) -> Option<LostResponseSubstitute> {
     SUBSTITUTES.into_iter().find(|(name, _)| fault.name.as_str() == *name).map(|(_, substitute)| substitute)
 }
 
 /// Whether a fault breaks off the body of an HTTP response.
 pub(crate) fn breaks_response(fault: &Fault) -> bool {
-    substitute(fault) == Some(LostResponseSubstitute::BrokenResponse)
+    lost_response_substitute(fault) == Some(LostResponseSubstitute::BrokenResponse)
 }
 
 /// Ends the name of a run that repeats a fault with a reset in place of a timeout.
@@ -76,7 +76,7 @@ pub fn for_reset(fault: &Fault) -> Option<Fault> {
     };
     let name = Text::new(&format!("{}{RESET_SUFFIX}", fault.name));
     // A fault with a substitute, such as `gateway-502`, ignores `--lost`.
-    let can_reset = fault.plan.calls.iter().any(loses_message) && substitute(fault).is_none();
+    let can_reset = fault.plan.calls.iter().any(loses_message) && lost_response_substitute(fault).is_none();
     if can_reset { Some(Fault { name, ..fault.clone() }) } else { None }
 }
 

@@ -3,7 +3,7 @@
 //! Each test calls [`reset`], which starts a new run, then sends its requests and reads the [`result`]. A command may
 //! block until the service has handled all requests in flight.
 //!
-//! The lab has only one ledger, so tests must not run at the same time. The commands report to `overlap`, which detects
+//! The lab has only one ledger, so tests must not run at the same time. The commands report to `overlap_detector`, which detects
 //! such tests, so that their results fail.
 
 use std::num::NonZeroU32;
@@ -16,15 +16,15 @@ use serde_json::{Value, json};
 
 use super::ControlError;
 use crate::lab::config::scale;
-use crate::lab::engine::suite::{Position, Traffic};
+use crate::lab::engine::suite::{RunProgress, TrafficState};
 use crate::lab::engine::{Engine, Setup};
-use crate::lab::report::suite::{OVERLAP, is_unread, run_failure, unread_failure};
+use crate::lab::report::suite::{OVERLAP_MESSAGE, has_unread_result, run_failure, unread_failure};
 
 /// Begins a test that intends `expect` effects.
 pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expect: Option<NonZeroU32>) -> Value {
     let traffic = traffic(engine);
-    engine.suite().overlap.record_reset(traffic);
-    engine.suite().expect = expect;
+    engine.lock_suite().overlap_detector.record_reset(traffic);
+    engine.lock_suite().expected_effects = expect;
     start_run(engine, fault)
 }
 
@@ -32,11 +32,11 @@ pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expect: Option<NonZer
 fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
     let mut setup = Setup::clone(&activate_suite(engine));
 
-    if is_unread(engine) {
+    if has_unread_result(engine) {
         // No test has read the previous run's result, so judge that run here. `settle` waits for its requests, which
         // also keeps a real service's late effects out of the next test's count.
         let failure = unread_failure(engine, &engine.settle());
-        let mut suite = engine.suite();
+        let mut suite = engine.lock_suite();
         if suite.earlier_unread_failure.is_none() {
             suite.earlier_unread_failure = failure;
         }
@@ -52,14 +52,14 @@ fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
     // Drop any fault that was injected but not used.
     engine.disarm();
     engine.reset(Some(setup));
-    let expect = engine.suite().expect;
+    let expect = engine.lock_suite().expected_effects;
     engine.expect(expect);
     response
 }
 
 /// Injects `fault`, counting the next request as call 1. The ledger is kept.
 pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, ControlError> {
-    if Position::of(engine).calls == 0 {
+    if RunProgress::of(engine).call_count == 0 {
         return Ok(start_run(engine, Some(fault)));
     }
 
@@ -72,7 +72,7 @@ pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, Contr
     }
 
     activate_suite(engine);
-    engine.suite().overlap.record_fault_added();
+    engine.lock_suite().overlap_detector.record_fault_added();
     engine.arm(&fault);
     Ok(json!({ "fault": fault.name }))
 }
@@ -82,17 +82,18 @@ pub(super) fn result(engine: &Engine) -> Value {
     activate_suite(engine);
     let run_number = engine.run_number();
     let traffic = traffic(engine);
-    let is_overlapping = engine.suite().overlap.record_result(traffic);
+    let is_overlapping = engine.lock_suite().overlap_detector.record_result(traffic);
 
     let mut summary = engine.settle();
     // The test asks about its own run, so the result of the whole suite must not replace that.
     summary.suite = None;
     // Another test may have reset the lab while `settle` was waiting.
     let was_reset = engine.run_number() != run_number;
-    let failure = if is_overlapping || was_reset { Some(OVERLAP.to_owned()) } else { run_failure(engine, &summary) };
+    let failure =
+        if is_overlapping || was_reset { Some(OVERLAP_MESSAGE.to_owned()) } else { run_failure(engine, &summary) };
 
-    let mut suite = engine.suite();
-    suite.position_at_last_read = Some(Position { run: run_number, calls: summary.result.attempts });
+    let mut suite = engine.lock_suite();
+    suite.position_at_last_read = Some(RunProgress { run_number, call_count: summary.result.attempts });
     suite.has_tested = true;
 
     let mut body = json!(summary);
@@ -101,12 +102,12 @@ pub(super) fn result(engine: &Engine) -> Value {
     body
 }
 
-fn traffic(engine: &Engine) -> Traffic {
-    engine.inspect(|live, _| Traffic::of(live))
+fn traffic(engine: &Engine) -> TrafficState {
+    engine.inspect(|live, _| TrafficState::of(live))
 }
 
 /// Marks the lab as driven by a test suite, by saving the command line's setup on the first call. Returns that setup.
 fn activate_suite(engine: &Engine) -> Arc<Setup> {
     let current = engine.setup();
-    Arc::clone(engine.suite().original_setup.get_or_insert(current))
+    Arc::clone(engine.lock_suite().original_setup.get_or_insert(current))
 }

@@ -15,7 +15,7 @@ use std::collections::HashSet;
 use retryscope_core::sim::live::{FaultSchedule, Live};
 
 use super::Setup;
-use crate::evidence::{Fingerprint, Identity, Ledger, Prelude};
+use crate::evidence::{Fingerprint, Identity, KnownNonWrites, Ledger};
 
 /// What tells the lab which requests write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,19 +29,19 @@ pub(super) enum WriteDetection {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Aim {
+pub(super) struct FaultAim {
     /// What wrote nothing in the fault-free run: the requests before its first write, and the kinds that only read.
-    pub prelude: Prelude,
+    pub known_non_writes: KnownNonWrites,
     /// The kinds of request since the fault was first injected.
     seen_kinds: HashSet<Fingerprint>,
-    target: Option<Target>,
+    target: Option<FaultTarget>,
     /// Whether the user has added a fault for the next call while the lab runs. The lab then does not aim.
     pub is_manual: bool,
 }
 
 /// The call that took the fault last.
 #[derive(Clone, Copy, Debug)]
-struct Target {
+struct FaultTarget {
     call_index: usize,
     /// Whether the user's `--match` names this request as a write.
     is_declared_write: bool,
@@ -49,23 +49,25 @@ struct Target {
     has_recovered: bool,
 }
 
-impl Aim {
+impl FaultAim {
     /// Decides whether the next call gets the fault, and tells `live`, the simulator that injects it.
     pub(super) fn before_call(&mut self, call: &Identity, detection: WriteDetection, ledger: &Ledger, live: &mut Live) {
         if self.is_manual || detection == WriteDetection::PaymentApiRoutes {
             return;
         }
 
-        let kind = call.kind();
+        let kind = call.request_kind();
         let is_target = match self.target {
             None => {
                 // Step 1. If the fault-free run began with two logins, each login here uses up one of two skips.
-                let is_skipped = self.prelude.consume_if_in_prelude(kind);
+                let is_skipped = self.known_non_writes.consume_if_non_write(kind);
                 !is_skipped
             }
             Some(target) => {
                 let is_new_kind = !self.seen_kinds.contains(&kind);
-                is_new_kind && !self.prelude.only_reads(kind) && target.should_fault_move_on(detection, ledger)
+                is_new_kind
+                    && !self.known_non_writes.is_read_kind(kind)
+                    && target.should_fault_move_on(detection, ledger)
             }
         };
 
@@ -80,7 +82,7 @@ impl Aim {
 
         if is_target {
             let is_declared_write = call.is_declared_write();
-            self.target = Some(Target { call_index: live.calls(), is_declared_write, has_recovered: false });
+            self.target = Some(FaultTarget { call_index: live.calls(), is_declared_write, has_recovered: false });
         }
         if self.target.is_some() {
             self.seen_kinds.insert(kind);
@@ -94,7 +96,7 @@ impl Aim {
     }
 }
 
-impl Target {
+impl FaultTarget {
     /// Step 3: the fault moves on if the client is past this request, and nothing shows that the request wrote.
     fn should_fault_move_on(self, detection: WriteDetection, ledger: &Ledger) -> bool {
         if detection == WriteDetection::Count {

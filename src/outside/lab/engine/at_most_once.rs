@@ -9,64 +9,64 @@
 
 use retryscope_core::trace::{Report, Verdict};
 
-use super::state::State;
-use super::{Shortfall, call_index};
+use super::state::EngineState;
+use super::{TestShortfall, call_index};
 use crate::evidence::{Assessment, Ledger, Source};
 use crate::lab::config::options::Options;
 
 /// Why `--at-most-once` fails a run that shows no duplicate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Violation {
+pub(crate) enum AtMostOnceViolation {
     /// The effects were only inferred from responses.
-    Uncounted,
+    EffectsNotCounted,
     /// A login or a query may have been counted as an effect.
-    SeveralKinds,
+    NonWriteMayBeCounted,
     NoReport,
     CompletedWithoutEffect,
     FailedWithEffect,
     /// Two effects may be two tasks, or one task and its reworded retry. The user can tell the lab which, by naming the
     /// field that identifies a task, as in `--key order_id`.
-    UnnamedTasks,
+    IndistinguishableTasks,
     /// The client may have given up before its write, for example at a login.
     WriteNotIdentified,
     /// A delay ended before the client had to decide whether to resend.
     DelayProvokedNoRetry,
 }
 
-impl Violation {
+impl AtMostOnceViolation {
     pub(crate) const fn reason(self) -> &'static str {
         match self {
-            Self::Uncounted => "the effects were not counted, so the report cannot be checked",
-            Self::SeveralKinds => "a login or a query may have been counted as an effect",
+            Self::EffectsNotCounted => "the effects were not counted, so the report cannot be checked",
+            Self::NonWriteMayBeCounted => "a login or a query may have been counted as an effect",
             Self::NoReport => "the client reported no status",
             Self::CompletedWithoutEffect => "the client reported completed, but a task had no effect",
             Self::FailedWithEffect => "the client reported failed, but a task took effect",
-            Self::UnnamedTasks => "two of the effects may belong to one task",
+            Self::IndistinguishableTasks => "two of the effects may belong to one task",
             Self::WriteNotIdentified => "nothing shows that the fault hit the write, and not a login or a query",
             Self::DelayProvokedNoRetry => "the delay was too short to test the client",
         }
     }
 }
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
-    /// `shortfall` is any reason that the lab has already found why the run tested too little. `self.live` is the
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
+    /// `shortfall` is any reason that the lab has already found why the run tested too little. `self.simulator` is the
     /// simulator that injects the faults, and it logs each write request as a *call*.
     pub(super) fn at_most_once_violation(
         &self,
         assessment: &Assessment,
-        shortfall: Option<Shortfall>,
+        shortfall: Option<TestShortfall>,
         options: &Options,
-    ) -> Option<Violation> {
+    ) -> Option<AtMostOnceViolation> {
         // The run fails anyway if the client sent no write.
-        if self.live.calls() == 0 {
+        if self.simulator.calls() == 0 {
             return None;
         }
         match shortfall {
             None => self.violation_in_result(assessment, options),
             // The client waited out the delay, so the run does not show whether it resends after a timeout.
-            Some(Shortfall::DelayOutlasted(_)) => {
-                self.violation_in_result(assessment, options).or(Some(Violation::DelayProvokedNoRetry))
+            Some(TestShortfall::ClientOutlastedDelay(_)) => {
+                self.violation_in_result(assessment, options).or(Some(AtMostOnceViolation::DelayProvokedNoRetry))
             }
             // Any other shortfall, such as a fault that was never injected, fails the run with a message of its own.
             Some(_) => None,
@@ -74,8 +74,8 @@ impl State {
     }
 
     /// `None` if the run satisfies `--at-most-once`, or already fails because its verdict is a duplicate or unknown.
-    fn violation_in_result(&self, assessment: &Assessment, options: &Options) -> Option<Violation> {
-        let ledger = &self.evidence.as_ref()?.ledger;
+    fn violation_in_result(&self, assessment: &Assessment, options: &Options) -> Option<AtMostOnceViolation> {
+        let ledger = &self.ledger_state.as_ref()?.ledger;
         let verdict = assessment.verdict?;
         if verdict == Verdict::Duplicate {
             return None;
@@ -83,37 +83,37 @@ impl State {
 
         // The number of effects must be reliable.
         if assessment.effects == Source::Inferred {
-            return Some(Violation::Uncounted);
+            return Some(AtMostOnceViolation::EffectsNotCounted);
         }
         // The user can select the writes, as in `--match "POST /orders"`. Otherwise the lab may have to assume that
         // every POST writes. If the client sent both `POST /login` and `POST /orders`, the login then counts as an
         // effect.
-        if self.current.request_kinds_taken_for_writes.len() > 1 {
-            return Some(Violation::SeveralKinds);
+        if self.current_run.request_kinds_taken_for_writes.len() > 1 {
+            return Some(AtMostOnceViolation::NonWriteMayBeCounted);
         }
 
         // The report must agree with the effects.
-        let Some((_, report)) = self.live.report_so_far() else { return Some(Violation::NoReport) };
+        let Some((_, report)) = self.simulator.report_so_far() else { return Some(AtMostOnceViolation::NoReport) };
         if report == Report::Completed && verdict == Verdict::Missing {
-            return Some(Violation::CompletedWithoutEffect);
+            return Some(AtMostOnceViolation::CompletedWithoutEffect);
         }
-        if matches!(report, Report::Failed | Report::FailedBecause(_)) && !self.live.charges().is_empty() {
-            return Some(Violation::FailedWithEffect);
+        if matches!(report, Report::Failed | Report::FailedBecause(_)) && !self.simulator.charges().is_empty() {
+            return Some(AtMostOnceViolation::FailedWithEffect);
         }
 
         // Two effects that seem to belong to different tasks may still be a duplicate.
         if !ledger.rules_out_duplicates() {
-            return Some(Violation::UnnamedTasks);
+            return Some(AtMostOnceViolation::IndistinguishableTasks);
         }
         // A client that gives up at a login has no effect and a true report, but its write was not tested.
         if report != Report::Completed && !self.is_fault_proven_to_hit_write(assessment, ledger, options) {
-            return Some(Violation::WriteNotIdentified);
+            return Some(AtMostOnceViolation::WriteNotIdentified);
         }
         None
     }
 
     fn is_fault_proven_to_hit_write(&self, assessment: &Assessment, ledger: &Ledger, options: &Options) -> bool {
-        if self.live.faulted_calls().next().is_none() {
+        if self.simulator.faulted_calls().next().is_none() {
             return false;
         }
 
@@ -134,7 +134,7 @@ impl State {
 
         // The client may have run before without a fault. That run shows which kinds of request have an effect. Two
         // requests are of one kind if they have the same route and the same field names.
-        let Some(baseline) = &self.current.earlier_baseline else { return false };
-        self.live.faulted_calls().any(|call| baseline.write_kinds.contains(&ledger.kind_of_call(call_index(call))))
+        let Some(baseline) = &self.current_run.earlier_baseline else { return false };
+        self.simulator.faulted_calls().any(|call| baseline.write_kinds.contains(&ledger.kind_of_call(call_index(call))))
     }
 }

@@ -20,37 +20,37 @@ mod suspicions;
 use hyper::header::CONTENT_LENGTH;
 use hyper::http::request::Parts;
 
-use self::entry::{Ending, Entry, prune};
-pub(crate) use self::handle::Attempt;
+use self::entry::{AttemptEnding, AttemptEntry, prune};
+pub(crate) use self::handle::AttemptHandle;
 pub(super) use self::suspicions::RunEffects;
-use self::suspicions::{Suspicion, Suspicions};
+use self::suspicions::{DefectSuspicion, DefectSuspicions};
 use super::key::KeyPlace;
-use super::retry::{Certainty, PathChange, RetryDifference, SentRequest, TaskHints};
+use super::retry::{PathChange, RetryCertainty, RetryDifference, SentRequest, TaskHints};
 
 /// The recent requests of one run, oldest first.
 #[derive(Default)]
-pub(super) struct Attempts {
-    entries: Vec<Entry>,
+pub(super) struct RecentAttempts {
+    entries: Vec<AttemptEntry>,
     last_id: u64,
     /// How the complete retries compare with their first attempts: `Changed` if any retry changed a value, and
     /// otherwise `Same`. `None` until there is a complete retry.
     greatest_difference: Option<RetryDifference>,
-    pub suspicions: Suspicions,
+    pub suspicions: DefectSuspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
     /// A retry without a known idempotency key may still repeat an ID, such as the field `$insert_id`. That ID could be
     /// the vendor's own kind of key. This lists the places of those IDs, for the first retry that had any.
-    pub repeated_ids: Vec<KeyPlace>,
+    pub repeated_id_places: Vec<KeyPlace>,
 }
 
-impl Attempts {
+impl RecentAttempts {
     /// How the retries differed from their first attempts. `None` if no retry has been seen.
     ///
     /// `effects` helps to decide an uncertain suspicion. In the example at the top of this file, suppose that request 1
     /// had no effect and was never resent. If the run still has the expected number of effects, request 2 took its
     /// place, and was a defective retry.
     pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
-        match self.suspicions.reported(effects) {
+        match self.suspicions.suspicion_to_report(effects) {
             Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
             None => self.greatest_difference.clone(),
         }
@@ -72,7 +72,7 @@ impl Attempts {
     fn add(&mut self, request: SentRequest, is_write: bool, hints: &TaskHints<'_>) -> u64 {
         self.last_id += 1;
         let id = self.last_id;
-        self.entries.push(Entry {
+        self.entries.push(AttemptEntry {
             id,
             request,
             is_write,
@@ -100,13 +100,13 @@ impl Attempts {
         let Some(first) = first else { return };
         let Some(defect) = first.request.unfinished_body_defect(bytes) else { return };
         self.last_id += 1;
-        self.suspicions.add(Suspicion {
-            failed_id: first.id,
-            retry_id: self.last_id,
+        self.suspicions.add(DefectSuspicion {
+            failed_request_id: first.id,
+            retry_request_id: self.last_id,
             retry_call: None,
             defect,
             // Not `Certain`, so that a complete retry can still clear it.
-            certainty: Certainty::AlmostCertain,
+            certainty: RetryCertainty::AlmostCertain,
             has_blank_body: bytes == 0,
             lacks_credentials: false,
         });
@@ -143,7 +143,7 @@ impl Attempts {
             .any(|entry| entry.request.may_be_retried_on_other_path(head, hints))
     }
 
-    fn end(&mut self, id: u64, ending: Ending, hints: &TaskHints<'_>) {
+    fn end(&mut self, id: u64, ending: AttemptEnding, hints: &TaskHints<'_>) {
         self.suspicions.revise_after_response(id, ending);
         if let Some(index) = self.entries.iter().position(|entry| entry.id == id) {
             self.entries[index].ending = Some(ending);
@@ -158,7 +158,7 @@ impl Attempts {
 
         // A complete retry that succeeds resolves its first attempt. `matching` cleared the suspicions when that retry
         // arrived. Other requests may have raised new ones since, so clear those too.
-        if ending == Ending::Succeeded {
+        if ending == AttemptEnding::Succeeded {
             for first in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
                 first.is_resolved = true;
                 self.suspicions.clear_unless_certain(first.id);

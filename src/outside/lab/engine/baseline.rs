@@ -6,14 +6,14 @@
 use std::collections::HashSet;
 
 use super::Engine;
-use super::state::State;
-use crate::evidence::{Fingerprint, Prelude};
+use super::state::EngineState;
+use crate::evidence::{Fingerprint, KnownNonWrites};
 
 /// What a run without a fault has shown about the client.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Baseline {
     /// The requests that a fault should skip because they wrote nothing, such as a login.
-    pub prelude: Prelude,
+    pub known_non_writes: KnownNonWrites,
     /// The kinds of request that had an effect.
     pub write_kinds: HashSet<Fingerprint>,
     pub has_client_failed: bool,
@@ -22,22 +22,22 @@ pub(crate) struct Baseline {
 impl Engine {
     /// Tells the current run what the client did without a fault. Its fault then skips the requests that wrote nothing.
     pub(in crate::lab) fn set_baseline(&self, baseline: Baseline) {
-        let current = &mut self.lock().current;
-        current.aim.prelude = baseline.prelude.clone();
+        let current = &mut self.lock().current_run;
+        current.fault_aim.known_non_writes = baseline.known_non_writes.clone();
         current.earlier_baseline = Some(baseline);
     }
 
     pub(in crate::lab) fn has_baseline(&self) -> bool {
-        self.lock().current.earlier_baseline.is_some()
+        self.lock().current_run.earlier_baseline.is_some()
     }
 }
 
-impl State {
+impl EngineState {
     /// What this run shows about the client. A run with a fault gives an empty baseline.
     pub(super) fn baseline_for_later_runs(&self) -> Baseline {
-        match &self.evidence {
+        match &self.ledger_state {
             Some(evidence) if self.is_fault_free() => Baseline {
-                prelude: evidence.ledger.prelude(),
+                known_non_writes: evidence.ledger.known_non_writes(),
                 write_kinds: evidence.ledger.write_kinds(),
                 has_client_failed: self.has_client_failed(),
             },
@@ -46,25 +46,27 @@ impl State {
     }
 
     pub(super) fn is_fault_free(&self) -> bool {
-        self.setup.scenario.fault.plan.is_empty() && self.live.faulted_calls().next().is_none()
+        self.setup.scenario.fault.plan.is_empty() && self.simulator.faulted_calls().next().is_none()
     }
 
     /// Whether the client left out a write that it had sent in an earlier run, as if it remembered the result.
     pub(super) fn has_skipped_write(&self) -> bool {
-        if !self.current.expects_earlier_writes_again {
+        if !self.current_run.expects_earlier_writes_again {
             return false;
         }
         // If the client sent no write at all, no baseline is needed to see that one is missing.
-        let call_count = self.live.calls();
+        let call_count = self.simulator.calls();
         if call_count == 0 {
             return true;
         }
 
-        let (Some(baseline), Some(evidence)) = (&self.current.earlier_baseline, &self.evidence) else { return false };
+        let (Some(baseline), Some(evidence)) = (&self.current_run.earlier_baseline, &self.ledger_state) else {
+            return false;
+        };
         let sent_kinds: HashSet<Fingerprint> = (0..call_count).map(|call| evidence.ledger.kind_of_call(call)).collect();
         // For example, the baseline had an order and an email, and this run has only the order. That is suspect only
         // if everything succeeded, because a failed order would explain the missing email.
-        let has_only_successes = evidence.ledger.is_fully_acknowledged() && !self.has_client_failed();
+        let has_only_successes = evidence.ledger.has_success_for_every_task() && !self.has_client_failed();
         has_only_successes && !baseline.write_kinds.is_subset(&sent_kinds)
     }
 }

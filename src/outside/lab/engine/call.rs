@@ -37,7 +37,7 @@ pub(crate) struct Call {
     /// What the trace shows as the key: the idempotency key, or else the task name.
     /// A mock service also deduplicates by this value.
     pub key_or_task_name: Option<String>,
-    pub key_kind: KeyKind,
+    pub key_kind: ShownKeyKind,
     /// The arguments, as the trace shows them.
     pub args: Args,
     /// The features by which the request is assigned to a task, such as its route, payload and caller.
@@ -57,7 +57,7 @@ pub(crate) struct Call {
 
 /// What the value in [`Call::key_or_task_name`] is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum KeyKind {
+pub(crate) enum ShownKeyKind {
     /// An idempotency key in a place where the service reads it.
     Idempotency,
     /// The request has no such key, so its task name is shown, if it has one.
@@ -71,7 +71,7 @@ impl Call {
     pub(crate) const fn mock_charge(idempotency_key: Option<String>, args: Args, identity: Identity) -> Self {
         Self {
             key_or_task_name: idempotency_key,
-            key_kind: KeyKind::Idempotency,
+            key_kind: ShownKeyKind::Idempotency,
             args,
             identity,
             found_key: None,
@@ -125,10 +125,10 @@ impl Call {
 
         // Choose what the trace shows as the key. A key is *misplaced* if it is somewhere that the service ignores.
         // Such a key prevents no duplicate, so the trace does not show it as one.
-        let (key_or_task_name, key_kind) = match found_key.as_ref().and_then(FoundKey::value_unless_misplaced) {
-            Some(key) => (Some(key), KeyKind::Idempotency),
-            None if task_field.is_some_and(secrets::is_secret) => (task_name.as_deref(), KeyKind::SecretTaskName),
-            None => (task_name.as_deref(), KeyKind::TaskName),
+        let (key_or_task_name, key_kind) = match found_key.as_ref().and_then(FoundKey::value_if_service_reads_it) {
+            Some(key) => (Some(key), ShownKeyKind::Idempotency),
+            None if task_field.is_some_and(secrets::is_secret) => (task_name.as_deref(), ShownKeyKind::SecretTaskName),
+            None => (task_name.as_deref(), ShownKeyKind::TaskName),
         };
 
         Self {

@@ -8,17 +8,17 @@ use retryscope_core::sim::live::Live;
 use retryscope_core::trace::Report;
 
 use super::call_index;
-use super::state::State;
+use super::state::EngineState;
 use crate::evidence::Ledger;
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     /// If the client outlasted every fault without resending, returns its longest wait. Otherwise returns `None`.
     ///
     /// Call this only if a fault has hit at least one call.
     pub(super) fn longest_outlasted_delay(&self, ledger: &Ledger) -> Option<SimDuration> {
         let mut longest = SimDuration::ZERO;
-        for call in self.live.faulted_calls() {
+        for call in self.simulator.faulted_calls() {
             let delay = self.outlasted_delay(call)?;
             if ledger.was_resent(call_index(call)) {
                 return None;
@@ -31,16 +31,16 @@ impl State {
     /// How long the client waited for this call. `None` if the call was not delayed, or the client gave up first.
     fn outlasted_delay(&self, call: u32) -> Option<SimDuration> {
         // The client waited until the response came.
-        if let Some(waited) = self.current.outlasted_delays.get(&call) {
+        if let Some(waited) = self.current_run.waits_for_delayed_responses.get(&call) {
             return Some(*waited);
         }
 
         // A client can also outlast a delayed request without getting the response. For example, it keeps looking up
         // its order until the request has arrived, and then reports "completed".
-        let live = &self.live;
+        let live = &self.simulator;
         let is_request_delayed = live.trace().scenario().fault.plan.call(call).is_some_and(delays_request);
         let has_completed = live.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
-        if is_request_delayed && has_completed && self.current.had_all_requests_arrived_at_report {
+        if is_request_delayed && has_completed && self.current_run.had_all_requests_arrived_at_report {
             // The lab did not measure this wait, so use the run's longest request delay as an estimate.
             return Some(live.longest_request_delay());
         }

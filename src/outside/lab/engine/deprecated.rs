@@ -109,7 +109,7 @@ impl Engine {
     /// If `doubts_ledger` is true, the verdict becomes unknown.
     #[deprecated(note = "use `warn` or `warn_unknown`")]
     pub fn mind(&self, note: &str, doubts_ledger: bool) {
-        self.lock().live.mind(note, doubts_ledger);
+        self.lock().simulator.mind(note, doubts_ledger);
     }
 
     /// If `doubts_ledger` is true, the verdict becomes unknown.
@@ -130,9 +130,13 @@ impl Engine {
         let (count_request_sender, receiver) = unbounded_channel();
         let counting = if is_counted { Counting::Total } else { Counting::Responses };
         let mut state = self.lock();
-        state.upstream =
-            Some(UpstreamLink { count_request_sender, in_flight_timeout: land_within, counting, lag: Duration::ZERO });
-        state.evidence = None;
+        state.upstream = Some(UpstreamLink {
+            count_request_sender,
+            in_flight_timeout: land_within,
+            counting,
+            longest_effect_lag: Duration::ZERO,
+        });
+        state.ledger_state = None;
         state.reset(None);
         receiver
     }
@@ -147,7 +151,7 @@ impl Engine {
         send_to_client: impl FnOnce(),
     ) {
         self.update_run(dispatch.run, |state| {
-            if state.live.served(dispatch.request, new_effects, outcome) {
+            if state.simulator.served(dispatch.request, new_effects, outcome) {
                 send_to_client();
             }
         });
@@ -156,6 +160,6 @@ impl Engine {
     /// Records effects that were counted only after their responses.
     #[deprecated(note = "use `Lab::open_with` with an upstream")]
     pub fn made_late(&self, run: u32, new_effects: u32) {
-        self.update_run(run, |state| state.live.made_late(new_effects));
+        self.update_run(run, |state| state.simulator.made_late(new_effects));
     }
 }

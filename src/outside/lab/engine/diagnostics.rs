@@ -1,4 +1,4 @@
-//! Warnings and errors that belong to a run rather than to one response. They are written to the trace through `live`,
+//! Warnings and errors that belong to a run rather than to one response. They are written to the trace through `simulator`,
 //! the simulator that injects the faults.
 
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use retryscope_core::model::text::capital;
 
 use super::Engine;
-use super::state::{RunState, State};
+use super::state::{EngineState, RunState};
 use crate::evidence::Doubt;
 use crate::evidence::secrets::mask_text;
 
@@ -26,14 +26,14 @@ pub(super) struct Diagnostics {
 impl Engine {
     /// Adds a warning to the run.
     pub fn warn(&self, warning: &str) {
-        self.lock().live.warn(warning);
+        self.lock().simulator.warn(warning);
     }
 
     /// Adds a warning and makes the verdict unknown.
     pub fn warn_unknown(&self, warning: &str) {
         let mut state = self.lock();
-        state.live.warn(warning);
-        state.live.mark_unknown();
+        state.simulator.warn(warning);
+        state.simulator.mark_unknown();
     }
 
     /// Records an error that is not the client's fault. The lab exits with status 2.
@@ -50,31 +50,33 @@ impl Engine {
     pub(crate) fn record_start_error(&self, error: String) {
         let mut state = self.lock();
         // The simulator sees neither requests that the lab rejected, nor those that `--match` did not select.
-        let RunState { invalid, unmatched, .. } = &state.current;
-        let has_unsimulated_request = invalid.requests > 0 || unmatched.requests > 0 || unmatched.writes > 0;
-        if state.live.calls() + state.live.lookups() > 0 || has_unsimulated_request {
+        let RunState { invalid_requests, unmatched_requests, .. } = &state.current_run;
+        let has_unsimulated_request = invalid_requests.requests > 0
+            || unmatched_requests.count > 0
+            || unmatched_requests.puts_patches_and_deletes > 0;
+        if state.simulator.calls() + state.simulator.lookups() > 0 || has_unsimulated_request {
             return;
         }
-        state.current.diagnostics.start_error = Some(mask_text(&error));
+        state.current_run.diagnostics.start_error = Some(mask_text(&error));
         state.record_error(error);
     }
 
     pub(crate) fn client_start_error(&self) -> Option<String> {
-        self.lock().current.diagnostics.start_error.clone()
+        self.lock().current_run.diagnostics.start_error.clone()
     }
 
     /// Sets or clears a connection problem. It becomes an error if the run ends with it.
     pub fn set_connection_error(&self, error: Option<String>) {
-        self.lock().current.diagnostics.connection_error = error.map(|error| mask_text(&error));
+        self.lock().current_run.diagnostics.connection_error = error.map(|error| mask_text(&error));
     }
 
     pub(crate) fn set_count_error(&self, error: Option<String>) {
-        self.lock().current.diagnostics.count_error = error.map(|error| mask_text(&error));
+        self.lock().current_run.diagnostics.count_error = error.map(|error| mask_text(&error));
     }
 
     /// The run's latest error, or else a current problem with the upstream.
     pub fn error(&self) -> Option<String> {
-        let Diagnostics { error, connection_error, count_error, .. } = &self.lock().current.diagnostics;
+        let Diagnostics { error, connection_error, count_error, .. } = &self.lock().current_run.diagnostics;
         error.as_ref().or(count_error.as_ref()).or(connection_error.as_ref()).cloned()
     }
 
@@ -87,28 +89,28 @@ impl Engine {
 
     /// Records that the client uses MCP, which changes the advice for a failed run.
     pub(crate) fn record_tool_call(&self) {
-        self.lock().current.has_tool_call = true;
+        self.lock().current_run.has_tool_call = true;
     }
 }
 
-impl State {
+impl EngineState {
     fn record_error(&mut self, mut error: String) {
         error = mask_text(&error);
-        self.live.warn(&format!("{}.", capital(&error)));
-        self.current.diagnostics.error = Some(error);
+        self.simulator.warn(&format!("{}.", capital(&error)));
+        self.current_run.diagnostics.error = Some(error);
     }
 
     pub(super) fn record_fatal_error(&mut self, error: String) {
         self.record_error(error);
-        self.live.mark_unknown();
+        self.simulator.mark_unknown();
     }
 
     /// Turns the problems that have not cleared into errors.
     pub(super) fn record_connection_and_count_errors(&mut self) {
-        if let Some(error) = self.current.diagnostics.connection_error.take() {
+        if let Some(error) = self.current_run.diagnostics.connection_error.take() {
             self.record_error(error);
         }
-        if let Some(error) = self.current.diagnostics.count_error.take() {
+        if let Some(error) = self.current_run.diagnostics.count_error.take() {
             self.record_fatal_error(error);
         }
     }
@@ -120,7 +122,7 @@ impl State {
         if latency.as_ms() == 0 {
             return None;
         }
-        let consequence = match self.current.call_abandoned_before_response_was_due {
+        let consequence = match self.current_run.call_abandoned_before_response_was_due {
             Some(_) => ", and the client stopped waiting within that round trip",
             None => "",
         };

@@ -10,7 +10,7 @@
 //!
 //! With a mock service, there is no upstream, and the lab always skips ahead.
 //!
-//! The [`Engine`] keeps the current run in a [`State`], behind a lock. The engine's methods in this file block, so they
+//! The [`Engine`] keeps the current run in a [`EngineState`], behind a lock. The engine's methods in this file block, so they
 //! must not be called on the server's thread.
 
 use std::sync::mpsc::{TryRecvError, channel};
@@ -20,7 +20,7 @@ use retryscope_core::model::number::counted;
 use retryscope_core::model::{SimDuration, Time};
 
 use super::Engine;
-use super::state::State;
+use super::state::EngineState;
 use super::upstream::{IN_FLIGHT_TIMEOUT, LONGEST_DEFAULT_QUIET_PERIOD};
 use crate::count::settle_limit;
 
@@ -39,13 +39,13 @@ impl Engine {
     /// Ends `run`, if it is the current run. New calls are refused at once, and the run is judged once the service has
     /// handled the requests in flight.
     pub fn finish(&self, run: u32) {
-        self.update_run(run, |state| state.current.is_closed = true);
+        self.update_run(run, |state| state.current_run.is_closed = true);
         let Some(simulate_until) = self.complete_requests_in_flight(run) else { return };
         self.update_run(run, |state| {
             // Simulate the remaining events, and judge the run.
             state.conclude(simulate_until, self.options());
             // No request can be delivered any more, so free the callbacks that hold them for forwarding.
-            state.current.forwarders.clear();
+            state.current_run.forwarders.clear();
         });
     }
 
@@ -65,7 +65,7 @@ impl Engine {
     /// The time left until a delayed request arrives, while the end of the run is waiting for one.
     pub fn countdown(&self) -> Option<SimDuration> {
         let state = self.lock();
-        state.current.countdown_target.map(|at| at.since(state.now()))
+        state.current_run.countdown_target.map(|at| at.since(state.now()))
     }
 
     /// Asks the proxy to count the upstream's effects, and waits until that count has stopped changing. The lab also
@@ -96,7 +96,7 @@ impl Engine {
 
         // The *lag* is the longest time that an effect has taken to appear in the count. The lab may extend the period
         // to 1.5 times the lag, so twice the lag is a safe bound.
-        let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.lag);
+        let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.longest_effect_lag);
         let quiet_period_max = base_period.max(lag * 2);
 
         // Each change of the count restarts the quiet period, so `settle_limit` allows for several periods.
@@ -110,7 +110,7 @@ impl Engine {
     /// should simulate those events, or `None` if another run has started in the meantime.
     fn complete_requests_in_flight(&self, run: u32) -> Option<Time> {
         // The scenario's `horizon` limits the wait. A request that is due any later is never delivered.
-        let deadline = self.update_run(run, |state| state.live.now() + state.setup.scenario.horizon)?;
+        let deadline = self.update_run(run, |state| state.simulator.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
         loop {
             if is_real_time {
@@ -136,9 +136,9 @@ impl Engine {
             if is_real_time {
                 state.mark_unknown_if_undelivered(deadline);
                 // A run in real time never skips ahead, so the simulation stops at the present.
-                state.live.now()
+                state.simulator.now()
             } else {
-                deadline.max(state.live.now())
+                deadline.max(state.simulator.now())
             }
         })
     }
@@ -181,47 +181,47 @@ impl Engine {
     }
 }
 
-impl State {
+impl EngineState {
     /// Keeps the countdown running for as long as the lab must wait for a delayed request.
     fn update_countdown(&mut self, deadline: Time) -> Countdown {
-        let last_request_due = self.live.last_request_due();
+        let last_request_due = self.simulator.last_request_due();
         // Even if the last request is due after the deadline, an earlier request may still arrive in time.
-        let is_anything_due_in_time = self.live.next_wake().is_some_and(|next_event| next_event <= deadline);
+        let is_anything_due_in_time = self.simulator.next_wake().is_some_and(|next_event| next_event <= deadline);
         if last_request_due.is_some() && is_anything_due_in_time && !self.is_interrupted {
-            self.current.countdown_target = last_request_due;
+            self.current_run.countdown_target = last_request_due;
             Countdown::Running
         } else {
-            self.current.countdown_target = None;
+            self.current_run.countdown_target = None;
             Countdown::Over
         }
     }
 
     /// A delayed request that never reached the upstream might have caused a duplicate.
     fn mark_unknown_if_undelivered(&mut self, deadline: Time) {
-        let Some(due) = self.live.last_request_due() else { return };
+        let Some(due) = self.simulator.last_request_due() else { return };
         let remedy = if due > deadline { "Raise the scenario's horizon" } else { "Let the lab wait" };
         // `--time-scale` multiplies the delays by a factor, such as 0.1.
         let has_default_time_scale = (self.setup.time_scale - 1.0).abs() < f64::EPSILON;
         let shorten_delay = if has_default_time_scale { "pass --time-scale" } else { "lower --time-scale" };
-        self.live.warn(&format!(
+        self.simulator.warn(&format!(
             "A delayed request was never delivered, so its effect is unknown. {remedy}, or {shorten_delay}."
         ));
-        self.live.mark_unknown();
+        self.simulator.mark_unknown();
     }
 
     /// Skips the clock ahead to deliver delayed requests now. The mock runs on this clock, so it behaves as after the
     /// full delay. A real service gets the requests early.
     fn fast_forward(&mut self, deadline: Time) {
-        let now = self.live.now();
-        if let Some(due) = self.live.last_request_due().filter(|due| *due <= deadline) {
+        let now = self.simulator.now();
+        if let Some(due) = self.simulator.last_request_due().filter(|due| *due <= deadline) {
             let warning = if self.upstream.is_some() {
                 format!("A request logged at {due} was really delivered at {now}, so the full delay was not tested.")
             } else {
                 "The mock's clock skipped ahead to deliver a delayed request.".to_owned()
             };
-            self.live.warn(&warning);
+            self.simulator.warn(&warning);
         }
         // Deliver every message that is due by the deadline.
-        self.live.land(deadline);
+        self.simulator.land(deadline);
     }
 }

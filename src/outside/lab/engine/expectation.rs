@@ -5,13 +5,13 @@
 //! parts of the lab need that number:
 //!
 //! - The `ledger` decides the verdict. It has recorded two effects instead of one, so the run fails.
-//! - `live` builds the trace that the user sees. It takes the number as its *task limit*: once that many tasks have had
+//! - `simulator` builds the trace that the user sees. It takes the number as its *task limit*: once that many tasks have had
 //!   an effect, it marks every further effect as a duplicate.
 
 use std::num::NonZeroU32;
 
 use super::Engine;
-use super::state::State;
+use super::state::EngineState;
 use crate::evidence::{Counting, Expectation};
 
 impl Engine {
@@ -33,7 +33,7 @@ impl Engine {
     }
 }
 
-impl State {
+impl EngineState {
     /// Expects the number of effects from `--expect`, if the user gave that option.
     pub(super) fn restore_default_expectation(&mut self) {
         self.set_expectation(self.default_expected_effects.map(|effects| Expectation::Stated(effects.get() as usize)));
@@ -41,21 +41,21 @@ impl State {
 
     fn set_expectation(&mut self, expectation: Option<Expectation>) {
         if let Some(ledger) = self.ledger() {
-            ledger.expect(expectation);
+            ledger.set_expectation(expectation);
         }
-        self.live.limit_tasks(self.task_limit());
+        self.simulator.limit_tasks(self.task_limit());
     }
 
     /// Recomputes the task limit, which also depends on the effects so far. Call this before each write request.
-    pub(super) fn refresh_duplicate_marking(&mut self) {
-        let Some(evidence) = &mut self.evidence else { return };
-        evidence.copy_mock_effects_to_ledger(&self.live);
-        self.live.limit_tasks(self.task_limit());
+    pub(super) fn refresh_task_limit(&mut self) {
+        let Some(evidence) = &mut self.ledger_state else { return };
+        evidence.copy_mock_effects_to_ledger(&self.simulator);
+        self.simulator.limit_tasks(self.task_limit());
     }
 
     /// The expected number of effects, or `None` if a limit could make the trace mark a correct effect as a duplicate.
     fn task_limit(&self) -> Option<usize> {
-        let ledger = &self.evidence.as_ref()?.ledger;
+        let ledger = &self.ledger_state.as_ref()?.ledger;
         let limit = match ledger.expectation()? {
             Expectation::Stated(effects) | Expectation::FaultFree(effects) => effects,
             // The run without a fault failed, so it does not show what the client intends.
@@ -77,7 +77,7 @@ impl State {
         // With several tasks, a changed retry can use up the limit. Suppose that the limit is 2, for the invoices of
         // March and April. March has just been charged twice, by what look like two tasks. The limit would now mark
         // the correct charge for April as the duplicate.
-        if ledger.has_latest_changed_retry_duplicated_effect() {
+        if ledger.did_last_changed_retry_duplicate() {
             return None;
         }
         Some(limit)

@@ -1,39 +1,39 @@
 //! Recognises a client that gave up after a fault, so that the report can say why it saw no retry.
 //!
-//! `live`, the simulator that injects the faults, numbers the write requests (*calls*) from 1. So `live.calls()` is
+//! `simulator`, the simulator that injects the faults, numbers the write requests (*calls*) from 1. So `simulator.calls()` is
 //! both their count and the number of the last one.
 
 use retryscope_core::model::fault::MessageDelivery;
 
 use super::LossMode;
-use super::state::State;
+use super::state::EngineState;
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     /// Whether a fault made a request fail, and the client sent nothing after it.
     pub(super) fn gave_up_without_retry(&self) -> bool {
-        let Some(evidence) = &self.evidence else { return false };
-        let has_fault = self.live.faulted_calls().next().is_some();
-        has_fault && !evidence.ledger.is_fully_acknowledged() && !evidence.ledger.may_have_retry()
+        let Some(evidence) = &self.ledger_state else { return false };
+        let has_fault = self.simulator.faulted_calls().next().is_some();
+        has_fault && !evidence.ledger.has_success_for_every_task() && !evidence.ledger.has_possible_retry()
     }
 
     /// Whether the client's last request got an HTTP error that the lab had injected, and the client then gave up.
     pub(super) fn stopped_at_injected_http_error(&self) -> bool {
-        let is_mcp_client = self.current.has_tool_call;
+        let is_mcp_client = self.current_run.has_tool_call;
         if is_mcp_client {
             return false;
         }
-        let Some(call) = self.current.last_error_call else { return false };
-        let is_last_call = call as usize == self.live.calls();
-        is_last_call && self.live.faulted_calls().any(|faulted| faulted == call) && self.gave_up_without_retry()
+        let Some(call) = self.current_run.last_error_call else { return false };
+        let is_last_call = call as usize == self.simulator.calls();
+        is_last_call && self.simulator.faulted_calls().any(|faulted| faulted == call) && self.gave_up_without_retry()
     }
 
     /// Whether a response was lost, and the client ended the run by giving up on it.
     pub(super) fn ended_in_timeout(&self) -> bool {
-        let last = u32::try_from(self.live.calls()).unwrap_or(u32::MAX);
-        let fault = self.live.trace().scenario().fault.plan.call(last);
+        let last = u32::try_from(self.simulator.calls()).unwrap_or(u32::MAX);
+        let fault = self.simulator.trace().scenario().fault.plan.call(last);
         self.setup.lost == LossMode::Hold
-            && self.current.abandoned_calls.contains(&last)
+            && self.current_run.abandoned_calls.contains(&last)
             && fault.is_some_and(|fault| fault.response == MessageDelivery::Lost)
     }
 }

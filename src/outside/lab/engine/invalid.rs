@@ -43,7 +43,7 @@ impl InvalidRequests {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum InvalidKind {
+enum InvalidRequestKind {
     WriteOverLimit,
     MalformedWrite,
     OtherRequest,
@@ -52,41 +52,43 @@ enum InvalidKind {
 impl Engine {
     /// The invalid requests of the current run.
     pub fn refused(&self) -> InvalidRequests {
-        self.lock().current.invalid.clone()
+        self.lock().current_run.invalid_requests.clone()
     }
 
     /// For a request that is not known to be a write, such as one that is not HTTP at all.
     pub(crate) fn record_invalid_request(&self, why: &str) {
-        self.record_invalid(InvalidKind::OtherRequest, why);
+        self.record_invalid(InvalidRequestKind::OtherRequest, why);
     }
 
     /// For a write whose body the lab could not buffer.
     pub(crate) fn record_write_over_limit(&self, why: &str) {
-        self.record_invalid(InvalidKind::WriteOverLimit, why);
+        self.record_invalid(InvalidRequestKind::WriteOverLimit, why);
     }
 
     /// For any other write that the lab answers with an `error` of its own.
     pub(crate) fn record_invalid_write(&self, error: &ApiError) {
         let kind = match error.status {
-            StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => InvalidKind::WriteOverLimit,
-            _ => InvalidKind::MalformedWrite,
+            StatusCode::PAYLOAD_TOO_LARGE | StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => {
+                InvalidRequestKind::WriteOverLimit
+            }
+            _ => InvalidRequestKind::MalformedWrite,
         };
         self.record_invalid(kind, &error.message);
     }
 
-    fn record_invalid(&self, kind: InvalidKind, why: &str) {
+    fn record_invalid(&self, kind: InvalidRequestKind, why: &str) {
         let mut state = self.lock();
-        state.current.invalid.add(1, &mask_text(why));
+        state.current_run.invalid_requests.add(1, &mask_text(why));
 
         // The size limits are the lab's own, so a write beyond them may be correct. And if the lab is a proxy for a
         // real service, any invalid request may be a write that the service would have accepted.
         let is_proxy = state.upstream.is_some();
-        let may_be_correct_write = kind == InvalidKind::WriteOverLimit || is_proxy;
+        let may_be_correct_write = kind == InvalidRequestKind::WriteOverLimit || is_proxy;
         let Some(ledger) = state.ledger() else { return };
         if may_be_correct_write {
             // The run can now pass only if `--expect` states the number of effects.
             ledger.record_refused_write();
-        } else if kind == InvalidKind::MalformedWrite {
+        } else if kind == InvalidRequestKind::MalformedWrite {
             // The ledger forgets this at the next write, which may be the client's correction.
             ledger.record_malformed_write();
         }

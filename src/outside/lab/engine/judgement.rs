@@ -18,11 +18,11 @@ use std::time::Duration;
 use retryscope_core::sim::live::Live;
 use retryscope_core::trace::Refusal;
 
-pub(super) use self::ledger_facts::Evidence;
+pub(super) use self::ledger_facts::LedgerState;
 pub(in crate::lab) use self::warnings::{NEVER_RETRIED, TRY_RESET};
 use super::key::{KeyPlace, KeyPlaces, Protocol};
-use super::state::State;
-use super::{Baseline, Engine, RepeatedEffect, RetryDifference, Shortfall, Violation};
+use super::state::EngineState;
+use super::{AtMostOnceViolation, Baseline, Engine, RepeatedEffect, RetryDifference, TestShortfall};
 use crate::evidence::{Assessment, Expectation};
 
 /// An assessment with its explanations.
@@ -37,7 +37,7 @@ pub(crate) struct Judgement {
     /// The effects that explain a duplicate, if they are known.
     pub repeated_effect: Option<RepeatedEffect>,
     /// Why `--at-most-once` fails the run. Always `None` without that option.
-    pub violation: Option<Violation>,
+    pub at_most_once_violation: Option<AtMostOnceViolation>,
 
     // What the run has tested.
     /// A description of each task that no fault touched. Empty if no fault was configured.
@@ -45,7 +45,7 @@ pub(crate) struct Judgement {
     /// A description of each task whose route, such as `POST /login`, never changed the number that `--count` reads.
     pub uncounted_tasks: Vec<String>,
     /// Why the run tested less than its fault promises, for example because the fault only hit a login.
-    pub shortfall: Option<Shortfall>,
+    pub shortfall: Option<TestShortfall>,
     /// If this run had no fault, what it shows about the client, such as which requests write.
     pub baseline_for_later_runs: Baseline,
     /// Whether the client failed, and no run without a fault has checked that it can complete at all.
@@ -65,7 +65,7 @@ pub(crate) struct Judgement {
     /// Whether the client sent some task more than once.
     pub has_resent_task: bool,
     /// Whether any request repeated a task or followed a failure.
-    pub may_have_retry: bool,
+    pub has_possible_retry: bool,
     /// How the retries differed from their first attempts. `None` if no retry over HTTP was seen.
     pub retry_difference: Option<RetryDifference>,
     /// Whether a retry went to another path.
@@ -81,7 +81,7 @@ pub(crate) struct Judgement {
     // The client's keys.
     pub key_places: KeyPlaces,
     /// Where a retry without an idempotency key repeated an ID. It is only a guess that one of these is a key.
-    pub repeated_ids: Vec<KeyPlace>,
+    pub repeated_id_places: Vec<KeyPlace>,
     /// The latest refusal of a key by the mock's contract.
     pub key_refusal: Option<Refusal>,
     /// Whether the client sent the key of a completed operation with its next one.
@@ -103,8 +103,8 @@ impl Engine {
     pub(crate) fn judgement(&self) -> Option<Judgement> {
         let mut state = self.lock();
         // `evidence` holds the ledger, and `live` is the simulator that injects the faults.
-        let State { evidence, live, setup, current, .. } = &mut *state;
-        let ledger_facts = evidence.as_mut()?.facts(live, &current.attempts, setup, self.options());
+        let EngineState { ledger_state, simulator, setup, current_run, .. } = &mut *state;
+        let ledger_facts = ledger_state.as_mut()?.facts(simulator, &current_run.attempts, setup, self.options());
         Some(state.judge(ledger_facts, self.options()))
     }
 }

@@ -51,7 +51,7 @@ enum NameMatching {
     /// `token` matches only a top-level field with exactly that name.
     Exact,
     /// `meta.token` matches `{"meta": {"token": …}}`, in any letter case.
-    FromTopLevel,
+    PathFromRoot,
     /// Even `token` alone matches `{"meta": {"token": …}}`.
     AnyDepth,
 }
@@ -75,10 +75,10 @@ impl KeyRule {
     ///
     /// The option `--key` names the header or field by which the lab tells tasks apart. That may be an idempotency key
     /// (`--key Idempotency-Key`) or business data (`--key order_id`), so the lab has to judge by the name.
-    pub(crate) fn of(options: &Options, contract: &Contract) -> Cow<'static, Self> {
+    pub(crate) fn for_lab(options: &Options, contract: &Contract) -> Cow<'static, Self> {
         // A vendor's contract says where the key is, whatever `--key` names.
-        if let Some(vendor) = VendorRule::of(contract) {
-            return Cow::Borrowed(vendor.rule());
+        if let Some(vendor) = VendorRule::for_contract(contract) {
+            return Cow::Borrowed(vendor.key_rule());
         }
         Cow::Owned(match options.key.as_deref() {
             Some(name) if options.any_path.is_some() => Self::for_generic_mock(name, options),
@@ -99,12 +99,12 @@ impl KeyRule {
     fn for_generic_mock(name: &str, options: &Options) -> Self {
         // `--key meta.request_id`: take this for the place in which the imitated API reads its keys.
         if !names_task_or_caller(name) {
-            return Self::Only(NamedPlaces::guess(name, NameMatching::FromTopLevel));
+            return Self::Only(NamedPlaces::guess(name, NameMatching::PathFromRoot));
         }
         // `--key order_id --contract keyed`: the user explicitly asks the mock to deduplicate, so the order's ID serves
         // as the key of a request that has no other.
         if options.has_explicit_keyed_contract {
-            return Self::UsualPlacesThen(NamedPlaces::guess(name, NameMatching::FromTopLevel));
+            return Self::UsualPlacesThen(NamedPlaces::guess(name, NameMatching::PathFromRoot));
         }
         // `--key order_id` alone: every retry repeats that ID. If the mock accepted it as a key, a client that sends no
         // idempotency key would pass the test.
@@ -171,7 +171,7 @@ impl FoundKey {
         matches!(self.placement, Placement::Misplaced { .. })
     }
 
-    pub(crate) fn value_unless_misplaced(&self) -> Option<&str> {
+    pub(crate) fn value_if_service_reads_it(&self) -> Option<&str> {
         if self.is_misplaced() { None } else { Some(&self.value) }
     }
 }

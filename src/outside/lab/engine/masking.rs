@@ -13,7 +13,7 @@ use retryscope_core::model::task::Args;
 use retryscope_core::sim::live::{ARGS_BYTES_MAX, Charge, Full};
 use serde_json::Value;
 
-use super::call::{Call, KeyKind};
+use super::call::{Call, ShownKeyKind};
 use crate::evidence::Fingerprint;
 use crate::evidence::secrets::Masker;
 use crate::http::key::truncate_key;
@@ -47,7 +47,7 @@ impl Secrets {
             match &mut call.key_or_task_name {
                 // `--key Authorization` tells tasks apart by that header. The trace then shows the header's value in
                 // place of a missing idempotency key, and that whole value is a credential.
-                Some(key) if call.key_kind == KeyKind::SecretTaskName => pass.mask_whole(key),
+                Some(key) if call.key_kind == ShownKeyKind::SecretTaskName => pass.mask_whole(key),
                 Some(key) => pass.mask_idempotency_key(key),
                 None => {}
             }

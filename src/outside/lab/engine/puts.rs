@@ -11,7 +11,7 @@ use hyper::header::CONTENT_RANGE;
 use hyper::http::request::Parts;
 use retryscope_core::internal::live::{ResourceWrite, identical_overwrite_count};
 
-use super::state::State;
+use super::state::EngineState;
 use crate::evidence::Fingerprint;
 use crate::http::encoding;
 
@@ -29,10 +29,10 @@ pub(crate) enum UrlWrite {
 
 impl UrlWrite {
     pub(in crate::lab) fn of(head: &Parts, body: &Bytes) -> Self {
-        let resource = Fingerprint::of(head.uri.path()).bits();
+        let url_hash = Fingerprint::of(head.uri.path()).bits();
         // Another method, such as PATCH, may change the resource between two identical PUTs, so it is recorded too.
         if head.method != Method::PUT {
-            return Self::Resource(ResourceWrite { resource, content: None });
+            return Self::Resource(ResourceWrite { url_hash, content_hash: None });
         }
 
         // Compare decompressed bodies, because a compressed one may hold the time of its compression.
@@ -40,23 +40,24 @@ impl UrlWrite {
         // Two pieces of one file may have the same bytes, so the range is part of the content.
         let content = Fingerprint::of((decoded.as_ref().unwrap_or(body), head.headers.get(CONTENT_RANGE)));
         match head.uri.query() {
-            None | Some("") => Self::Resource(ResourceWrite { resource, content: Some(content.bits()) }),
-            Some(query) => Self::PutWithQuery(Fingerprint::of((resource, query, content))),
+            None | Some("") => Self::Resource(ResourceWrite { url_hash, content_hash: Some(content.bits()) }),
+            Some(query) => Self::PutWithQuery(Fingerprint::of((url_hash, query, content))),
         }
     }
 }
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     /// Says what the verdict rests on, if an overwrite was not counted.
     pub(super) fn overwrite_warning(&self) -> Option<String> {
-        (identical_overwrite_count(&self.live) > 0).then(|| OVERWRITE_ASSUMED.to_owned())
+        (identical_overwrite_count(&self.simulator) > 0).then(|| OVERWRITE_ASSUMED.to_owned())
     }
 
     /// Whether a PUT with a query had an effect twice. The report then explains why the mock counted the repeat.
     pub(super) fn has_repeated_put_with_query(&self) -> bool {
         let mut seen = HashSet::new();
-        let mut puts = self.live.charges().iter().filter_map(|entry| self.current.puts_with_query.get(&entry.call));
+        let mut puts =
+            self.simulator.charges().iter().filter_map(|entry| self.current_run.puts_with_query.get(&entry.call));
         puts.any(|put| !seen.insert(put))
     }
 }

@@ -24,12 +24,12 @@ mod repetition;
 mod request;
 
 use self::body::{BodyComparison, compare_bodies};
-pub(super) use self::certainty::Certainty;
-use self::certainty::Clues;
-use self::content::{Node, is_blank};
-use self::defect::{DefectDetail, Sizes};
+pub(super) use self::certainty::RetryCertainty;
+use self::certainty::RetryClues;
+use self::content::{ContentNode, is_blank};
+use self::defect::{AttemptSizes, DefectDetail};
 pub(crate) use self::defect::{DefectKind, PathChange, RetryDefect};
-use self::difference::{Differences, NullMeaning};
+use self::difference::{FieldDifferences, NullMeaning};
 use self::repetition::has_doubled_path_segments;
 use self::request::Pairing;
 pub(super) use self::request::{SentRequest, TaskCount, TaskHints};
@@ -46,21 +46,21 @@ pub(crate) enum RetryDifference {
 }
 
 /// What a later request is to a failed one.
-pub(super) enum Comparison {
+pub(super) enum RetryComparison {
     /// A retry that has lost nothing, so it is `Same` or `Changed`, and never `Defective`.
     Complete(RetryDifference),
     /// The request lacks something. It is either a defective retry or another task. `attempts::suspicions` decides
     /// which when the run is judged.
-    Incomplete(RetryDefect, Certainty),
+    Incomplete(RetryDefect, RetryCertainty),
 }
 
 impl SentRequest {
     /// Compares this failed request with a later one. `None` if `later` seems to be unrelated. `hints` has what the
     /// user said about keys and tasks, as with `--key`.
-    pub(super) fn compare(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Comparison> {
+    pub(super) fn compare(&self, later: &Self, hints: &TaskHints<'_>) -> Option<RetryComparison> {
         let pairing = self.pair_with(later, hints)?;
-        let [first_query, later_query] = [self, later].map(|request| Node::of_query(request.query()));
-        let query = Differences::between(&first_query, &later_query, NullMeaning::Absent);
+        let [first_query, later_query] = [self, later].map(|request| ContentNode::of_query(request.query()));
+        let query = FieldDifferences::between(&first_query, &later_query, NullMeaning::Absent);
         let body = compare_bodies(self, later);
 
         // A client may use one key for `POST /orders` and for its next step, `POST /payments`. That step lacks the
@@ -74,19 +74,19 @@ impl SentRequest {
             let has_other_values =
                 query.has_changed_identifying_field || body.differences.has_changed_identifying_field;
             let has_lost_whole_body = later.has_blank_body() && !self.has_blank_body();
-            let certainty =
-                Clues { pairing, defect: defect.kind(), has_other_values, has_lost_whole_body }.certainty(hints.tasks);
-            return Some(Comparison::Incomplete(RetryDefect::new(&self.route(), defect), certainty));
+            let certainty = RetryClues { pairing, defect: defect.kind(), has_other_values, has_lost_whole_body }
+                .certainty(hints.task_count);
+            return Some(RetryComparison::Incomplete(RetryDefect::new(&self.route(), defect), certainty));
         }
 
         if !query.has_change && !body.differences.has_change {
-            return Some(Comparison::Complete(RetryDifference::Same));
+            return Some(RetryComparison::Complete(RetryDifference::Same));
         }
         let is_retry = pairing.is_same_task() || self.resembles(later, hints);
         if !is_retry {
             return None;
         }
-        Some(Comparison::Complete(RetryDifference::Changed(defect::changed_names(&body.differences, &query))))
+        Some(RetryComparison::Complete(RetryDifference::Changed(defect::changed_names(&body.differences, &query))))
     }
 
     /// The defect of `later` that explains any others. For example, an empty body also lacks the key that was in it.
@@ -94,18 +94,24 @@ impl SentRequest {
         &self,
         later: &Self,
         body: &BodyComparison,
-        query: &Differences,
+        query: &FieldDifferences,
         hints: &TaskHints<'_>,
     ) -> Option<DefectDetail> {
         let defects = [
             body.defect.clone(),
-            self.dropped_key(later, hints).map(DefectDetail::Key),
-            if query.missing.is_empty() { None } else { Some(DefectDetail::Query(query.missing.clone())) },
-            query.defective.as_ref().map(|field| DefectDetail::Query(vec![field.name.clone()])),
-            headers::first_dropped(self.headers(), later.headers()).map(|name| DefectDetail::Header(name.to_string())),
-            has_doubled_path_segments(self.path(), later.path()).then(|| DefectDetail::Path(later.path().to_owned())),
-            body.differences.repeated.clone().map(DefectDetail::RepeatedField),
-            query.repeated.clone().map(DefectDetail::RepeatedParameter),
+            self.dropped_key(later, hints).map(DefectDetail::MissingKey),
+            if query.missing_fields.is_empty() {
+                None
+            } else {
+                Some(DefectDetail::IncompleteQuery(query.missing_fields.clone()))
+            },
+            query.defective_field.as_ref().map(|field| DefectDetail::IncompleteQuery(vec![field.name.clone()])),
+            headers::first_dropped(self.headers(), later.headers())
+                .map(|name| DefectDetail::MissingHeader(name.to_string())),
+            has_doubled_path_segments(self.path(), later.path())
+                .then(|| DefectDetail::RepeatedPathPart(later.path().to_owned())),
+            body.differences.repeated_field.clone().map(DefectDetail::RepeatedField),
+            query.repeated_field.clone().map(DefectDetail::RepeatedParameter),
         ];
         // `DefectDetail` sorts causes before their consequences.
         defects.into_iter().flatten().min()
@@ -116,7 +122,7 @@ impl SentRequest {
         if bytes >= self.body.len() {
             return None;
         }
-        let sizes = Sizes { first: self.body.len(), retry: bytes };
+        let sizes = AttemptSizes { first: self.body.len(), retry: bytes };
         Some(RetryDefect::new(&self.route(), DefectDetail::lost_body(sizes)))
     }
 

@@ -24,34 +24,34 @@ use retryscope_core::trace::{ChargeId, MessageId, Refusal, Report};
 use tokio::sync::oneshot;
 
 use self::waiter::Waiter;
-use super::aim::Aim;
-use super::attempts::Attempts;
+use super::aim::FaultAim;
+use super::attempts::RecentAttempts;
 use super::diagnostics::Diagnostics;
-use super::judgement::Evidence;
+use super::judgement::LedgerState;
 use super::key::KeyPlaces;
 use super::masking::Secrets;
-use super::unmatched::Unmatched;
-use super::upstream::{Forwarded, LONGEST_DEFAULT_QUIET_PERIOD, UpstreamLink};
+use super::unmatched::UnmatchedRequests;
+use super::upstream::{LONGEST_DEFAULT_QUIET_PERIOD, StartedDelivery, UpstreamLink};
 use super::{Baseline, Dispatch, EVENTS_KEPT, InvalidRequests, LookupResponse, Setup};
 use crate::evidence::{Counting, Fingerprint, Ledger};
-use crate::lab::config::faults::{LostResponseSubstitute, substitute, with_overlapping_copies};
+use crate::lab::config::faults::{LostResponseSubstitute, lost_response_substitute, with_overlapping_copies};
 use crate::lab::config::options::Options;
 
-/// `live`, `evidence` and `current` hold the current run. The other fields outlast it.
+/// `live`, `evidence` and `current_run` hold the current run. The other fields outlast it.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
-pub(super) struct State {
+pub(super) struct EngineState {
     pub setup: Arc<Setup>,
     /// The simulator, which injects the faults and records the trace.
-    pub live: Live,
+    pub simulator: Live,
     /// Holds the `Ledger`, which decides the verdict. `None` only under the deprecated `Engine::work_elsewhere`.
-    pub evidence: Option<Evidence>,
-    pub current: RunState,
+    pub ledger_state: Option<LedgerState>,
+    pub current_run: RunState,
     /// Replaces the wall clock if set.
     pub manual_time: Option<Time>,
     /// When `Engine::run_clock` wakes next. `None` while no event is scheduled.
     pub clock_wakes_at: Option<Time>,
     /// The number of the current run.
-    pub run: u32,
+    pub run_number: u32,
     pub request_ids_issued: u64,
     /// The real service behind the proxy. `None` if a mock responds.
     pub upstream: Option<UpstreamLink>,
@@ -78,7 +78,7 @@ pub(super) enum Streaming {
     Used,
     /// The lab has switched the mock to plain JSON, in order to test a connection that breaks before the response's
     /// headers. A stream has already sent its headers by then.
-    Stopped,
+    SwitchedToJson,
 }
 
 /// The state that a reset discards.
@@ -102,9 +102,9 @@ pub(super) struct RunState {
     /// delivers a copy of the call, which the `Dispatch` identifies.
     pub forwarders: BTreeMap<u32, Box<dyn Fn(Dispatch) + Send>>,
     /// The requests that were sent to the real service, in the order in which the ledger numbers them.
-    pub deliveries: Vec<Forwarded>,
+    pub deliveries: Vec<StartedDelivery>,
     /// Steers the fault past requests that write nothing, such as a login.
-    pub aim: Aim,
+    pub fault_aim: FaultAim,
     /// Masks passwords and other secrets before a call enters the simulator and its trace.
     secrets: Secrets,
 
@@ -117,17 +117,17 @@ pub(super) struct RunState {
     /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.
     pub request_kinds_taken_for_writes: HashSet<Fingerprint>,
     /// How long the client waited for each delayed call whose response it received.
-    pub outlasted_delays: BTreeMap<u32, SimDuration>,
+    pub waits_for_delayed_responses: BTreeMap<u32, SimDuration>,
     /// Whether every delayed request had reached the service when the client reported its final status.
     pub had_all_requests_arrived_at_report: bool,
     /// The requests that the lab itself rejected, for example as malformed.
-    pub invalid: InvalidRequests,
+    pub invalid_requests: InvalidRequests,
     /// The requests that passed through without a fault, because they were not selected as writes.
-    pub unmatched: Unmatched,
+    pub unmatched_requests: UnmatchedRequests,
 
     // For explaining the result in the report.
     /// The recent HTTP requests, with which each retry is compared.
-    pub attempts: Attempts,
+    pub attempts: RecentAttempts,
     /// Whether the client has called an MCP tool.
     pub has_tool_call: bool,
     /// The headers and fields in which the client sent its idempotency keys.
@@ -146,16 +146,16 @@ pub(super) struct RunState {
     pub diagnostics: Diagnostics,
 }
 
-impl State {
+impl EngineState {
     pub(super) fn new(setup: Setup, options: &Options) -> Self {
         let mut state = Self {
-            live: new_simulator(&setup),
+            simulator: new_simulator(&setup),
             setup: Arc::new(setup),
-            evidence: Some(Evidence::default()),
-            current: RunState::default(),
+            ledger_state: Some(LedgerState::default()),
+            current_run: RunState::default(),
             manual_time: None,
             clock_wakes_at: None,
-            run: 0,
+            run_number: 0,
             request_ids_issued: 0,
             upstream: None,
             is_interrupted: false,
@@ -170,33 +170,33 @@ impl State {
         state
     }
 
-    /// Starts the next run by replacing `current`, `evidence` and `live`. Any client that is still waiting loses its
+    /// Starts the next run by replacing `current_run`, `evidence` and `live`. Any client that is still waiting loses its
     /// connection. Without a new `setup`, the old one is used again.
     pub(super) fn reset(&mut self, setup: Option<Setup>) {
         if let Some(setup) = setup {
             self.setup = Arc::new(setup);
         }
-        self.run += 1;
-        self.has_write_in_earlier_run |= self.live.calls() > 0;
-        self.current = RunState::default();
+        self.run_number += 1;
+        self.has_write_in_earlier_run |= self.simulator.calls() > 0;
+        self.current_run = RunState::default();
         if let Some(upstream) = &mut self.upstream {
-            // `lag` estimates how long an effect takes to appear in the service's count. At the end of a run, the lab
-            // waits until the count has stayed unchanged for a *quiet period*, which grows with `lag`. Cap the estimate
+            // `longest_effect_lag` estimates how long an effect takes to appear in the service's count. At the end of a run, the lab
+            // waits until the count has stayed unchanged for a *quiet period*, which grows with `longest_effect_lag`. Cap the estimate
             // at 10 s, so that one overestimate does not slow down every later run.
-            upstream.lag = upstream.lag.min(LONGEST_DEFAULT_QUIET_PERIOD);
+            upstream.longest_effect_lag = upstream.longest_effect_lag.min(LONGEST_DEFAULT_QUIET_PERIOD);
         }
-        self.evidence = self.evidence.take().map(|evidence| Evidence::new(evidence.ledger.next_run()));
-        self.live = self.simulator_for_next_run();
+        self.ledger_state = self.ledger_state.take().map(|evidence| LedgerState::new(evidence.ledger.next_run()));
+        self.simulator = self.simulator_for_next_run();
         self.restore_default_expectation();
     }
 
     fn simulator_for_next_run(&self) -> Live {
         let live = new_simulator(&self.setup);
         // A fault that the user has armed, and that no call has met yet, carries over to the new run.
-        let live = live.armed_as(&self.live);
+        let live = live.armed_as(&self.simulator);
 
         let Some(upstream) = &self.upstream else { return live };
-        let is_deprecated_mode = self.evidence.is_none();
+        let is_deprecated_mode = self.ledger_state.is_none();
         if is_deprecated_mode {
             return super::deprecated::with_heuristics(live, upstream.counting == Counting::Total);
         }
@@ -204,38 +204,42 @@ impl State {
     }
 
     pub(super) fn ledger(&mut self) -> Option<&mut Ledger> {
-        self.evidence.as_mut().map(|evidence| &mut evidence.ledger)
+        self.ledger_state.as_mut().map(|evidence| &mut evidence.ledger)
     }
 
     /// The time since the first request. `live.now()` is only the time up to which the simulator has advanced.
     pub(super) fn now(&self) -> Time {
-        let elapsed_ms = self.current.started.map_or(0, |started| started.elapsed().as_millis());
+        let elapsed_ms = self.current_run.started.map_or(0, |started| started.elapsed().as_millis());
         // The conversion cannot fail in practice. Its fallback leaves room to add a delay without overflow.
         let wall_time = Time::from_ms(u64::try_from(elapsed_ms).unwrap_or(u64::MAX / 2));
-        self.manual_time.unwrap_or(wall_time).max(self.live.now())
+        self.manual_time.unwrap_or(wall_time).max(self.simulator.now())
     }
 
     pub(super) fn start_clock(&mut self) {
-        if self.current.started.is_none() {
-            self.current.started = Some(Instant::now());
-            self.current.started_unix_s = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
+        if self.current_run.started.is_none() {
+            self.current_run.started = Some(Instant::now());
+            self.current_run.started_unix_s = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
         }
     }
 
     /// Whether the client has reported something other than success.
     pub(super) fn has_client_failed(&self) -> bool {
-        self.live.report_so_far().is_some_and(|(_, report)| report != Report::Completed)
+        self.simulator.report_so_far().is_some_and(|(_, report)| report != Report::Completed)
     }
 
     /// What the next call gets if its response is lost.
-    pub(super) fn next_substitute(&self) -> Option<LostResponseSubstitute> {
-        if self.live.is_armed() { self.armed_substitute } else { substitute(&self.setup.scenario.fault) }
+    pub(super) fn next_substitute_response(&self) -> Option<LostResponseSubstitute> {
+        if self.simulator.is_armed() {
+            self.armed_substitute
+        } else {
+            lost_response_substitute(&self.setup.scenario.fault)
+        }
     }
 
     /// A charge as the mock returns it to its client. The simulator's copy is masked, but the client must get its own
     /// values back.
-    pub(super) fn charge(&self, id: ChargeId) -> Option<Charge> {
-        self.live.charge(id).map(|charge| self.current.secrets.unmask_charge(charge))
+    pub(super) fn unmasked_charge(&self, id: ChargeId) -> Option<Charge> {
+        self.simulator.charge(id).map(|charge| self.current_run.secrets.unmask_charge(charge))
     }
 }
 

@@ -16,7 +16,7 @@ impl Engine {
     /// Makes the mock answer MCP tool calls with JSON from now on, so that a connection reset comes before any
     /// part of the response.
     pub(crate) fn stop_streaming(&self) {
-        self.lock().streaming = Streaming::Stopped;
+        self.lock().streaming = Streaming::SwitchedToJson;
     }
 
     /// Records that the mock answers a tool call with an event stream. Returns false if it must use JSON instead.
@@ -24,10 +24,10 @@ impl Engine {
         let mut state = self.lock();
         // A substitute is what the client gets in place of a lost response. A broken one should be a JSON body,
         // because a connection reset already tests a broken stream.
-        if state.next_substitute() == Some(LostResponseSubstitute::BrokenResponse) {
+        if state.next_substitute_response() == Some(LostResponseSubstitute::BrokenResponse) {
             return false;
         }
-        if state.streaming == Streaming::Stopped {
+        if state.streaming == Streaming::SwitchedToJson {
             return false;
         }
         state.streaming = Streaming::Used;

@@ -8,7 +8,7 @@ mod overlap;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 
-pub(in crate::lab) use self::overlap::{Overlap, Traffic};
+pub(in crate::lab) use self::overlap::{OverlapDetector, TrafficState};
 use super::{Engine, Setup};
 
 /// The control API's state for one execution of the test command.
@@ -17,15 +17,15 @@ pub(in crate::lab) struct Suite {
     /// The setup from the command line, which a reset restores. `None` until the API is used.
     pub original_setup: Option<Arc<Setup>>,
     /// The state of the run when its result was last read.
-    pub position_at_last_read: Option<Position>,
+    pub position_at_last_read: Option<RunProgress>,
     /// Whether any earlier run had a request, or had its result read.
     pub has_tested: bool,
     /// The first failure among the runs whose result no test has read.
     pub earlier_unread_failure: Option<String>,
     /// The number of effects that the current test intends, if it has said so.
-    pub expect: Option<NonZeroU32>,
+    pub expected_effects: Option<NonZeroU32>,
     /// Detects tests that use the lab at the same time.
-    pub overlap: Overlap,
+    pub overlap_detector: OverlapDetector,
     /// Whether the test command exited with status 0, once it has exited.
     pub command_succeeded: Option<bool>,
 }
@@ -39,13 +39,13 @@ impl Suite {
 
 /// How far the lab has got: the number of the run, and how many write requests that run has had.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::lab) struct Position {
-    pub run: u32,
-    pub calls: usize,
+pub(in crate::lab) struct RunProgress {
+    pub run_number: u32,
+    pub call_count: usize,
 }
 
-impl Position {
+impl RunProgress {
     pub(in crate::lab) fn of(engine: &Engine) -> Self {
-        engine.inspect_run(|run, live, _| Self { run, calls: live.calls() })
+        engine.inspect_run(|run_number, live, _| Self { run_number, call_count: live.calls() })
     }
 }

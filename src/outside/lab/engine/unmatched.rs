@@ -5,25 +5,25 @@
 use retryscope_core::model::number::counted;
 
 use super::Engine;
-use super::state::State;
+use super::state::EngineState;
 
 #[derive(Default)]
-pub(super) struct Unmatched {
-    pub requests: u32,
+pub(super) struct UnmatchedRequests {
+    pub count: u32,
     /// How many of those were a PUT, PATCH or DELETE that was left out only because the user gave no `--match`.
-    pub writes: u32,
+    pub puts_patches_and_deletes: u32,
 }
 
 impl Engine {
     /// For a PUT, PATCH or DELETE that passes through because the user gave no `--match`. It must also be counted by
     /// `record_unmatched`.
     pub(crate) fn record_unmatched_put_patch_or_delete(&self) {
-        let writes = &mut self.lock().current.unmatched.writes;
+        let writes = &mut self.lock().current_run.unmatched_requests.puts_patches_and_deletes;
         *writes = writes.saturating_add(1);
     }
 
     pub(crate) fn record_unmatched(&self) {
-        let unmatched = &mut self.lock().current.unmatched.requests;
+        let unmatched = &mut self.lock().current_run.unmatched_requests.count;
         *unmatched = unmatched.saturating_add(1);
     }
 
@@ -33,13 +33,13 @@ impl Engine {
     }
 }
 
-impl State {
+impl EngineState {
     pub(super) const fn has_unmatched_request(&self) -> bool {
-        self.current.unmatched.requests > 0
+        self.current_run.unmatched_requests.count > 0
     }
 
     pub(super) fn unmatched_writes_warning(&self) -> Option<String> {
-        let writes = self.current.unmatched.writes;
+        let writes = self.current_run.unmatched_requests.puts_patches_and_deletes;
         if writes == 0 {
             return None;
         }
@@ -48,9 +48,9 @@ impl State {
     }
 
     pub(super) fn nothing_matched_warning(&self) -> Option<String> {
-        let unmatched = self.current.unmatched.requests;
-        // Each matched request becomes a call in `live`, the simulator that injects the faults.
-        let has_matched_request = self.live.calls() > 0;
+        let unmatched = self.current_run.unmatched_requests.count;
+        // Each matched request becomes a call in `simulator`, the simulator that injects the faults.
+        let has_matched_request = self.simulator.calls() > 0;
         if unmatched == 0 || has_matched_request {
             return None;
         }

@@ -13,8 +13,8 @@ use retryscope_core::sim::live::UpstreamOutcome;
 use retryscope_core::trace::{MessageId, Refusal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use super::judgement::Evidence;
-use super::state::State;
+use super::judgement::LedgerState;
+use super::state::EngineState;
 use super::{Engine, Ticket, call_index};
 use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Response};
 
@@ -37,8 +37,8 @@ pub struct Dispatch {
     pub(in crate::lab) request: MessageId,
 }
 
-/// A delivery that has started. Its [`DeliveryId`] is its index, both in the ledger and in `current.deliveries`.
-pub(super) struct Forwarded {
+/// A delivery that has started. Its [`DeliveryId`] is its index, both in the ledger and in `current_run.deliveries`.
+pub(super) struct StartedDelivery {
     dispatch: Dispatch,
     responded_at: Option<Instant>,
 }
@@ -52,7 +52,7 @@ pub(super) struct UpstreamLink {
     pub in_flight_timeout: Duration,
     pub counting: Counting,
     /// The longest time from a response to the count that showed its effect. It is kept from run to run.
-    pub lag: Duration,
+    pub longest_effect_lag: Duration,
 }
 
 impl Engine {
@@ -64,8 +64,13 @@ impl Engine {
     ) -> UnboundedReceiver<CountRequest> {
         let (count_request_sender, receiver) = unbounded_channel();
         let mut state = self.lock();
-        state.upstream = Some(UpstreamLink { count_request_sender, in_flight_timeout, counting, lag: Duration::ZERO });
-        state.evidence = Some(Evidence::new(Ledger::new(counting)));
+        state.upstream = Some(UpstreamLink {
+            count_request_sender,
+            in_flight_timeout,
+            counting,
+            longest_effect_lag: Duration::ZERO,
+        });
+        state.ledger_state = Some(LedgerState::new(Ledger::new(counting)));
         let new_setup = None;
         state.reset(new_setup);
         receiver
@@ -78,7 +83,7 @@ impl Engine {
 
     pub(crate) fn start_delivery(&self, dispatch: Dispatch) -> Option<DeliveryId> {
         self.update_run(dispatch.run, |state| {
-            state.current.deliveries.push(Forwarded { dispatch, responded_at: None });
+            state.current_run.deliveries.push(StartedDelivery { dispatch, responded_at: None });
             Some(state.ledger()?.start_delivery(call_index(dispatch.call)))
         })?
     }
@@ -93,7 +98,7 @@ impl Engine {
         send_to_client: impl FnOnce(),
     ) {
         self.update_run(dispatch.run, |state| {
-            state.current.deliveries[delivery].responded_at = Some(Instant::now());
+            state.current_run.deliveries[delivery].responded_at = Some(Instant::now());
             let Some(ledger) = state.ledger() else { return };
             let effects = ledger.finish_delivery(delivery, response, total);
 
@@ -109,9 +114,9 @@ impl Engine {
             let reaches_client = if response.is_broken {
                 // The real client gets the part that arrived, while the trace shows a broken connection.
                 state.record_broken_upstream_response(dispatch.call);
-                break_off_upstream(&mut state.live, dispatch.request)
+                break_off_upstream(&mut state.simulator, dispatch.request)
             } else {
-                state.live.respond_upstream(dispatch.request, outcome)
+                state.simulator.respond_upstream(dispatch.request, outcome)
             };
             if reaches_client {
                 send_to_client();
@@ -131,9 +136,9 @@ impl Engine {
         self.update_run(run, |state| {
             let effects = state.ledger().map(|ledger| ledger.record_count(total)).unwrap_or_default();
             let response_times =
-                effects.iter().filter_map(|effect| state.current.deliveries[effect.delivery].responded_at);
+                effects.iter().filter_map(|effect| state.current_run.deliveries[effect.delivery].responded_at);
             if let (Some(earliest), Some(link)) = (response_times.min(), &mut state.upstream) {
-                link.lag = link.lag.max(earliest.elapsed());
+                link.longest_effect_lag = link.longest_effect_lag.max(earliest.elapsed());
             }
             state.add_effects_to_trace(&effects);
         });
@@ -143,14 +148,14 @@ impl Engine {
     /// still gave up or resent it, this records that the lab has interfered with the test.
     pub(crate) fn record_slow_count(&self, Dispatch { run, call, .. }: Dispatch, delay: Duration) {
         self.update_run(run, |state| {
-            let is_abandoned = state.current.abandoned_calls.contains(&call);
-            let is_faulted = state.live.faulted_calls().any(|faulted| faulted == call);
+            let is_abandoned = state.current_run.abandoned_calls.contains(&call);
+            let is_faulted = state.simulator.faulted_calls().any(|faulted| faulted == call);
             if let Some(ledger) = state.ledger()
                 && !is_faulted
                 && (is_abandoned || ledger.was_resent(call_index(call)))
             {
                 ledger.record_interference(Doubt::SlowCount);
-                state.current.diagnostics.harmful_count_delay.get_or_insert(delay);
+                state.current_run.diagnostics.harmful_count_delay.get_or_insert(delay);
             }
         });
     }
@@ -158,7 +163,7 @@ impl Engine {
     /// How long the count must stay unchanged before it is final. `None` if `run` is no longer the current run.
     pub(crate) fn quiet_period(&self, run: u32) -> Option<Duration> {
         self.update_run(run, |state| {
-            let lag = state.upstream.as_ref().map_or(Duration::ZERO, |link| link.lag);
+            let lag = state.upstream.as_ref().map_or(Duration::ZERO, |link| link.longest_effect_lag);
             let Some(ledger) = state.ledger() else { return Duration::ZERO };
             let quiet = match self.options().settle {
                 Some(stated) => stated,
@@ -173,15 +178,15 @@ impl Engine {
     }
 }
 
-impl State {
+impl EngineState {
     fn add_effects_to_trace(&mut self, effects: &[Effect]) {
         for effect in effects {
-            let Dispatch { call, request, .. } = self.current.deliveries[effect.delivery].dispatch;
+            let Dispatch { call, request, .. } = self.current_run.deliveries[effect.delivery].dispatch;
             // A further item of a bulk request must not be shown as a duplicate.
             if effect.may_be_bulk_item {
-                self.live.commit_upstream_item(request, call);
+                self.simulator.commit_upstream_item(request, call);
             } else {
-                self.live.commit_upstream(request, call, was_revealed_by_replay(effect));
+                self.simulator.commit_upstream(request, call, was_revealed_by_replay(effect));
             }
         }
     }

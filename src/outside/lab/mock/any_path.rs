@@ -15,18 +15,18 @@ use serde_json::json;
 use crate::http::buffer::RequestBuffer;
 use crate::http::{ApiError, BufferedResponse, Reply, closing, encoding, into_reply, reset};
 use crate::lab::config::upstream::Pattern;
-use crate::lab::engine::call::{Call, KeyKind, validate_key};
+use crate::lab::engine::call::{Call, ShownKeyKind, validate_key};
 use crate::lab::engine::key::{KeyRule, VendorRule};
-use crate::lab::engine::{Attempt, CallEnd, CallHooks, Engine, UrlWrite};
+use crate::lab::engine::{AttemptHandle, CallEnd, CallHooks, Engine, UrlWrite};
 use crate::lab::error_format::{ErrorFormat, mark_replayed, with_guessed_type};
 
 #[derive(Clone, Debug)]
-pub(super) struct AnyPath {
+pub(super) struct AnyPathMock {
     engine: Engine,
     buffer: RequestBuffer,
 }
 
-impl AnyPath {
+impl AnyPathMock {
     /// `None` unless the user passed `--any-path`.
     pub(super) fn new(engine: &Engine) -> Option<Self> {
         let is_enabled = engine.options().any_path.is_some();
@@ -42,7 +42,7 @@ impl AnyPath {
         attempt.end(reply)
     }
 
-    async fn respond(&self, head: &Parts, body: Incoming, attempt: &mut Attempt) -> io::Result<Reply> {
+    async fn respond(&self, head: &Parts, body: Incoming, attempt: &mut AttemptHandle) -> io::Result<Reply> {
         let (body, buffer_space) = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok(read) => read,
             Err(error) => {
@@ -64,7 +64,7 @@ impl AnyPath {
         let is_write = true;
         attempt.set_body(&body, is_write);
         // A vendor may have rules for its keys, such as a maximum length.
-        if let Some(vendor) = VendorRule::of(&self.engine.setup().scenario.contract)
+        if let Some(vendor) = VendorRule::for_contract(&self.engine.setup().scenario.contract)
             && let Err(error) = validate_key(head, &body, vendor)
         {
             self.engine.record_invalid_write(&error);
@@ -123,7 +123,7 @@ impl AnyPath {
     fn describe_write(&self, head: &Parts, body: &Bytes) -> Call {
         let options = self.engine.options();
         let has_match_option = !self.match_patterns().is_empty();
-        let key_rule = KeyRule::of(options, &self.engine.setup().scenario.contract);
+        let key_rule = KeyRule::for_lab(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.task_field(), &key_rule);
         // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.
         call.identity = call.identity.with_declared_write(has_match_option);
@@ -133,7 +133,7 @@ impl AnyPath {
         // The mock deduplicates by `key_or_task_name`. In a request without an idempotency key, that field holds the
         // *task name*: a value, such as an order's ID, that the user selects with `--key` to tell tasks apart. The
         // vendor would not deduplicate by that value, so the mock must not see it.
-        if call.key_kind != KeyKind::Idempotency {
+        if call.key_kind != ShownKeyKind::Idempotency {
             call.key_or_task_name = None;
         }
         call

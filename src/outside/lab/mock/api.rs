@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::identity::{Payer, charge_call};
 use crate::http::ApiError;
-use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, charge_id_excluding_payment_intents};
+use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, parse_charge_id_only};
 
 /// An operation of the mock API.
 #[derive(Debug)]
@@ -85,7 +85,7 @@ impl ApiResponse {
 
 /// A request for one charge, such as `ch_1`. The id of a Stripe payment intent, such as `pi_1`, is not accepted.
 pub fn retrieve(id: &str) -> Result<ApiRequest, ApiError> {
-    let id = charge_id_excluding_payment_intents(id).ok_or_else(ApiError::no_such_charge)?;
+    let id = parse_charge_id_only(id).ok_or_else(ApiError::no_such_charge)?;
     Ok(ApiRequest::Look { query: Query::Charge(id), limit: None })
 }
 
@@ -113,19 +113,19 @@ impl ApiError {
 
 /// Adds a rejected request to the lab's report, if it is a POST. Rejected reads would be noise, because browsers ask
 /// for `/favicon.ico` and the like.
-pub(super) fn record_rejected_post(engine: &Engine, method: &Method, error: &ApiError, purpose: Purpose) {
+pub(super) fn record_rejected_post(engine: &Engine, method: &Method, error: &ApiError, purpose: RequestPurpose) {
     if method != Method::POST {
         return;
     }
     match purpose {
-        Purpose::Charge => engine.record_invalid_write(error),
-        Purpose::Other => engine.record_invalid_request(&error.message),
+        RequestPurpose::Charge => engine.record_invalid_write(error),
+        RequestPurpose::Other => engine.record_invalid_request(&error.message),
     }
 }
 
 /// What a rejected request asked for. A rejected charge matters to the verdict, because its effect may now be missing.
 #[derive(Clone, Copy)]
-pub(super) enum Purpose {
+pub(super) enum RequestPurpose {
     Charge,
     Other,
 }

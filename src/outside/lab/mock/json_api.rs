@@ -11,7 +11,7 @@ use retryscope_core::sim::live::{LIST_MAX, Query};
 use retryscope_core::trace::Report;
 use serde_json::Value;
 
-use super::api::{self, ApiRequest, ApiResponse, Purpose};
+use super::api::{self, ApiRequest, ApiResponse, RequestPurpose};
 use super::key::take_key;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form, utf8};
 use crate::lab::engine::key::FoundKey;
@@ -32,7 +32,8 @@ pub(super) async fn handle(engine: &Engine, request: &BufferedRequest) -> Option
             result_unless_reset?
         }
         Err(error) => {
-            let purpose = if request.uri().path() == "/charges" { Purpose::Charge } else { Purpose::Other };
+            let purpose =
+                if request.uri().path() == "/charges" { RequestPurpose::Charge } else { RequestPurpose::Other };
             api::record_rejected_post(engine, request.method(), &error, purpose);
             Err(error)
         }
@@ -68,7 +69,7 @@ fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest
     let contract = &engine.setup().scenario.contract;
     // A key in the body is not an argument of the charge, so this removes it from `fields`.
     let found_key = take_key(contract, request, &mut fields)?;
-    let key = found_key.as_ref().and_then(FoundKey::value_unless_misplaced).map(str::to_owned);
+    let key = found_key.as_ref().and_then(FoundKey::value_if_service_reads_it).map(str::to_owned);
 
     if let Some(found_key) = found_key {
         // A key is misplaced if, for example, it is in a header and the API reads the body. Recording such a key makes

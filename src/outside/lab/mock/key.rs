@@ -11,17 +11,17 @@ use crate::lab::engine::key::{FoundKey, KeySources, VendorRule};
 /// Reads the `Idempotency-Key` header, quoted as in the IETF draft or bare as at Stripe.
 pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
     let key = find_valid(VendorRule::standard(), KeySources { headers, payload: &Value::Null, query: &Value::Null })?;
-    Ok(key.as_ref().and_then(FoundKey::value_unless_misplaced).map(str::to_owned))
+    Ok(key.as_ref().and_then(FoundKey::value_if_service_reads_it).map(str::to_owned))
 }
 
 /// Finds the idempotency key by the rules of the contract's vendor, and removes that vendor's key fields from `body`. A
-/// key in a place that the vendor does not read is returned too, but has no [`FoundKey::value_unless_misplaced`].
+/// key in a place that the vendor does not read is returned too, but has no [`FoundKey::value_if_service_reads_it`].
 pub(super) fn take_key(
     contract: &Contract,
     request: &BufferedRequest,
     body: &mut Map<String, Value>,
 ) -> Result<Option<FoundKey>, ApiError> {
-    let vendor = VendorRule::of(contract).unwrap_or_else(VendorRule::standard);
+    let vendor = VendorRule::for_contract(contract).unwrap_or_else(VendorRule::standard);
 
     // `KeySources` needs a `Value`, so move the fields into one and back again.
     let payload = Value::Object(std::mem::take(body));
@@ -39,5 +39,5 @@ pub(super) fn take_key(
 
 fn find_valid(vendor: &'static VendorRule, request: KeySources<'_>) -> Result<Option<FoundKey>, ApiError> {
     vendor.validate(request)?;
-    Ok(vendor.rule().find(request))
+    Ok(vendor.key_rule().find(request))
 }

@@ -29,7 +29,7 @@ use self::caller::Caller;
 use self::error::StripeError;
 use self::params::Params;
 use self::payments::Payment;
-use super::api::{self, Purpose};
+use super::api::{self, RequestPurpose};
 use super::key::{idempotency_key, take_key};
 use crate::http::key::KEY;
 use crate::http::{self, ApiError, BufferedRequest, BufferedResponse, form};
@@ -38,7 +38,7 @@ use crate::lab::engine::key::{KeyPlace, STANDARD_HEADER};
 use crate::lab::error_format::mark_replayed;
 
 #[derive(Debug)]
-pub(super) struct Stripe {
+pub(super) struct StripeMock {
     engine: Engine,
     account: Mutex<Account>,
 }
@@ -50,7 +50,7 @@ enum PostOutcome {
     Pay(Payment),
 }
 
-impl Stripe {
+impl StripeMock {
     pub(super) fn new(engine: Engine) -> Self {
         Self { account: Mutex::new(Account::new(engine.clone())), engine }
     }
@@ -58,7 +58,7 @@ impl Stripe {
     /// The account of the current run. A fresh ledger starts with an empty one.
     fn account(&self) -> MutexGuard<'_, Account> {
         let mut account = self.account.lock();
-        if account.run != self.engine.run_number() {
+        if account.run_number != self.engine.run_number() {
             *account = Account::new(self.engine.clone());
         }
         account
@@ -182,13 +182,13 @@ fn take_key_and_place(
 /// The result is `Charge` if the rejection may have prevented a charge that the client intended. A declined card does
 /// not count, because that is a proper outcome of a payment. Nor does a request about a payment intent that is already
 /// paid.
-fn purpose(request: &BufferedRequest, failure: &StripeError) -> Purpose {
+fn purpose(request: &BufferedRequest, failure: &StripeError) -> RequestPurpose {
     let path = request.uri().path();
     let is_payment_path = matches!(path, "/v1/charges" | "/v1/payment_intents") || path.ends_with("/confirm");
     if is_payment_path && !failure.is_decline() && !failure.is_about_paid_intent() {
-        Purpose::Charge
+        RequestPurpose::Charge
     } else {
-        Purpose::Other
+        RequestPurpose::Other
     }
 }
 

@@ -9,7 +9,7 @@ use hyper::Response;
 use hyper::body::{Body, Bytes, Frame, Incoming};
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue, TRANSFER_ENCODING};
 
-use super::disconnect::Disconnect;
+use super::disconnect::DisconnectSignal;
 use crate::evidence;
 use crate::http::client::{ClientError, classify, header_pairs};
 use crate::http::{Reply, broken, into_reply};
@@ -23,9 +23,9 @@ const DISCONNECT_GRACE: Duration = Duration::from_millis(200);
 ///
 /// An event stream or a very large body is streamed on, and counts as unreadable. If the body breaks off, so does the
 /// reply.
-pub(super) async fn inspect(
+pub(super) async fn buffer_and_classify(
     response: Response<Incoming>,
-    disconnect: Disconnect,
+    disconnect: DisconnectSignal,
 ) -> Result<(evidence::Response, Reply), ClientError> {
     let (head, mut unread) = response.into_parts();
     let content_type = head.headers.get(CONTENT_TYPE).map(|value| value.as_bytes().to_ascii_lowercase());

@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use crate::http::client::Stream;
 
-/// Held by a request handler. hyper drops the handler when the client disconnects, which signals [`Disconnect`].
+/// Held by a request handler. hyper drops the handler when the client disconnects, which signals [`DisconnectSignal`].
 #[derive(Debug, Default)]
 pub(crate) struct DisconnectOnDrop {
     /// Becomes true when the request ends normally. If it is dropped while still false, the client has disconnected.
@@ -21,12 +21,12 @@ pub(crate) struct DisconnectOnDrop {
 }
 
 impl DisconnectOnDrop {
-    /// Returns a function that makes one [`Disconnect`] for each forwarding of the request.
+    /// Returns a function that makes one [`DisconnectSignal`] for each forwarding of the request.
     ///
     /// A fault can make the lab forward a request twice, or after its client has left. Such a request comes from the
     /// simulated network, so the client's disconnect must not affect it. Therefore only the first signal can fire, and
     /// only if the client was still connected when that signal was made.
-    pub(crate) fn signal_factory(&self) -> impl Fn() -> Disconnect + Send + use<> {
+    pub(crate) fn signal_factory(&self) -> impl Fn() -> DisconnectSignal + Send + use<> {
         let receiver = self.completion.subscribe();
         let is_first = AtomicBool::new(true);
         move || {
@@ -34,9 +34,9 @@ impl DisconnectOnDrop {
             let is_connected = receiver.has_changed().is_ok();
             let was_first = is_first.swap(false, Ordering::Relaxed);
             if was_first && is_connected {
-                Disconnect { completion: Some(receiver.clone()) }
+                DisconnectSignal { completion: Some(receiver.clone()) }
             } else {
-                Disconnect::never()
+                DisconnectSignal::never()
             }
         }
     }
@@ -49,12 +49,12 @@ impl DisconnectOnDrop {
 
 /// Signals that the client has gone before its response.
 #[derive(Clone, Debug)]
-pub(crate) struct Disconnect {
+pub(crate) struct DisconnectSignal {
     /// `None` for a signal that never fires.
     completion: Option<watch::Receiver<bool>>,
 }
 
-impl Disconnect {
+impl DisconnectSignal {
     pub(crate) const fn never() -> Self {
         Self { completion: None }
     }

@@ -11,13 +11,13 @@ use hyper::{Request, Response, StatusCode, Uri};
 use retryscope_core::model::text::capital;
 use tokio::sync::OwnedSemaphorePermit;
 
-use super::disconnect::Disconnect;
-use super::headers::Host;
+use super::disconnect::DisconnectSignal;
+use super::headers::HostHeader;
 use super::{cookies, headers};
 use crate::evidence::secrets::mask_text;
 use crate::evidence::{self, Outcome};
 use crate::http::client::{Client, ClientError};
-use crate::http::connection::Interim;
+use crate::http::connection::InterimSender;
 use crate::http::{ApiError, BoxError, Reply, into_reply, reset};
 use crate::lab::engine::Engine;
 use crate::lab::error_format::ErrorFormat;
@@ -35,13 +35,13 @@ pub(super) struct HeldRequest {
 
 #[derive(Clone, Debug)]
 pub(super) struct Forwarder {
-    pub client: Client,
+    pub upstream_client: Client,
     pub engine: Engine,
 }
 
 impl Forwarder {
     pub(super) const fn upstream_url(&self) -> &Uri {
-        self.client.url()
+        self.upstream_client.url()
     }
 
     /// Forwards a request that is not selected as a write. No fault applies, and the response is not buffered.
@@ -50,7 +50,7 @@ impl Forwarder {
         B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     {
         self.engine.record_unmatched();
-        match self.send_once(head, body, Disconnect::never()).await {
+        match self.send_once(head, body, DisconnectSignal::never()).await {
             Ok(response) => Ok(response.map(|body| body.map_err(Into::into).boxed_unsync())),
             Err(error) => {
                 // Only a warning: the client may be polling a service that is still starting.
@@ -65,7 +65,7 @@ impl Forwarder {
         &self,
         head: &Parts,
         body: &Bytes,
-        disconnect: Disconnect,
+        disconnect: DisconnectSignal,
     ) -> Result<Response<Incoming>, ClientError> {
         let mut head = head.clone();
         let mut set_cookies = Vec::new();
@@ -101,18 +101,18 @@ impl Forwarder {
         &self,
         head: &Parts,
         body: B,
-        disconnect: Disconnect,
+        disconnect: DisconnectSignal,
     ) -> Result<Response<Incoming>, ClientError>
     where
         B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static,
     {
-        let host = if self.engine.options().keep_host { Host::Kept } else { Host::Replaced };
+        let host = if self.engine.options().keep_host { HostHeader::Kept } else { HostHeader::Replaced };
         let body_has_known_length = body.size_hint().exact().is_some();
         // This is `None` if the upstream's base path and the request's path form no valid URL. Nothing is sent then.
-        let outgoing = headers::for_upstream(&self.client, head, host, body_has_known_length);
+        let outgoing = headers::for_upstream(&self.upstream_client, head, host, body_has_known_length);
         let mut request = Request::from_parts(outgoing.ok_or(ClientError::Unreachable)?, body);
         // Relay 1xx responses, such as 103 Early Hints, to the client.
-        if let Some(interim) = request.extensions_mut().remove::<Interim>() {
+        if let Some(interim) = request.extensions_mut().remove::<InterimSender>() {
             on_informational(&mut request, move |response| {
                 // The lab has answered `Expect` itself.
                 if response.status() != StatusCode::CONTINUE {
@@ -122,14 +122,17 @@ impl Forwarder {
         }
 
         // If the client under test disconnects, the upstream sees this connection close too.
-        let stream = disconnect.relay_to(self.client.connect().await?);
-        let mut response = self.client.send_on(stream, request).await?;
-        // If the client signed its request, the signature may have covered the original `Host`, in which case the lab
+        let stream = disconnect.relay_to(self.upstream_client.connect().await?);
+        let mut response = self.upstream_client.send_on(stream, request).await?;
+        // If the client signed its request, the signature may have covered the original `HostHeader`, in which case the lab
         // has caused this refusal.
-        if host == Host::Replaced && matches!(response.status().as_u16(), 400 | 401 | 403) && headers::is_signed(head) {
+        if host == HostHeader::Replaced
+            && matches!(response.status().as_u16(), 400 | 401 | 403)
+            && headers::is_signed(head)
+        {
             self.engine.record_broken_signature();
         }
-        headers::rewrite_for_client(self.client.url(), head, &mut response);
+        headers::rewrite_for_client(self.upstream_client.url(), head, &mut response);
         Ok(response)
     }
 }

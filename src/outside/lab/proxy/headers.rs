@@ -33,9 +33,9 @@ const HOP_BY_HOP: [&str; 9] = [
     "expect",
 ];
 
-/// The `Host` header that the upstream gets.
+/// The `HostHeader` header that the upstream gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Host {
+pub(super) enum HostHeader {
     /// The upstream's own.
     Replaced,
     /// The client's, which names the lab.
@@ -43,7 +43,12 @@ pub(super) enum Host {
 }
 
 /// The head of a client's request as the upstream gets it. `None` if the joined path is invalid.
-pub(super) fn for_upstream(upstream: &Client, head: &Parts, host: Host, body_has_known_length: bool) -> Option<Parts> {
+pub(super) fn for_upstream(
+    upstream: &Client,
+    head: &Parts,
+    host: HostHeader,
+    body_has_known_length: bool,
+) -> Option<Parts> {
     let mut outgoing = head.clone();
     let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
     outgoing.uri = format!("{}{path}", base_path(upstream.url())).parse().ok()?;
@@ -65,7 +70,7 @@ pub(super) fn for_upstream(upstream: &Client, head: &Parts, host: Host, body_has
         headers.append(CONNECTION, HeaderValue::from_static("TE"));
     }
 
-    if host == Host::Replaced {
+    if host == HostHeader::Replaced {
         let previous_host = headers.insert(HOST, upstream.host());
         if let Some(lab_host) = previous_host {
             replace_lab_host(headers, lab_host.to_str().unwrap_or_default(), upstream.url());
@@ -81,7 +86,7 @@ fn accepts_trailers(headers: &HeaderMap) -> bool {
 }
 
 /// CSRF checks compare `Origin` and `Referer` with the host, so every header that names the lab must change with
-/// `Host`. A foreign origin stays foreign.
+/// `HostHeader`. A foreign origin stays foreign.
 fn replace_lab_host(headers: &mut HeaderMap, lab_host: &str, upstream: &Uri) {
     let host = upstream.authority().map_or("", |authority| authority.as_str());
     let has_forwarded_scheme = headers.contains_key("x-forwarded-proto") || headers.contains_key("forwarded");
@@ -184,7 +189,7 @@ fn lab_cookie_path<'a>(path: &'a str, base: &str) -> &'a str {
     path.strip_prefix(base).filter(|rest| rest.starts_with('/')).unwrap_or(path)
 }
 
-/// Whether a request has a signature, which may cover its `Host` header or its URL.
+/// Whether a request has a signature, which may cover its `HostHeader` header or its URL.
 pub(super) fn is_signed(head: &Parts) -> bool {
     let names_signature = |text: &str| {
         let text = text.to_ascii_lowercase();

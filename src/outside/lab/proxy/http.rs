@@ -15,9 +15,9 @@ use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::timeout;
 
 use super::body;
-use super::disconnect::{Disconnect, DisconnectOnDrop};
+use super::disconnect::{DisconnectOnDrop, DisconnectSignal};
 use super::forward::{Forwarder, HeldRequest, failure_evidence, failure_reply};
-use super::meter::Meter;
+use super::meter::EffectMeter;
 use crate::evidence;
 use crate::http::client::ClientError;
 use crate::http::{ApiError, Reply, into_reply, reset};
@@ -32,7 +32,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
 pub(super) struct HttpProxy {
     pub forwarder: Forwarder,
     /// Runs each delivery, and counts the service's effects before and after it.
-    pub meter: Arc<Meter>,
+    pub meter: Arc<EffectMeter>,
 }
 
 impl HttpProxy {
@@ -95,17 +95,21 @@ impl HttpProxy {
             let replies = replies.clone();
             let disconnect = new_disconnect_signal();
             runtime.spawn(async move {
-                let exchange = proxy.exchange(&request, disconnect);
+                let exchange = proxy.deliver_once(&request, disconnect);
                 proxy.meter.deliver(dispatch, exchange, |reply| _ = replies.send(reply)).await;
             });
         })
     }
 
     /// Delivers a request once. Returns what the response shows about the effect, and the reply for the client.
-    async fn exchange(&self, request: &HeldRequest, disconnect: Disconnect) -> (evidence::Response, io::Result<Reply>) {
+    async fn deliver_once(
+        &self,
+        request: &HeldRequest,
+        disconnect: DisconnectSignal,
+    ) -> (evidence::Response, io::Result<Reply>) {
         let exchange = async {
             let response = self.forwarder.send(&request.head, &request.body, disconnect.clone()).await?;
-            body::inspect(response, disconnect).await
+            body::buffer_and_classify(response, disconnect).await
         };
         match timeout(RESPONSE_TIMEOUT, exchange).await.unwrap_or(Err(ClientError::NoResponse)) {
             Ok((evidence, reply)) => (evidence, Ok(reply)),

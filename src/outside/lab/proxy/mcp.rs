@@ -34,14 +34,14 @@ use serde_json::Value;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
-use self::delivery::{Delivery, Exchange, ServerResponse, TrackedCall};
-use self::resume::Resumption;
+use self::delivery::{Delivery, DeliveryResult, ServerResponse, TrackedCall};
+use self::resume::ResumeTracker;
 pub use self::summary::executions;
-use super::meter::Meter;
+use super::meter::EffectMeter;
 use crate::evidence::{Fingerprint, payload};
 use crate::http::ApiError;
 use crate::http::key::truncate_key;
-use crate::lab::engine::call::{Call, KeyKind};
+use crate::lab::engine::call::{Call, ShownKeyKind};
 use crate::lab::engine::{CallEnd, CallHooks, Dispatch, Engine};
 use crate::lab::error_format::mcp::failed_call_response;
 use crate::mcp::message::Message;
@@ -56,12 +56,12 @@ const NOT_INTERCEPTED: &str = "A tool call in a batch or a malformed message pas
 struct Interceptor {
     engine: Engine,
     /// Runs each delivery, and counts the server's effects before and after it.
-    meter: Arc<Meter>,
+    meter: Arc<EffectMeter>,
     read_only_tools: Mutex<HashSet<Fingerprint>>,
     /// The calls that a client is waiting for, by scope and request id.
     calls: Mutex<HashMap<Fingerprint, Weak<TrackedCall>>>,
     /// Notices if a client reconnects to a broken stream, and gets its response after all.
-    resumption: Resumption,
+    resume_tracker: ResumeTracker,
 }
 
 /// What the client gets for an intercepted call. `R` is the transport's type for a response.
@@ -77,13 +77,13 @@ enum Interception<R> {
 }
 
 impl Interceptor {
-    fn new(engine: Engine, meter: Arc<Meter>) -> Self {
+    fn new(engine: Engine, meter: Arc<EffectMeter>) -> Self {
         Self {
             engine,
             meter,
             read_only_tools: Mutex::default(),
             calls: Mutex::default(),
-            resumption: Resumption::default(),
+            resume_tracker: ResumeTracker::default(),
         }
     }
 
@@ -98,13 +98,13 @@ impl Interceptor {
     ) -> Interception<R>
     where
         R: Send + 'static,
-        F: Future<Output = Exchange<R>> + Send + 'static,
+        F: Future<Output = DeliveryResult<R>> + Send + 'static,
     {
         self.engine.record_tool_call();
         let tracked = self.track(scope, request.id());
-        // If the client reconnects later, `resumption` must tell the engine which call was answered. That takes the
+        // If the client reconnects later, `resume_tracker` must tell the engine which call was answered. That takes the
         // call's *ticket*, which is its ID in the engine. The slot for the ticket stays empty until `submit` below.
-        self.resumption.remember_call(scope, request.id(), Arc::clone(&tracked.ticket_slot));
+        self.resume_tracker.remember_call(scope, request.id(), Arc::clone(&tracked.ticket_slot));
 
         let (response_sender, mut response_receiver) = mpsc::unbounded_channel();
         let hooks = self.delivery_hooks(Arc::clone(&tracked), send_with_id, response_sender);
@@ -149,7 +149,7 @@ impl Interceptor {
     ) -> CallHooks
     where
         R: Send + 'static,
-        F: Future<Output = Exchange<R>> + Send + 'static,
+        F: Future<Output = DeliveryResult<R>> + Send + 'static,
     {
         let ticket = Arc::clone(&call.ticket_slot);
         let meter = Arc::clone(&self.meter);
@@ -196,7 +196,7 @@ impl Interceptor {
         let Some(call) = call.and_then(|call| call.upgrade()) else { return };
         // The call may still be unsent, because the meter counts the effects first. The server cannot cancel a call
         // that it has not received, so this waits until the call has been sent.
-        call.cancel().await;
+        call.cancel_once_sent().await;
     }
 
     /// The JSON-RPC response that reports an error in the style of `--errors`.
@@ -210,7 +210,8 @@ impl Interceptor {
 /// The user can choose a `task_field` that identifies a task, as with `--key order_id`. The value of that field is the
 /// *task name*.
 fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str>) -> Call {
-    let mut call = Call::mcp_tool(request.tool().unwrap_or_default(), request.arguments(), headers, task_field);
+    let mut call =
+        Call::mcp_tool(request.called_tool_name().unwrap_or_default(), request.arguments(), headers, task_field);
 
     // `Call::mcp_tool` reads the arguments and headers. But a harness may put the idempotency key or the task's name in
     // `_meta`, out of the model's reach. Add those to the identity, by which the lab groups calls into tasks.
@@ -221,7 +222,7 @@ fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str
     // The run's trace shows only one value as the call's key. An idempotency key in `_meta` takes
     // precedence over any value from the arguments or headers. A task name in `_meta` is the last resort.
     if meta_idempotency_key.is_some() {
-        call.key_kind = KeyKind::Idempotency;
+        call.key_kind = ShownKeyKind::Idempotency;
     }
     let from_arguments_or_headers = call.key_or_task_name.take();
     call.key_or_task_name =

@@ -26,7 +26,7 @@ const PREVIOUS_RUN_BUSY: &str =
     "The service was still handling requests of the previous run, so their effects may be counted in this one.";
 
 #[derive(Debug)]
-pub(crate) struct Meter {
+pub(crate) struct EffectMeter {
     engine: Engine,
     /// Without a counter, effects are inferred from the responses.
     counter: Option<Counter>,
@@ -38,7 +38,7 @@ pub(crate) struct Meter {
     count_order: Mutex<()>,
 }
 
-impl Meter {
+impl EffectMeter {
     /// Switches the engine to an upstream, which gets `shutdown_timeout` to respond when a run ends.
     pub(crate) fn new(engine: Engine, counter: Option<Counter>, shutdown_timeout: Duration) -> Arc<Self> {
         let counting = if counter.is_some() { Counting::Total } else { Counting::Responses };
@@ -106,7 +106,7 @@ impl Meter {
         let run = self.engine.run_number();
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
             self.count_until_settled(run).await;
-        } else if self.counter.as_ref().is_some_and(|counter| !counter.needs_client()) {
+        } else if self.counter.as_ref().is_some_and(|counter| !counter.must_wait_for_first_write()) {
             // The client has sent no write yet, but this counter can count without one. Check that counting works.
             self.count().await;
         }

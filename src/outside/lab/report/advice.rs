@@ -8,7 +8,7 @@
 //!              `retryscope starter` writes a correct service and client.
 //! ```
 //!
-//! A fix is a list of sentences. The `*_hint` methods of [`Context`] supply those that depend on the user's options,
+//! A fix is a list of sentences. The `*_hint` methods of [`AdviceContext`] supply those that depend on the user's options,
 //! and return an empty string if none applies. Other sentences come from the *recipe*, the four steps that pin a key.
 
 mod context;
@@ -19,12 +19,12 @@ use retryscope_core::model::text::wrap;
 use retryscope_core::trace::Refusal;
 use serde::Serialize;
 
-pub(super) use self::context::Context;
-use self::context::Service;
+pub(super) use self::context::AdviceContext;
+use self::context::ServiceKind;
 use super::problem::Problem;
 use crate::evidence::Doubt;
 use crate::lab::engine::key::Protocol;
-use crate::lab::engine::{DefectKind, Shortfall, Violation};
+use crate::lab::engine::{AtMostOnceViolation, DefectKind, TestShortfall};
 use crate::report::markdown::cell;
 
 const USE_GUARD: &str = "If you cannot change the agent, put `retryscope guard` in front of the server.";
@@ -42,7 +42,7 @@ const TEXT_COLUMNS: usize = 80 - LABEL_COLUMNS;
 
 const NAME_OPERATION: &str = recipe::STEPS[0];
 /// Says to save the key and the first arguments, and to resend those.
-const PIN_KEY: &str = recipe::SUMMARY;
+const PIN_KEY: &str = recipe::PINNING_SUMMARY;
 const REPORT_UNKNOWN: &str = recipe::REPORT_UNKNOWN;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -85,7 +85,7 @@ fn paragraph(sentences: &[&str]) -> String {
 }
 
 impl Problem {
-    pub(super) fn advice(self, context: &Context<'_>) -> Advice {
+    pub(super) fn advice(self, context: &AdviceContext<'_>) -> Advice {
         let (cause, fix) = self.cause_and_fix(context);
 
         let mut paragraphs = Vec::new();
@@ -122,9 +122,9 @@ impl Problem {
     }
 
     #[expect(clippy::too_many_lines, reason = "a table with one row per problem")]
-    fn cause_and_fix(self, context: &Context<'_>) -> (&'static str, Fix) {
+    fn cause_and_fix(self, context: &AdviceContext<'_>) -> (&'static str, Fix) {
         // An ID that a retry repeated, such as `X-Request-Id`, may be a key under an unknown name.
-        let may_have_unknown_key = !context.repeated_ids.is_empty();
+        let may_have_unknown_key = !context.repeated_id_places.is_empty();
         match self {
             // There are too many effects.
             Self::NoKey if may_have_unknown_key => (
@@ -166,7 +166,7 @@ impl Problem {
                 ]),
             ),
             // `--key` can select a field that only names a task, such as `order_id`, rather than an idempotency key.
-            Self::SameTaskName if context.service == Service::Upstream => (
+            Self::SameTaskName if context.service == ServiceKind::Upstream => (
                 "The request has no idempotency key, and the service does not deduplicate by the --key field.",
                 Fix::client(&[PIN_KEY, &context.keyless_api_hint()]),
             ),
@@ -235,7 +235,7 @@ impl Problem {
                     "In the service, scope keys by user and refuse a changed payload.",
                 ]),
             ),
-            Self::StuckKey => (
+            Self::ReusedCompletedKey => (
                 "The client sends the idempotency key of a completed operation with its next one, so the service replays \
                  the first response or refuses the request.",
                 Fix::client(&[
@@ -313,10 +313,10 @@ impl Problem {
                 "The client takes a lost response, a 5xx status or a 409 for a failure, although the task took effect.",
                 Fix::client(&[PIN_KEY, REPORT_UNKNOWN]),
             ),
-            Self::Violation(violation) => violation_advice(violation, context),
+            Self::AtMostOnceViolation(violation) => violation_advice(violation, context),
 
             // The write was not properly tested.
-            Self::CutOff => {
+            Self::StoppedDuringWrite => {
                 ("The client has no timeout, or a longer one than the run.", Fix::other(&[context.timeout_hint()]))
             }
             Self::StillRunning => (
@@ -372,11 +372,11 @@ impl Problem {
                     USE_NEW_OPERATION_ID,
                 ]),
             ),
-            Self::NoMatch => (
+            Self::NoMatchingRequest => (
                 "No request counted as a write. The client may have stopped early, because of the mock's response.",
                 Fix::other(&[context.no_write_matched_hint(), context.response_body_hint()]),
             ),
-            Self::UntestedTask if context.has_every_or_probability => {
+            Self::UntestedTask if context.has_custom_fault_schedule => {
                 ("The fault's schedule did not reach every task.", Fix::other(&[context.reach_other_tasks_hint()]))
             }
             Self::UntestedTask => {
@@ -388,10 +388,10 @@ impl Problem {
     }
 }
 
-fn defective_retry_advice(kind: DefectKind, context: &Context<'_>) -> (&'static str, Fix) {
+fn defective_retry_advice(kind: DefectKind, context: &AdviceContext<'_>) -> (&'static str, Fix) {
     const RESEND: &str = "Build the request once, and send the same one in every attempt.";
     let (cause, fix) = match kind {
-        DefectKind::Content => (
+        DefectKind::LostContent => (
             "The first attempt has consumed the stream, file or list from which the client reads the body.",
             "Keep the body in memory, or open or rewind its source for each attempt.",
         ),
@@ -399,29 +399,34 @@ fn defective_retry_advice(kind: DefectKind, context: &Context<'_>) -> (&'static 
             "The retry serialises or compresses the body a second time, because it starts from the bytes that were sent.",
             "Encode the body once, and send the same bytes in every attempt.",
         ),
-        DefectKind::Decoding => (
+        DefectKind::BodyContradictsHeader => (
             "The retry's body is not encoded as its headers say, so a real service cannot read it.",
             "Encode the body once, and send the same bytes with the same headers in every attempt.",
         ),
-        DefectKind::Key => ("The retry dropped the idempotency key that the first attempt had.", RESEND),
-        DefectKind::Fields => ("The retry is built anew, without some fields of the first attempt's body.", RESEND),
-        DefectKind::Query => ("The retry is built anew, without a part of the first attempt's query.", RESEND),
-        DefectKind::Header => ("The retry is built anew, without a header that the first attempt had.", RESEND),
-        DefectKind::Repetition => {
+        DefectKind::MissingKey => ("The retry dropped the idempotency key that the first attempt had.", RESEND),
+        DefectKind::MissingFields => {
+            ("The retry is built anew, without some fields of the first attempt's body.", RESEND)
+        }
+        DefectKind::IncompleteQuery => {
+            ("The retry is built anew, without a part of the first attempt's query.", RESEND)
+        }
+        DefectKind::MissingHeader => ("The retry is built anew, without a header that the first attempt had.", RESEND),
+        DefectKind::RepeatedValue => {
             ("The retry is built on top of the first attempt, and adds its values again.", RESEND)
         }
-        DefectKind::Path => {
+        DefectKind::RepeatedPathPart => {
             ("The retry's URL is built on top of the first attempt's, and repeats a part of its path.", SAME_URL)
         }
     };
 
     // A request with fewer fields or more values may be a second task that the lab took for a retry. A garbled request
     // cannot be.
-    let is_garbled = matches!(kind, DefectKind::EncodedTwice | DefectKind::Decoding | DefectKind::Path);
+    let is_garbled =
+        matches!(kind, DefectKind::EncodedTwice | DefectKind::BodyContradictsHeader | DefectKind::RepeatedPathPart);
     if is_garbled { (cause, Fix::other(&[fix])) } else { (cause, Fix::other(&[fix, context.separate_tasks_hint()])) }
 }
 
-fn refused_key_fix(refusal: Refusal, context: &Context<'_>) -> Fix {
+fn refused_key_fix(refusal: Refusal, context: &AdviceContext<'_>) -> Fix {
     match refusal {
         Refusal::KeyMissing if context.misplaced_key_advice.is_some() => Fix::other(&[context.move_key_hint()]),
         Refusal::KeyNotTaken => Fix::client(&["Send no key to this API.", NEVER_RESEND, REPORT_UNKNOWN]),
@@ -433,55 +438,59 @@ fn refused_key_fix(refusal: Refusal, context: &Context<'_>) -> Fix {
 }
 
 /// The cause and fix for a run that breaks a rule of `--at-most-once`.
-fn violation_advice(violation: Violation, context: &Context<'_>) -> (&'static str, Fix) {
+fn violation_advice(violation: AtMostOnceViolation, context: &AdviceContext<'_>) -> (&'static str, Fix) {
     match violation {
-        Violation::Uncounted => doubt_advice(Some(Doubt::Uncounted), context),
-        Violation::SeveralKinds => (READS_COUNT_AS_EFFECTS, Fix::other(&[context.narrow_match_hint()])),
-        Violation::NoReport => (
+        AtMostOnceViolation::EffectsNotCounted => doubt_advice(Some(Doubt::Uncounted), context),
+        AtMostOnceViolation::NonWriteMayBeCounted => {
+            (READS_COUNT_AS_EFFECTS, Fix::other(&[context.narrow_match_hint()]))
+        }
+        AtMostOnceViolation::NoReport => (
             "The lab did not start the client, so it has no exit status or output to read.",
             Fix::other(&["Give the client's command after --, or POST its status to /retryscope/report."]),
         ),
-        Violation::CompletedWithoutEffect => (
+        AtMostOnceViolation::CompletedWithoutEffect => (
             "The client ignores a failed request, or exits with status 0 without printing its status.",
             Fix::client(&["Report completed only after a success.", REPORT_UNKNOWN, HOW_TO_REPORT]),
         ),
-        Violation::FailedWithEffect => (
+        AtMostOnceViolation::FailedWithEffect => (
             "The client takes a timeout, a reset or a 5xx status for a failure, but none of them rules out an effect.",
             Fix::client(&[REPORT_UNKNOWN, HOW_TO_REPORT]),
         ),
         // Two effects may be two tasks that each ran once, or one task that ran twice while the other stayed undone.
-        Violation::UnnamedTasks => (
+        AtMostOnceViolation::IndistinguishableTasks => (
             "If tasks may stay undone, a total cannot tell two tasks from one task and its retry.",
             Fix::other(&[context.name_tasks_hint(), "Or test one task per run."]),
         ),
-        Violation::WriteNotIdentified => shortfall_advice(Shortfall::WriteNotIdentified, context),
-        Violation::DelayProvokedNoRetry => (DELAY_TOO_SHORT, Fix::other(&[&context.lengthen_delay_hint()])),
+        AtMostOnceViolation::WriteNotIdentified => shortfall_advice(TestShortfall::WriteNotIdentified, context),
+        AtMostOnceViolation::DelayProvokedNoRetry => (DELAY_TOO_SHORT, Fix::other(&[&context.lengthen_delay_hint()])),
     }
 }
 
 /// The cause and fix for a run that tested less than its fault promises, as when the fault only hit a login.
-fn shortfall_advice(shortfall: Shortfall, context: &Context<'_>) -> (&'static str, Fix) {
+fn shortfall_advice(shortfall: TestShortfall, context: &AdviceContext<'_>) -> (&'static str, Fix) {
     let (cause, fix) = match shortfall {
-        Shortfall::FailsWithoutFault | Shortfall::FailsAfterSuccess => {
+        TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess => {
             ("The client has an error of its own, or the service rejects its request.", context.check_client_hint())
         }
-        Shortfall::WriteNotIdentified => (
+        TestShortfall::WriteNotIdentified => (
             "The client gave up, so this run alone does not show which of its requests is the write.",
             context.identify_write_hint(),
         ),
-        Shortfall::NotInjected => {
+        TestShortfall::FaultNotInjected => {
             ("The client sent fewer requests than the fault waits for.", context.inject_sooner_hint())
         }
-        Shortfall::MissedWrite { .. } => {
+        TestShortfall::FaultMissedWrite { .. } => {
             ("The fault hit a request that did not change the count, such as a login.", context.identify_write_hint())
         }
-        Shortfall::DelayOutlasted(_) => return (DELAY_TOO_SHORT, Fix::other(&[&context.lengthen_delay_hint()])),
+        TestShortfall::ClientOutlastedDelay(_) => {
+            return (DELAY_TOO_SHORT, Fix::other(&[&context.lengthen_delay_hint()]));
+        }
     };
     (cause, Fix::other(&[fix]))
 }
 
 /// The cause and fix for a run whose verdict is unknown. `doubt` says why, for example that no effects were counted.
-fn doubt_advice(doubt: Option<Doubt>, context: &Context<'_>) -> (&'static str, Fix) {
+fn doubt_advice(doubt: Option<Doubt>, context: &AdviceContext<'_>) -> (&'static str, Fix) {
     let (cause, fix) = match doubt {
         Some(Doubt::Uncounted) => {
             ("Responses alone do not show how many effects there were.", context.missing_count_option_hint())

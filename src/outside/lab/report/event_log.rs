@@ -16,7 +16,7 @@ pub struct EventLog<W> {
     out: W,
     trace: Trace,
     /// The number of the run that is followed.
-    run: u32,
+    run_number: u32,
     printed_events: usize,
     /// Whether the engine was dropping events at the last call of `catch_up`.
     was_full: bool,
@@ -28,7 +28,7 @@ impl<W: Write> EventLog<W> {
     /// Starts at the beginning of the first run.
     pub fn new(json: bool, out: W, scenario: Scenario) -> Self {
         let trace = Trace::new(std::sync::Arc::new(scenario));
-        Self { json, out, trace, run: 0, printed_events: 0, was_full: false, last_refusal_notice: None }
+        Self { json, out, trace, run_number: 0, printed_events: 0, was_full: false, last_refusal_notice: None }
     }
 
     /// The first line, with the lab's URL.
@@ -60,9 +60,9 @@ impl<W: Write> EventLog<W> {
     /// Prints the new events from any source. `update` must bring the trace and the run's number up to date. The time
     /// that `update` returns is ignored, but is part of this released signature.
     pub fn follow(&mut self, update: impl FnOnce(&mut Trace, &mut u32) -> Time) -> io::Result<()> {
-        let previous_run = self.run;
-        update(&mut self.trace, &mut self.run);
-        if self.run != previous_run {
+        let previous_run = self.run_number;
+        update(&mut self.trace, &mut self.run_number);
+        if self.run_number != previous_run {
             self.printed_events = 0;
         }
         for event in &self.trace.events()[self.printed_events..] {

@@ -26,7 +26,7 @@ use super::result::{KeyUse, LabResult};
 use super::summary::RunSummary;
 use crate::evidence::{Doubt, Remark};
 use crate::lab::config::options::Options;
-use crate::lab::engine::{DefectKind, Judgement, Shortfall, Violation, is_mock};
+use crate::lab::engine::{AtMostOnceViolation, DefectKind, Judgement, TestShortfall, is_mock};
 
 /// What the evidence of a failed run points to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,7 +69,7 @@ pub(super) enum Problem {
     /// Two tasks have the same key, so one received the other's response.
     SharedKey,
     /// The client reused a completed operation's key for a new operation.
-    StuckKey,
+    ReusedCompletedKey,
     /// Every write succeeded, but the client sent fewer than expected.
     TooFewWrites,
     /// The service confirmed every write, and one has no effect.
@@ -95,11 +95,11 @@ pub(super) enum Problem {
     /// The task took effect, but the client reported a failure.
     SuccessUnseen,
     /// The run breaks a rule of `--at-most-once`.
-    Violation(Violation),
+    AtMostOnceViolation(AtMostOnceViolation),
 
     // The write was not properly tested.
     /// The lab stopped the client, as at the time limit or when the user quit, while a write had no response.
-    CutOff,
+    StoppedDuringWrite,
     /// The lab stopped a client that had its responses, but had neither exited nor reported.
     StillRunning,
     /// The client gave up before the scenario's latency allowed any response.
@@ -119,11 +119,11 @@ pub(super) enum Problem {
     /// Under `--any-path`, no request arrived.
     NoRequest,
     /// Under `--any-path`, requests arrived, but none was a write.
-    NoMatch,
+    NoMatchingRequest,
     /// No fault touched one of the tasks.
     UntestedTask,
     /// The run tested less than its fault promises, for example because the fault only hit a login.
-    Shortfall(Shortfall),
+    Shortfall(TestShortfall),
     /// The evidence allows more than one verdict. Without a `Doubt` to say why, the lab missed a part of the run.
     Unknown(Option<Doubt>),
 }
@@ -164,7 +164,7 @@ impl Problem {
         // The time ran out.
         if result.cut_off {
             let has_response = judgement.has_success_for_every_task || judgement.last_response_was_error;
-            return Some(if has_response { Self::StillRunning } else { Self::CutOff });
+            return Some(if has_response { Self::StillRunning } else { Self::StoppedDuringWrite });
         }
         if judgement.gave_up_before_response_was_due {
             return Some(Self::TimeoutBelowLatency);
@@ -207,7 +207,7 @@ impl Problem {
         if result.attempts == 0 {
             return Some(match options.any_path {
                 None => Self::NoWrite,
-                Some(_) if judgement.has_unmatched_request => Self::NoMatch,
+                Some(_) if judgement.has_unmatched_request => Self::NoMatchingRequest,
                 Some(_) => Self::NoRequest,
             });
         }
@@ -227,8 +227,8 @@ impl Problem {
         // A client can receive a success, repeat the request anyway, and end with an error.
         let has_ended_with_success = judgement.has_success_for_every_task && !judgement.last_response_was_error;
         match summary.at_most_once_violation {
-            Some(Violation::FailedWithEffect) if has_ended_with_success => return Some(Self::SuccessIgnored),
-            Some(violation) => return Some(Self::Violation(violation)),
+            Some(AtMostOnceViolation::FailedWithEffect) if has_ended_with_success => return Some(Self::SuccessIgnored),
+            Some(violation) => return Some(Self::AtMostOnceViolation(violation)),
             None => {}
         }
         if lacks_required_effect(summary, options) {
@@ -256,7 +256,7 @@ impl Problem {
         } else if result.refused.requests > 0 {
             Self::RefusedByLab
         } else if judgement.has_reused_completed_key {
-            Self::StuckKey
+            Self::ReusedCompletedKey
         } else if judgement.has_success_for_every_task {
             if has_request_without_effect(live) { Self::SuccessWithoutEffect } else { Self::TooFewWrites }
         } else if result.outcome == Some(OutcomeKind::FalseSuccess) {
@@ -303,11 +303,11 @@ fn is_caused_by_lab_refusal(summary: &RunSummary, judgement: &Judgement) -> bool
 
 /// Whether the client failed even without a fault, or after the mock had accepted all of its requests.
 const fn has_failed_regardless_of_fault(judgement: &Judgement) -> bool {
-    matches!(judgement.shortfall, Some(Shortfall::FailsWithoutFault | Shortfall::FailsAfterSuccess))
+    matches!(judgement.shortfall, Some(TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess))
 }
 
 const fn has_fault_missed_write(judgement: &Judgement) -> bool {
-    matches!(judgement.shortfall, Some(Shortfall::MissedWrite { .. } | Shortfall::WriteNotIdentified))
+    matches!(judgement.shortfall, Some(TestShortfall::FaultMissedWrite { .. } | TestShortfall::WriteNotIdentified))
 }
 
 /// Whether the client's report is wrong in a run whose number of effects is acceptable.
@@ -317,7 +317,7 @@ fn is_misreported(summary: &RunSummary) -> bool {
         return true;
     }
     // `--at-most-once` accepts a task without an effect, but the client must not then report "completed".
-    summary.at_most_once_violation == Some(Violation::CompletedWithoutEffect)
+    summary.at_most_once_violation == Some(AtMostOnceViolation::CompletedWithoutEffect)
 }
 
 /// Whether a task stayed undone, and `--at-most-once` does not excuse that.

@@ -23,7 +23,7 @@ impl RequestFacts {
     pub(super) fn of(judgement: &Judgement) -> Self {
         Self {
             key_places: judgement.key_places.describe(judgement.protocol),
-            repeated_ids: judgement.repeated_ids.iter().map(|place| place.describe(Protocol::Http)).collect(),
+            repeated_ids: judgement.repeated_id_places.iter().map(|place| place.describe(Protocol::Http)).collect(),
             retry_body: judgement.retry_difference.clone(),
         }
     }

@@ -10,10 +10,10 @@
 use serde::Serialize;
 
 use super::summary::RunSummary;
-use crate::lab::engine::suite::Position;
-use crate::lab::engine::{Engine, Shortfall};
+use crate::lab::engine::suite::RunProgress;
+use crate::lab::engine::{Engine, TestShortfall};
 
-pub(in crate::lab) const OVERLAP: &str = "tests overlapped: one reset the lab before another had read its result. Start \
+pub(in crate::lab) const OVERLAP_MESSAGE: &str = "tests overlapped: one reset the lab before another had read its result. Start \
     one lab per worker, and read the result once at the end of every test";
 
 /// The result of the whole suite, which replaces the last run's in the exit status.
@@ -25,19 +25,19 @@ pub(in crate::lab) struct SuiteResult {
 impl SuiteResult {
     /// `None` unless the control API was used.
     pub(in crate::lab) fn of(engine: &Engine, current: &RunSummary) -> Option<Self> {
-        let suite = engine.suite().clone();
+        let suite = engine.lock_suite().clone();
         if !suite.is_active() {
             return None;
         }
 
-        let failure = if suite.overlap.is_detected() {
-            Some(OVERLAP.to_owned())
+        let failure = if suite.overlap_detector.is_detected() {
+            Some(OVERLAP_MESSAGE.to_owned())
         } else if suite.command_succeeded == Some(false) {
             Some("the test command failed or did not finish".to_owned())
         } else if suite.earlier_unread_failure.is_some() {
             // An earlier run was unread, and failed.
             suite.earlier_unread_failure
-        } else if is_unread(engine) {
+        } else if has_unread_result(engine) {
             unread_failure(engine, current)
         } else if !suite.has_tested {
             Some("no test sent a request or read a result".to_owned())
@@ -54,10 +54,10 @@ impl SuiteResult {
 }
 
 /// Whether the current run has had a write request since a test last read a result.
-pub(in crate::lab) fn is_unread(engine: &Engine) -> bool {
-    // A position is the run's number, and how many write requests (`calls`) the run has had.
-    let position = Position::of(engine);
-    position.calls > 0 && engine.suite().position_at_last_read != Some(position)
+pub(in crate::lab) fn has_unread_result(engine: &Engine) -> bool {
+    // A position is the run's number, and how many write requests (`call_count`) the run has had.
+    let position = RunProgress::of(engine);
+    position.call_count > 0 && engine.lock_suite().position_at_last_read != Some(position)
 }
 
 /// The suite's failure message, if an unread run has failed.
@@ -81,5 +81,5 @@ pub(in crate::lab) fn run_failure(engine: &Engine, summary: &RunSummary) -> Opti
     }
 
     let is_fault_unused = engine.inspect(|live, _| live.is_armed());
-    if is_fault_unused { Some(Shortfall::NotInjected.reason()) } else { None }
+    if is_fault_unused { Some(TestShortfall::FaultNotInjected.reason()) } else { None }
 }

@@ -9,8 +9,8 @@
 //!
 //! | What happened | `shortfall` | In the JSON |
 //! |---|---|---|
-//! | The fault hit only a login, and not the write. | `MissedWrite` | `"untested": true` |
-//! | The client waited out a delay, and never retried. | `DelayOutlasted` | `"delayTooShort": true` |
+//! | The fault hit only a login, and not the write. | `FaultMissedWrite` | `"untested": true` |
+//! | The client waited out a delay, and never retried. | `ClientOutlastedDelay` | `"delayTooShort": true` |
 //! | The fault hit the first of two orders. | `None` | The second order is in `"untestedTasks"`. |
 
 mod build;
@@ -26,7 +26,7 @@ use super::request_facts::RequestFacts;
 use super::result::LabResult;
 use super::suite::SuiteResult;
 use crate::evidence::{Doubt, Source};
-use crate::lab::engine::{Baseline, Shortfall, Violation};
+use crate::lab::engine::{AtMostOnceViolation, Baseline, TestShortfall};
 
 /// The note on a run with an [`UncheckedCompletion`].
 const COMPLETION_UNCHECKED: &str = "The client did not report completed, and it was not checked that it completes \
@@ -48,8 +48,8 @@ pub struct RunSummary {
     uncounted_tasks: Vec<String>,
     /// The JSON has only a Boolean: whether this shortfall may have left the client's write untested.
     #[serde(rename = "untested", serialize_with = "serialize_write_may_be_untested")]
-    pub(super) shortfall: Option<Shortfall>,
-    /// Whether the shortfall is `DelayOutlasted`.
+    pub(super) shortfall: Option<TestShortfall>,
+    /// Whether the shortfall is `ClientOutlastedDelay`.
     delay_too_short: bool,
     #[serde(rename = "expected")]
     pub(super) expected_effects: Option<ExpectedEffects>,
@@ -74,7 +74,7 @@ pub struct RunSummary {
     is_strict: bool,
     /// The rule of `--at-most-once` that the run breaks.
     #[serde(skip)]
-    pub(super) at_most_once_violation: Option<Violation>,
+    pub(super) at_most_once_violation: Option<AtMostOnceViolation>,
     /// Whether any request repeated a task or followed a failure.
     #[serde(skip)]
     pub(super) may_have_retry: bool,
@@ -117,12 +117,12 @@ enum ExpectationSource {
 
 impl RunSummary {
     /// Why the run fails in the table of `--faults`, which ignores the outcome that a scenario file expects.
-    pub(super) fn failure_as_table_row(&self) -> Option<String> {
+    pub(super) fn failure_in_fault_table(&self) -> Option<String> {
         self.failure(None)
     }
 
     fn write_may_be_untested(&self) -> bool {
-        self.shortfall.is_some_and(Shortfall::may_leave_write_untested)
+        self.shortfall.is_some_and(TestShortfall::may_leave_write_untested)
     }
 
     /// One line of JSON: `{"result": ...}`.
@@ -133,8 +133,8 @@ impl RunSummary {
 
 #[expect(clippy::ref_option, reason = "serde passes a reference to the field")]
 fn serialize_write_may_be_untested<S: Serializer>(
-    shortfall: &Option<Shortfall>,
+    shortfall: &Option<TestShortfall>,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
-    serializer.serialize_bool(shortfall.is_some_and(Shortfall::may_leave_write_untested))
+    serializer.serialize_bool(shortfall.is_some_and(TestShortfall::may_leave_write_untested))
 }

@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::mpsc::{Receiver, channel};
 use std::thread::{self, JoinHandle};
 
-use super::watch::{self, Socket};
+use super::watch::{self, SocketFile};
 use super::{Session, SessionOptions, Signals};
 use crate::http::BODY_BYTES_MAX;
 use crate::lab::config::options::Options;
@@ -29,7 +29,7 @@ pub struct StdioLab {
     writer: JoinHandle<()>,
     /// Disconnects when the proxied server has exited, or at once if there is none.
     proxied_server_exit: Receiver<()>,
-    _socket: Option<Socket>,
+    _socket: Option<SocketFile>,
     _lab_thread: ServerThread,
 }
 
@@ -44,7 +44,7 @@ impl StdioLab {
         let engine = Engine::with_options(setup, options);
 
         // The lab also works without the socket for `lab --watch`.
-        let watch_socket = Socket::open();
+        let watch_socket = SocketFile::open();
         let watch_error = watch_socket.as_ref().err().map(ToString::to_string);
         let (socket, listener) = watch_socket.ok().unzip();
 

@@ -30,7 +30,7 @@ pub(super) enum ClientEnd {
 pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now: &AtomicBool) -> ClientEnd {
     let exit_status = child.process.exit_status();
     // If the client is a test suite, its exit status is a part of the result.
-    engine.suite().command_succeeded = Some(exit_status.is_some_and(|status| status.success()));
+    engine.lock_suite().command_succeeded = Some(exit_status.is_some_and(|status| status.success()));
     // The client may have sent its report just before exiting.
     drain_requests(url);
     let has_sent_report = has_reported(engine);

@@ -65,9 +65,9 @@ impl std::error::Error for WatchError {}
 
 /// The socket file, which is removed on drop.
 #[derive(Debug)]
-pub(crate) struct Socket(PathBuf);
+pub(crate) struct SocketFile(PathBuf);
 
-impl Socket {
+impl SocketFile {
     /// Opens a socket named after this process. Pass the listener to [`serve`].
     pub(crate) fn open() -> Result<(Self, Listener), WatchError> {
         let folder = files::runtime_dir().map_err(WatchError::NoFolder)?;
@@ -79,7 +79,7 @@ impl Socket {
     }
 }
 
-impl Drop for Socket {
+impl Drop for SocketFile {
     fn drop(&mut self) {
         _ = fs::remove_file(&self.0);
     }

@@ -17,7 +17,7 @@ pub(super) fn add_parameters(headers: &mut HeaderMap, schema: &Value, arguments:
             Value::Bool(_) | Value::Number(_) | Value::String(_) => {
                 if let Some(name) = header_name(property_schema) {
                     // This fails only if the map is full, and the header is then left out.
-                    _ = headers.try_insert(name, encode(&unquoted_text(argument)));
+                    _ = headers.try_insert(name, encode_value(&unquoted_text(argument)));
                 }
             }
         }
@@ -31,7 +31,7 @@ fn header_name(property_schema: &Value) -> Option<HeaderName> {
 }
 
 /// Text that a header cannot carry unchanged is wrapped in Base64, and so is text that looks wrapped.
-pub(super) fn encode(text: &str) -> HeaderValue {
+pub(super) fn encode_value(text: &str) -> HeaderValue {
     let is_header_safe = text.bytes().all(|byte| matches!(byte, b' '..=b'~')) && text.trim() == text;
     let looks_wrapped = text.starts_with("=?base64?") && text.ends_with("?=");
     let value = if is_header_safe && !looks_wrapped {

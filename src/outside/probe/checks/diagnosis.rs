@@ -1,33 +1,33 @@
 //! Sends the requests that tell the causes of a duplicate apart. They change no check's status.
 //!
 //! For example, a retry may run again because the service ignores keys, or because each of its workers has its own key
-//! store. Many more repeats show which: either all of them run, or only one for each worker. `judge::diagnosis` draws
+//! store. Many more repeats show which: either all of them run, or only one for each worker. `judge::diagnosis_trial` draws
 //! the conclusions.
 //!
 //! The [`Runner`] collects the requests of one experiment in `self.trial`, and then moves them to `self.observations`.
 
 use crate::probe::Check;
 use crate::probe::catalog::{
-    COPIES, DIAGNOSIS_BURSTS, DIAGNOSIS_RETRIES, STAGGERED_START_PERCENTS, STAGGERED_TRIALS_MAX,
+    COPIES_PER_ROUND, DIAGNOSIS_BURSTS, DIAGNOSIS_RETRIES, STAGGERED_START_PERCENTS, STAGGERED_TRIALS_MAX,
 };
 use crate::probe::judge::{self, Defect};
-use crate::probe::runner::{Runner, Scheduled};
+use crate::probe::runner::{Runner, ScheduledRequest};
 use crate::probe::template::Request;
-use crate::probe::transport::{Delivery, Release};
+use crate::probe::transport::{SendMode, SyncPoint};
 use crate::probe::trial::Role;
 
 impl Runner<'_> {
     /// After a duplicate, sends a new request and waits for its response. Then repeats that request: first in bursts,
     /// which reach several workers, and then one retry at a time.
     pub(super) async fn diagnose_duplicates(&mut self) {
-        let requests = 1 + DIAGNOSIS_BURSTS * COPIES + DIAGNOSIS_RETRIES;
-        if !self.has_undiagnosed_duplicate() || !self.can_afford(requests) {
+        let requests = 1 + DIAGNOSIS_BURSTS * COPIES_PER_ROUND + DIAGNOSIS_RETRIES;
+        if !self.has_undiagnosed_duplicate() || !self.has_request_budget_for(requests) {
             return;
         }
 
         let request = self.target.template.new_request();
         self.send_first_request(&request).await;
-        if self.trial.first_request_succeeded() {
+        if self.current_trial.first_request_succeeded() {
             tokio::time::sleep(super::STORE_WAIT).await;
             for _ in 0..DIAGNOSIS_BURSTS {
                 self.send_burst(&request).await;
@@ -40,12 +40,12 @@ impl Runner<'_> {
 
         // `send_first_request` has already waited for the only effect that is due.
         let effects_to_await = 0;
-        self.observations.diagnosis = Some(self.take_settled_trial(effects_to_await).await);
+        self.observations.diagnosis_trial = Some(self.take_settled_trial(effects_to_await).await);
     }
 
     fn has_undiagnosed_duplicate(&self) -> bool {
         let observations = &self.observations;
-        if observations.diagnosis.is_some() {
+        if observations.diagnosis_trial.is_some() {
             return false;
         }
         // If the checks have already shown that the service ignores keys, there is nothing left to find out.
@@ -56,12 +56,12 @@ impl Runner<'_> {
     async fn send_burst(&mut self, request: &Request) {
         // The user may have skipped `concurrent` because the service takes one connection at a time.
         if self.target.options.skip.contains(&Check::Concurrent) {
-            for _ in 0..COPIES {
+            for _ in 0..COPIES_PER_ROUND {
                 self.send(Role::Copy, request).await;
             }
         } else {
             // The copies wait for each other before sending their first byte.
-            self.send_copies(vec![request.clone(); COPIES], Release::FirstByte).await;
+            self.send_copies(vec![request.clone(); COPIES_PER_ROUND], SyncPoint::FirstByte).await;
         }
     }
 
@@ -71,23 +71,25 @@ impl Runner<'_> {
     /// second runs, the refusal has freed the key.
     pub(super) async fn diagnose_race(&mut self) {
         for _ in 0..STAGGERED_TRIALS_MAX {
-            if !judge::needs_staggered_trial(&self.observations) || !self.can_afford(STAGGERED_START_PERCENTS.len()) {
+            if !judge::needs_staggered_trial(&self.observations)
+                || !self.has_request_budget_for(STAGGERED_START_PERCENTS.len())
+            {
                 return;
             }
             let request = self.target.template.new_request();
             // The request and its two copies are identical, so all three get `Role::Copy`. Each starts after a
             // percentage of the service's response time.
-            let schedule = |percent| Scheduled {
+            let schedule = |percent| ScheduledRequest {
                 role: Role::Copy,
                 request: request.clone(),
-                delivery: Delivery::Whole,
-                delay: self.observations.latency * percent / 100,
+                send_mode: SendMode::AwaitResponse,
+                delay: self.observations.shortest_response_time * percent / 100,
             };
             self.send_batch(STAGGERED_START_PERCENTS.map(schedule).into()).await;
 
             let effects_to_await = 1;
             let trial = self.take_settled_trial(effects_to_await).await;
-            self.observations.staggered.push(trial);
+            self.observations.staggered_trials.push(trial);
         }
     }
 }

@@ -15,7 +15,7 @@ use super::STORE_WAIT;
 use crate::probe::Check;
 use crate::probe::catalog::{DISCONNECT_WAITS_MAX, HANG_UP_PERCENTS_RETRIED_AT_ONCE, HANG_UP_PERCENTS_RETRIED_LATER};
 use crate::probe::runner::{POLL_INTERVAL, Runner};
-use crate::probe::transport::Delivery;
+use crate::probe::transport::SendMode;
 use crate::probe::trial::{Role, Trial};
 
 /// A short margin in which the service can read a request, or finish its handler.
@@ -70,7 +70,7 @@ impl Runner<'_> {
     }
 
     fn planned_hang_ups(&self) -> Vec<HangUp> {
-        let latency = self.observations.latency;
+        let latency = self.observations.shortest_response_time;
         let at_once =
             HANG_UP_PERCENTS_RETRIED_AT_ONCE.map(|percent| HangUp::ThenRetryAtOnce { delay: latency * percent / 100 });
         let later =
@@ -80,26 +80,26 @@ impl Runner<'_> {
     }
 
     async fn hang_up_and_retry(&mut self, hang_up: HangUp) -> Coverage {
-        let latency = self.observations.latency;
+        let latency = self.observations.shortest_response_time;
         let request = self.target.template.new_request();
 
         match hang_up {
             HangUp::ThenRetryAtOnce { delay } => {
-                self.send_once(Role::Abandoned, &request, Delivery::Abandon(delay)).await;
+                self.send_once(Role::Abandoned, &request, SendMode::HangUpAfterRequest(delay)).await;
                 // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
                 sleep((latency / 8).min(Duration::from_millis(5))).await;
             }
             HangUp::ThenRetryLater { delay } => {
-                self.send_once(Role::Abandoned, &request, Delivery::Abandon(delay)).await;
+                self.send_once(Role::Abandoned, &request, SendMode::HangUpAfterRequest(delay)).await;
                 // If the handler is allowed 300 ms, then 220 ms are left after a hang-up at 80 ms.
                 let handler_time_left =
-                    self.observations.handler_time_allowed().saturating_sub(self.trial.first().duration());
+                    self.observations.assumed_handler_time_max().saturating_sub(self.current_trial.first().duration());
                 sleep(handler_time_left + REACTION_TIME).await;
                 self.count_now().await;
             }
             HangUp::MidBody => {
                 let hang_up_after = REACTION_TIME;
-                self.send_once(Role::Truncated, &request, Delivery::Truncate(hang_up_after)).await;
+                self.send_once(Role::Truncated, &request, SendMode::HangUpMidBody(hang_up_after)).await;
                 // The service may handle the half body, and store the response under the key. Leave time for both.
                 sleep(2 * latency + STORE_WAIT).await;
                 self.count_until_steady().await;
@@ -112,10 +112,10 @@ impl Runner<'_> {
             sleep(latency).await;
         }
 
-        let retry_was_rate_limited = self.trial.resends_after_429 > 0;
-        let first_took_effect = self.trial.first().has_raised_count();
+        let retry_was_rate_limited = self.current_trial.resends_after_429 > 0;
+        let first_took_effect = self.current_trial.first().has_raised_count();
         // If the retry got a result or "already done", one effect must appear. Otherwise there is none to wait for.
-        let expected_effects = u64::from(self.observations.got_final_answer(self.trial.last()));
+        let expected_effects = u64::from(self.observations.got_final_answer(self.current_trial.last()));
         self.finish_trial(Check::Disconnect, expected_effects).await;
         if retry_was_rate_limited && !first_took_effect { Coverage::MaybeRateLimited } else { Coverage::Tested }
     }

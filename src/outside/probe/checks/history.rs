@@ -17,10 +17,10 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use crate::probe::Check;
-use crate::probe::history::{self, Action, Bodies, OPERATIONS, Percent, Step};
-use crate::probe::runner::{Runner, Scheduled};
-use crate::probe::template::{Operation, Template};
-use crate::probe::transport::Delivery;
+use crate::probe::history::{self, Action, Bodies, OPERATION_COUNT, Percent, Step};
+use crate::probe::runner::{Runner, ScheduledRequest};
+use crate::probe::template::{OperationValues, Template};
+use crate::probe::transport::SendMode;
 use crate::probe::trial::{Exchange, Role};
 
 /// Timers are no more precise than this, so a faster handler is treated as taking this long.
@@ -53,25 +53,25 @@ impl<'a> Runner<'a> {
     async fn run_history(&mut self, steps: &[Step]) {
         let original = &self.target.template;
         let other_body = self.other_body_template().unwrap_or(original);
-        let operations: [_; OPERATIONS] = std::array::from_fn(|_| original.new_operation());
-        let handler_time = self.observations.latency.max(HANDLER_TIME_MIN);
+        let operations: [_; OPERATION_COUNT] = std::array::from_fn(|_| original.new_operation());
+        let handler_time = self.observations.shortest_response_time.max(HANDLER_TIME_MIN);
 
         // A plan starts at a random time, such as 40 %. There is no need to wait that long for its first step.
         let start: Percent = steps.first().map_or(0, |step| step.at);
         let batch = steps.iter().map(|step| {
-            let (role, template, delivery) = match step.action {
+            let (role, template, send_mode) = match step.action {
                 // `assign_roles` corrects this role afterwards.
-                Action::Send => (Role::Retry, original, Delivery::Whole),
+                Action::Send => (Role::Retry, original, SendMode::AwaitResponse),
                 Action::HangUp { after } => {
-                    (Role::Abandoned, original, Delivery::Abandon(percent_of(handler_time, after)))
+                    (Role::Abandoned, original, SendMode::HangUpAfterRequest(percent_of(handler_time, after)))
                 }
-                Action::SendOtherBody => (Role::OtherBody, other_body, Delivery::Whole),
+                Action::SendOtherBody => (Role::OtherBody, other_body, SendMode::AwaitResponse),
             };
             let request = template.request(&operations[step.operation]);
-            Scheduled { role, request, delivery, delay: percent_of(handler_time, step.at - start) }
+            ScheduledRequest { role, request, send_mode, delay: percent_of(handler_time, step.at - start) }
         });
         self.send_batch(batch.collect()).await;
-        assign_roles(&mut self.trial.exchanges);
+        assign_roles(&mut self.current_trial.exchanges);
 
         // The service may still be handling a request on which the probe hung up. Wait for it, and count the effects so
         // far. Otherwise they would be credited to the retries below.
@@ -82,7 +82,7 @@ impl<'a> Runner<'a> {
         for operation in used_operations.iter().map(|index| &operations[*index]) {
             let template = if self.other_body_claimed_key(operation) { other_body } else { original };
             self.retry_until_final(&template.request(operation)).await;
-            if !self.observations.got_final_answer(self.trial.last()) {
+            if !self.observations.got_final_answer(self.current_trial.last()) {
                 // The key is stuck, which ends the history.
                 return self.store_trial_when_count_is_steady(Check::History).await;
             }
@@ -93,8 +93,8 @@ impl<'a> Runner<'a> {
 
     /// Whether the first success under this key was a request with the other body. The service then regards the other
     /// body as the real one, so a retry must send that body too.
-    fn other_body_claimed_key(&self, operation: &Operation) -> bool {
-        let with_key = self.trial.exchanges.iter().filter(|exchange| exchange.key == operation.key);
+    fn other_body_claimed_key(&self, operation: &OperationValues) -> bool {
+        let with_key = self.current_trial.exchanges.iter().filter(|exchange| exchange.key == operation.key);
         let mut successes = with_key.filter(|exchange| exchange.success().is_some());
         successes.next().is_some_and(|first| first.role == Role::OtherBody)
     }
@@ -116,7 +116,7 @@ fn assign_roles(exchanges: &mut [Exchange]) {
         let mut earlier_with_key = exchanges[..index].iter().filter(|other| other.key == exchange.key).peekable();
         if earlier_with_key.peek().is_none() {
             exchanges[index].role = Role::First;
-        } else if earlier_with_key.any(|other| other.role != Role::Abandoned && other.ended > exchange.sent) {
+        } else if earlier_with_key.any(|other| other.role != Role::Abandoned && other.ended_at > exchange.sent_at) {
             exchanges[index].role = Role::Copy;
         }
     }

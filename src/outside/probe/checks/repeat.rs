@@ -13,14 +13,14 @@
 use tokio::time::sleep;
 
 use super::STORE_WAIT;
-use crate::probe::catalog::{COPIES, REPLAYS, ROUNDS, SECOND_INSTANCE_ROUNDS};
+use crate::probe::catalog::{CONCURRENT_ROUNDS, COPIES_PER_ROUND, REPLAY_RETRIES, SECOND_INSTANCE_ROUNDS};
 use crate::probe::observations::{is_interim, is_lasting_refusal};
 use crate::probe::reorder::reorder;
 use crate::probe::reply::Reply;
 use crate::probe::runner::Runner;
 use crate::probe::target::std_duration;
 use crate::probe::template::Template;
-use crate::probe::transport::Release;
+use crate::probe::transport::SyncPoint;
 use crate::probe::trial::{Exchange, Role};
 use crate::probe::{Check, Error};
 
@@ -32,17 +32,17 @@ impl Runner<'_> {
     pub(super) async fn replay(&mut self) -> Result<(), Error> {
         let request = self.target.template.new_request();
         self.send(Role::First, &request).await;
-        let first = self.trial.first().clone();
+        let first = self.current_trial.first().clone();
         let Some(original) = first.success() else {
-            return Err(Error::FirstRequest { response: first.ending.to_string() });
+            return Err(Error::FirstRequest { response: first.result.to_string() });
         };
 
-        self.observations.latency = first.duration();
+        self.observations.shortest_response_time = first.duration();
         self.calibrate_count().await;
         // A redirect may lead to the new order or to a login page. Only an effect shows that it led to the order.
-        let has_counted_effect = self.effects().is_some_and(|effects| effects > 0);
+        let has_counted_effect = self.current_trial_effects().is_some_and(|effects| effects > 0);
         if matches!(original.status, Some(301 | 302)) && !has_counted_effect {
-            return Err(Error::FirstRequest { response: first.ending.to_string() });
+            return Err(Error::FirstRequest { response: first.result.to_string() });
         }
 
         // The key may still be locked just after the first request, so do not settle for a refusal yet.
@@ -50,9 +50,9 @@ impl Runner<'_> {
         self.count_now().await;
 
         // A service may recognise one retry and then forget the key. Retry a few more times, while all goes well.
-        for _ in 1..REPLAYS {
-            let has_duplicate = self.effects().is_some_and(|effects| effects > 1);
-            if has_duplicate || !got_result_or_lasting_refusal(self.trial.last(), original) {
+        for _ in 1..REPLAY_RETRIES {
+            let has_duplicate = self.current_trial_effects().is_some_and(|effects| effects > 1);
+            if has_duplicate || !got_result_or_lasting_refusal(self.current_trial.last(), original) {
                 break;
             }
             self.retry_until(&request, |retry| got_result_or_lasting_refusal(retry, original)).await;
@@ -66,7 +66,7 @@ impl Runner<'_> {
     }
 
     pub(super) async fn concurrent(&mut self) {
-        self.race(Check::Concurrent, ROUNDS, &self.target.template).await;
+        self.race(Check::Concurrent, CONCURRENT_ROUNDS, &self.target.template).await;
     }
 
     /// Runs one trial in each round: simultaneous copies of a new request, and then a retry.
@@ -82,14 +82,14 @@ impl Runner<'_> {
 
             // To arrive together, the copies wait for each other. The rounds alternate between waiting before the first
             // byte of the request and waiting before its last byte.
-            let release = if round.is_multiple_of(2) { Release::FirstByte } else { Release::LastByte };
+            let release = if round.is_multiple_of(2) { SyncPoint::FirstByte } else { SyncPoint::LastByte };
             let operation = self.target.template.new_operation();
             let request = self.target.template.request(&operation);
             let second_request = second_instance.request(&operation);
-            let copies = [&request, &second_request].into_iter().cycle().take(COPIES).cloned().collect();
+            let copies = [&request, &second_request].into_iter().cycle().take(COPIES_PER_ROUND).cloned().collect();
             self.send_copies(copies, release).await;
 
-            self.lower_latency_estimate();
+            self.lower_response_time_estimate();
             // Count before the retry, to tell the effects of the copies from an effect of the retry.
             self.count_now().await;
 
@@ -107,21 +107,21 @@ impl Runner<'_> {
     ///
     /// Suppose that the very first request took 900 ms, because the service was warming up. If every successful copy
     /// took at most 40 ms, use 40 ms. Go by the slowest copy, because the others may have been mere replays.
-    fn lower_latency_estimate(&mut self) {
-        let successes = self.trial.exchanges.iter().filter(|copy| copy.success().is_some());
+    fn lower_response_time_estimate(&mut self) {
+        let successes = self.current_trial.exchanges.iter().filter(|copy| copy.success().is_some());
         if let Some(slowest) = successes.map(Exchange::duration).max() {
-            self.observations.latency = self.observations.latency.min(slowest);
+            self.observations.shortest_response_time = self.observations.shortest_response_time.min(slowest);
         }
     }
 
-    /// Retries with new tracing headers, such as `X-Request-Id`, which `traced_request` generates on each call.
+    /// Retries with new tracing headers, such as `X-Request-Id`, which `request_with_new_trace_headers` generates on each call.
     /// For an MCP server, the retry also opens a new session, as a client does after reconnecting.
     pub(super) async fn volatile_headers(&mut self) {
         let template = &self.target.template;
         let operation = template.new_operation();
-        self.send_first_request(&template.traced_request(&operation)).await;
-        if self.trial.first_request_succeeded() {
-            self.retry_until_final(&template.traced_request(&operation).in_new_session()).await;
+        self.send_first_request(&template.request_with_new_trace_headers(&operation)).await;
+        if self.current_trial.first_request_succeeded() {
+            self.retry_until_final(&template.request_with_new_trace_headers(&operation).in_new_session()).await;
         }
         self.finish_single_operation_trial(Check::VolatileHeaders).await;
     }
@@ -130,7 +130,7 @@ impl Runner<'_> {
     pub(super) async fn reordered_json(&mut self) {
         let mut request = self.target.template.new_request();
         self.send_first_request(&request).await;
-        if self.trial.first_request_succeeded() {
+        if self.current_trial.first_request_succeeded() {
             // Give the service time to store its response and unlock the key. A refusal by the lock could otherwise be
             // mistaken for a refusal of the reordered JSON.
             sleep(STORE_WAIT).await;
@@ -146,7 +146,7 @@ impl Runner<'_> {
         let second = &self.target.variants[&check];
         let request = self.target.template.new_request();
         self.send_first_request(&request).await;
-        if self.trial.first_request_succeeded() {
+        if self.current_trial.first_request_succeeded() {
             self.retry_until_final(&second.request(&request.operation)).await;
         }
         self.finish_single_operation_trial(check).await;
@@ -166,14 +166,14 @@ impl Runner<'_> {
     pub(super) async fn after_error(&mut self) {
         let request = self.target.variants[&Check::AfterError].new_request();
         self.send(Role::First, &request).await;
-        let first = self.trial.first().clone();
+        let first = self.current_trial.first().clone();
         if first.success().is_none() {
             // The handler may have written before it failed. Wait for those writes, or the retry would get the blame.
             self.count_until_steady().await;
             let fails_alike = |retry: &Exchange| {
                 retry.status() == first.status()
                     && retry.is_temporary_error() == first.is_temporary_error()
-                    && !retry.is_locked_after(&first)
+                    && !retry.found_key_locked_after(&first)
             };
             self.retry_until_final_or(&request, fails_alike).await;
         }
@@ -184,7 +184,7 @@ impl Runner<'_> {
     pub(super) async fn retention(&mut self) {
         let request = self.target.template.new_request();
         self.send_first_request(&request).await;
-        if self.trial.first_request_succeeded() {
+        if self.current_trial.first_request_succeeded() {
             self.stay_idle(std_duration(self.target.options.retention.unwrap_or_default())).await;
             self.retry_until_final(&request).await;
         }

@@ -39,14 +39,17 @@ impl Runner<'_> {
     pub(super) async fn restart(&mut self) {
         let request = self.target.template.new_request();
         self.send_first_request(&request).await;
-        if self.trial.first_request_succeeded() {
+        if self.current_trial.first_request_succeeded() {
             // Effects are counted afresh after the restart, so late effects of earlier checks must be noticed now.
             self.verify_count_stays_still().await;
             // Retries end at a success, or at a refusal that waiting will not cure.
             let is_lasting_refusal = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
             match self.restart_service(&request).await {
-                Ok(()) => self.retry_within(Role::Retry, &request, self.target.timeout(), is_lasting_refusal).await,
-                Err(error) => self.trial.problem = Some(format!("--restart-command {error}")),
+                Ok(()) => {
+                    self.retry_until_final_within(Role::Retry, &request, self.target.timeout(), is_lasting_refusal)
+                        .await;
+                }
+                Err(error) => self.current_trial.problem = Some(format!("--restart-command {error}")),
             }
         }
         self.finish_single_operation_trial(Check::Restart).await;
@@ -58,9 +61,9 @@ impl Runner<'_> {
         run_command(self.target.options.restart_command.as_deref().unwrap_or_default()).await?;
 
         let deadline = Instant::now() + self.target.timeout();
-        // Wait until the service is back. `read_count` also stores a new baseline, because a service that keeps its
+        // Wait until the service is back. `refresh_last_count` also stores a new baseline, because a service that keeps its
         // effects in memory starts again from zero.
-        while self.transport.connect(request).await.is_err() || self.read_count().await.is_err() {
+        while self.transport.connect(request).await.is_err() || self.refresh_last_count().await.is_err() {
             if Instant::now() > deadline {
                 return Err(RestartError::ServiceDown);
             }

@@ -21,13 +21,14 @@ impl Runner<'_> {
         let template = &self.target.template;
         let request = template.new_request();
         self.send_first_request(&request).await;
-        if self.trial.first_request_succeeded() {
+        if self.current_trial.first_request_succeeded() {
             // An earlier check measured the latency while the service may have been warming up. Keep the shorter time.
-            self.observations.latency = self.observations.latency.min(self.trial.first().duration());
+            self.observations.shortest_response_time =
+                self.observations.shortest_response_time.min(self.current_trial.first().duration());
             let under_new_key = template.new_operation_with_payload_of(&request.operation);
             self.send(Role::NewKey, &template.request(&under_new_key)).await;
         }
-        let expected_effects = self.trial.successes().count() as u64;
+        let expected_effects = self.current_trial.successes().count() as u64;
         self.finish_trial(Check::NewKey, expected_effects).await;
     }
 
@@ -35,7 +36,7 @@ impl Runner<'_> {
     pub(super) async fn missing_key(&mut self) {
         let template = &self.target.template;
         self.send(Role::First, &template.request(&template.new_operation().without_key())).await;
-        if !self.trial.first_request_succeeded() {
+        if !self.current_trial.first_request_succeeded() {
             return self.finish_single_operation_trial(Check::MissingKey).await;
         }
         // The second order borrows the body that the user gave for the `changed-body` check, if there is one.
@@ -46,7 +47,7 @@ impl Runner<'_> {
         self.count_until_effects_reach(1).await;
         sleep(STORE_WAIT).await;
         self.send(Role::OtherBody, &other_body.request(&other_body.new_operation().without_key())).await;
-        let expected_effects = self.trial.successes().count() as u64;
+        let expected_effects = self.current_trial.successes().count() as u64;
         self.finish_trial(Check::MissingKey, expected_effects).await;
 
         // The second trial is the control.
@@ -60,7 +61,7 @@ impl Runner<'_> {
         let variant = &self.target.variants[&check];
         let request = self.target.template.new_request();
         self.send_first_request(&request).await;
-        if !self.trial.first_request_succeeded() {
+        if !self.current_trial.first_request_succeeded() {
             return self.finish_single_operation_trial(check).await;
         }
         sleep(STORE_WAIT).await;
@@ -79,13 +80,13 @@ impl Runner<'_> {
             _ => !exchange.is_temporary_error(),
         };
         let time_limit = self.lock_wait();
-        self.retry_within(role, &under_used_key, time_limit, should_stop).await;
-        let expected_effects = self.trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
+        self.retry_until_final_within(role, &under_used_key, time_limit, should_stop).await;
+        let expected_effects = self.current_trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
         self.finish_variant_trial(check, role, expected_effects).await;
 
         // The second trial is the control.
         self.send(Role::Control, &variant.new_request()).await;
-        let expected_effects = self.trial.successes().count() as u64;
+        let expected_effects = self.current_trial.successes().count() as u64;
         self.finish_variant_trial(check, role, expected_effects).await;
     }
 
@@ -93,9 +94,9 @@ impl Runner<'_> {
     async fn finish_variant_trial(&mut self, check: Check, role: Role, expected_effects: u64) {
         self.count_until_effects_reach(expected_effects).await;
         if role == Role::OtherUser {
-            self.trial.other_users_count_increase = self.other_users_increase_since_baseline().await;
+            self.current_trial.other_users_count_increase = self.other_users_increase_since_baseline().await;
         }
-        let is_effect_missing = self.effects().is_some_and(|effects| effects < expected_effects);
+        let is_effect_missing = self.current_trial_effects().is_some_and(|effects| effects < expected_effects);
         self.store_trial_when_count_is_steady(check).await;
 
         if is_effect_missing {

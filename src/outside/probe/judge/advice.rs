@@ -36,7 +36,7 @@ pub(in crate::probe) enum Cause {
     ResponseIncomplete,
     ClaimNotAtomic,
     /// Either `ClaimNotAtomic` or `RefusalFreesOrOverwritesKey`.
-    ClaimOrRefusal,
+    NonAtomicClaimOrRefusalFreesKey,
     GapInLock,
     RefusalFreesOrOverwritesKey,
     HangUpReleasesKey,
@@ -62,7 +62,7 @@ pub(in crate::probe) enum Cause {
 impl Cause {
     /// The cause that follows from the defect and the check alone.
     /// The first arm that fits decides, so a lost write in `user-scope` is not blamed on shared keys.
-    pub(in crate::probe) const fn usual(defect: Defect, check: Check) -> Self {
+    pub(in crate::probe) const fn usual_for(defect: Defect, check: Check) -> Self {
         match (defect, check) {
             (_, Check::SecondInstance) => Self::KeysHeldInMemory,
             (Defect::StuckKey, Check::Replay) => Self::ResponseNeverStored,
@@ -99,7 +99,7 @@ impl Cause {
         matches!(
             self,
             Self::ClaimNotAtomic
-                | Self::ClaimOrRefusal
+                | Self::NonAtomicClaimOrRefusalFreesKey
                 | Self::GapInLock
                 | Self::HangUpReleasesKey
                 | Self::IncompleteBody
@@ -130,7 +130,7 @@ impl Cause {
             Self::ClaimNotAtomic => {
                 "The key is checked and claimed in separate steps, so simultaneous requests all pass the check."
             }
-            Self::ClaimOrRefusal => {
+            Self::NonAtomicClaimOrRefusalFreesKey => {
                 "Either the claim of the key is not atomic, or a refused copy releases it. The probe could not tell which."
             }
             Self::GapInLock => "For a part of the handler's time, the key is neither locked nor stored.",
@@ -183,7 +183,7 @@ impl Cause {
                 "Claim the key atomically before the handler (a unique index, or SET NX) in a store that all workers \
                  share, and refuse copies while it is held."
             }
-            Self::ClaimOrRefusal => {
+            Self::NonAtomicClaimOrRefusalFreesKey => {
                 "Claim the key atomically (a unique index, or SET NX), and let only the request that claimed it release it."
             }
             Self::GapInLock => "Hold the key from before the handler until its response is stored.",

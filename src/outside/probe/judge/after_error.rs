@@ -8,7 +8,7 @@
 //! - The service marks the key as used, although nothing was written. Every retry then gets "409, already done".
 
 use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
-use crate::probe::trial::{Ending, Exchange};
+use crate::probe::trial::{Exchange, ExchangeResult};
 
 /// How the retry of the failed request ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -23,10 +23,10 @@ enum RetryOutcome {
 
 impl Judge<'_> {
     /// The first rule that applies gives the finding. `Err` is a finding too, so that `?` can return it early.
-    pub(super) fn after_error(&self) -> RuleResult<Finding> {
+    pub(super) fn judge_after_error(&self) -> RuleResult<Finding> {
         let first = self.trial.first();
         let retry = self.trial.last();
-        if first.success().is_some() || matches!(first.ending, Ending::TimedOut) {
+        if first.success().is_some() || matches!(first.result, ExchangeResult::TimedOut) {
             return Ok(unknown(format!(
                 "--failing-data must make the handler fail, but it got {}",
                 first.describe_status()
@@ -106,7 +106,7 @@ fn seems_answered_by_handler(first: &Exchange, retry: &Exchange) -> bool {
     {
         return true;
     }
-    if retry.is_locked_after(first) || matches!(retry.ending, Ending::TimedOut) {
+    if retry.found_key_locked_after(first) || matches!(retry.result, ExchangeResult::TimedOut) {
         return false;
     }
     // The first request's status came from the handler, so the same status probably does too.
@@ -119,7 +119,7 @@ fn seems_answered_by_handler(first: &Exchange, retry: &Exchange) -> bool {
 
 fn got_other_error(first: &Exchange, retry: &Exchange) -> bool {
     let (Some(error), Some(reply)) = (first.reply(), retry.reply()) else { return false };
-    !reply.is_success() && !reply.is_marked_replay && !reply.resembles(error)
+    !reply.is_success() && !reply.is_marked_replay && !reply.is_same_kind_as(error)
 }
 
 /// Whether the HTTP status, or the error of an MCP tool, says that the request itself was unacceptable.

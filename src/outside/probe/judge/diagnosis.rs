@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use self::experiments::{RepeatPattern, classify_repeats, handler_runs, race_cause};
 use super::{Cause, Defect, Finding, finding_of};
 use crate::probe::Check;
-use crate::probe::catalog::COPIES;
+use crate::probe::catalog::COPIES_PER_ROUND;
 use crate::probe::observations::Observations;
 use crate::probe::trial::Trial;
 
@@ -29,7 +29,7 @@ pub(in crate::probe) fn causes(
     findings: &BTreeMap<Check, Finding>,
     observations: &Observations,
 ) -> BTreeMap<Check, Cause> {
-    let diagnosis = Diagnosis { findings, observations, repeats: classify_repeats(observations) };
+    let diagnosis = Diagnosis { findings, observations, repeat_pattern: classify_repeats(observations) };
     findings.iter().filter_map(|(check, finding)| Some((*check, diagnosis.cause(*check, finding.defect?)))).collect()
 }
 
@@ -42,7 +42,7 @@ pub(in crate::probe) fn has_general_cause(defect: Defect, observations: &Observa
 /// Whether a plain retry and all simultaneous copies ran the handler, which leaves nothing to diagnose.
 pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
     // The trial also has a retry after the copies, so more runs than copies means that every request ran.
-    let has_run_all = |trial: &Trial| handler_runs(trial, observations, |_any_request| true) > COPIES as u64;
+    let has_run_all = |trial: &Trial| handler_runs(trial, observations, |_any_request| true) > COPIES_PER_ROUND as u64;
     finding_of(Check::Replay, observations).defect == Some(Defect::Duplicate)
         && observations.trials_of(Check::Concurrent).iter().any(has_run_all)
 }
@@ -50,7 +50,7 @@ pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
 /// Whether the probe should send copies one after another, in a *staggered* trial, to explain a race.
 ///
 /// Suppose that of three simultaneous copies, A and C ran and B was refused. Perhaps A and C claimed the key at once.
-/// Or the service unlocks the key after every response, so that refusing B freed it for C. `Cause::ClaimOrRefusal`
+/// Or the service unlocks the key after every response, so that refusing B freed it for C. `Cause::NonAtomicClaimOrRefusalFreesKey`
 /// means that both are still possible.
 pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bool {
     let finding = finding_of(Check::Concurrent, observations);
@@ -58,7 +58,7 @@ pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bo
     is_unexplained_race
         && !has_general_cause(Defect::Duplicate, observations)
         && race_cause(&observations.trials_of(Check::Concurrent)[finding.trial_index], observations)
-            == Cause::ClaimOrRefusal
+            == Cause::NonAtomicClaimOrRefusalFreesKey
 }
 
 struct Diagnosis<'a> {
@@ -66,13 +66,13 @@ struct Diagnosis<'a> {
     observations: &'a Observations,
     /// The pattern in which extra repeats of a completed request ran the handler again, such as once per worker. `None`
     /// if that is not known.
-    repeats: Option<RepeatPattern>,
+    repeat_pattern: Option<RepeatPattern>,
 }
 
 impl Diagnosis<'_> {
     fn cause(&self, check: Check, defect: Defect) -> Cause {
         // If each worker has its own key store, any check can get a duplicate by reaching a second worker.
-        if defect == Defect::Duplicate && self.repeats == Some(RepeatPattern::OncePerWorker) {
+        if defect == Defect::Duplicate && self.repeat_pattern == Some(RepeatPattern::OncePerWorker) {
             return Cause::SeparateStores;
         }
         if let Some(source) = self.underlying_check(check, defect)
@@ -83,7 +83,7 @@ impl Diagnosis<'_> {
 
         let suggested = self.suggested_cause(check, defect);
         // A service that locks the key during its work does not ignore it. It only fails to keep it afterwards.
-        if suggested == Cause::KeyIgnored && self.repeats == Some(RepeatPattern::AllRunUnlessLocked) {
+        if suggested == Cause::KeyIgnored && self.repeat_pattern == Some(RepeatPattern::AllRunUnlessLocked) {
             return Cause::LockedButNotStored;
         }
         if !self.is_plausible(suggested, check, defect) {
@@ -106,6 +106,6 @@ impl Diagnosis<'_> {
     /// The cause that this check points to, before it is compared with the other observations. A finding has a `cause`
     /// only if its own trial suggests a particular one.
     fn suggested_cause(&self, check: Check, defect: Defect) -> Cause {
-        self.findings[&check].cause.unwrap_or(Cause::usual(defect, check))
+        self.findings[&check].cause.unwrap_or(Cause::usual_for(defect, check))
     }
 }

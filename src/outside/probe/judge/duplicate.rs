@@ -21,7 +21,7 @@
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
-use crate::probe::comparison::Relation;
+use crate::probe::comparison::ResultRelation;
 use crate::probe::reply::Reply;
 
 impl Judge<'_> {
@@ -46,21 +46,21 @@ impl Judge<'_> {
     }
 
     pub(super) fn has_clearly_different_results(&self) -> bool {
-        self.any_two_results(|one, other| self.comparison.relation(one, other) == Relation::Different)
+        self.any_two_results(|one, other| self.comparison.compare_results(one, other) == ResultRelation::Different)
     }
 
     /// Finds a duplicate even if the comparison disregards the order number, by comparing ids and numbers directly.
     fn unclear_results_show_two_effects(&self) -> bool {
         // A response with `Idempotent-Replayed: true` is not a new effect, whatever number it has. `estimate` leaves
         // such replays out when it counts the distinct successes.
-        let responses = self.observations.results(self.trial).map(|reply| &reply.evidence);
+        let responses = self.observations.final_successes(self.trial).map(|reply| &reply.evidence);
         let fewest_possible_effects = evidence::estimate(responses).min;
         if fewest_possible_effects < 2 {
             return false;
         }
 
         self.any_two_results(|one, other| {
-            self.comparison.relation(one, other) == Relation::Unclear && one.has_other_id_or_numbers(other)
+            self.comparison.compare_results(one, other) == ResultRelation::Unclear && one.has_other_id_or_numbers(other)
         })
     }
 
@@ -70,11 +70,12 @@ impl Judge<'_> {
         // 7", only because the 7 has moved. So also require a changed id field, or the same words around the number.
         let id_field_differs = one.has_different_object_id(other);
         let has_same_wording = one.evidence.same_wording(&other.evidence);
-        (id_field_differs || has_same_wording) && self.comparison.relation(one, other) == Relation::Different
+        (id_field_differs || has_same_wording)
+            && self.comparison.compare_results(one, other) == ResultRelation::Different
     }
 
     fn any_two_results(&self, predicate: impl Fn(&Reply, &Reply) -> bool) -> bool {
-        let results = || self.observations.results(self.trial);
+        let results = || self.observations.final_successes(self.trial);
         results().enumerate().any(|(index, one)| results().take(index).any(|other| predicate(one, other)))
     }
 }

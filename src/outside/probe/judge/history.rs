@@ -14,12 +14,12 @@
 //! rule returns `Err` with a finding as soon as it decides the trial, so `?` skips the later rules.
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
-use crate::probe::comparison::Relation;
-use crate::probe::trial::{Ending, Role, Trial};
+use crate::probe::comparison::ResultRelation;
+use crate::probe::trial::{ExchangeResult, Role, Trial};
 
 impl Judge<'_> {
-    pub(super) fn history(&self) -> Finding {
-        let operations = self.trial.by_key();
+    pub(super) fn judge_history(&self) -> Finding {
+        let operations = self.trial.split_by_key();
         let (Ok(finding) | Err(finding)) = self.audit(&operations);
         Finding {
             summary: format!("{} (--seed {})", finding.summary, self.observations.seed),
@@ -82,7 +82,7 @@ impl Judge<'_> {
     }
 
     fn ensure_every_effect_is_proven(&self, operations: &[Trial]) -> RuleResult {
-        if self.trial.exchanges.iter().any(|exchange| matches!(exchange.ending, Ending::TimedOut)) {
+        if self.trial.exchanges.iter().any(|exchange| matches!(exchange.result, ExchangeResult::TimedOut)) {
             return Err(unknown("a request timed out and may still take effect; raise --timeout"));
         }
         for operation in operations {
@@ -125,9 +125,9 @@ impl Judge<'_> {
         }
 
         for (index, operation) in operations.iter().enumerate() {
-            for reply in self.observations.results(operation) {
-                let mut earlier = operations[..index].iter().flat_map(|other| self.observations.results(other));
-                if earlier.any(|other| self.comparison.relation(reply, other) == Relation::Same) {
+            for reply in self.observations.final_successes(operation) {
+                let mut earlier = operations[..index].iter().flat_map(|other| self.observations.final_successes(other));
+                if earlier.any(|other| self.comparison.compare_results(reply, other) == ResultRelation::ProbablySame) {
                     return true;
                 }
             }

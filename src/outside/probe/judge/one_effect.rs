@@ -6,7 +6,7 @@
 use super::{Judge, NEEDS_COUNT, RuleResult, SUCCESS_NOT_COUNTED, unknown};
 use crate::probe::Check;
 use crate::probe::reply::Reply;
-use crate::probe::trial::{Ending, Exchange};
+use crate::probe::trial::{Exchange, ExchangeResult};
 
 impl Judge<'_> {
     /// Requires positive evidence: a count, replay markers, or equal responses that identify the operation.
@@ -30,10 +30,10 @@ impl Judge<'_> {
 
     /// Whether a request may have taken effect although it got no success.
     fn may_hide_effect(&self, exchange: &Exchange) -> bool {
-        match &exchange.ending {
-            Ending::Reply(reply) => reply.may_hide_effect() && !self.is_from_key_check(exchange, reply),
-            Ending::NotSent(_) => false,
-            Ending::HungUp | Ending::TimedOut | Ending::Broken(_) => true,
+        match &exchange.result {
+            ExchangeResult::Reply(reply) => reply.may_hide_effect() && !self.is_from_key_check(exchange, reply),
+            ExchangeResult::NotSent(_) => false,
+            ExchangeResult::HungUp | ExchangeResult::TimedOut | ExchangeResult::Broken(_) => true,
         }
     }
 
@@ -51,6 +51,6 @@ impl Judge<'_> {
     pub(super) fn resembles_changed_body_refusal(&self, reply: &Reply) -> bool {
         let known_refusal =
             self.observations.trials_of(Check::ChangedBody).first().and_then(|trial| trial.last().reply());
-        reply.is_refusal() && known_refusal.is_some_and(|known_refusal| reply.resembles(known_refusal))
+        reply.is_refusal() && known_refusal.is_some_and(|known_refusal| reply.is_same_kind_as(known_refusal))
     }
 }

@@ -2,11 +2,11 @@
 //!
 //! | Method | The probe sends the order, and |
 //! |---|---|
-//! | `later_retry` | retries after a change, such as a restart of the service. |
-//! | `reordered_json` | retries with `{"b": 2, "a": 1}` for `{"a": 1, "b": 2}`. |
-//! | `concurrent` | sends *copies* of it at the same moment, and then retries. |
-//! | `second_instance` | retries at another instance of the service. Later, it sends copies to both instances. |
-//! | `disconnect` | hangs up in the middle of the body or after it, and then retries. |
+//! | `judge_later_retry` | retries after a change, such as a restart of the service. |
+//! | `judge_reordered_json` | retries with `{"b": 2, "a": 1}` for `{"a": 1, "b": 2}`. |
+//! | `judge_concurrent` | sends *copies* of it at the same moment, and then retries. |
+//! | `judge_second_instance` | retries at another instance of the service. Later, it sends copies to both instances. |
+//! | `judge_disconnect` | hangs up in the middle of the body or after it, and then retries. |
 //!
 //! One such experiment is a *trial*, and `self.trial` has its requests. `self.counted_effects` is their number of
 //! effects, as measured by the user's `--count` request. It is `None` without a reliable count.
@@ -22,14 +22,14 @@
 
 use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::Check;
-use crate::probe::catalog::COPIES;
-use crate::probe::comparison::Relation;
+use crate::probe::catalog::COPIES_PER_ROUND;
+use crate::probe::comparison::ResultRelation;
 use crate::probe::reply::Reply;
-use crate::probe::trial::{Ending, Exchange, Role, Trial};
+use crate::probe::trial::{Exchange, ExchangeResult, Role, Trial};
 
 impl Judge<'_> {
     /// `occasion` is for the messages, such as "after the restart".
-    pub(super) fn later_retry(&self, occasion: &str) -> RuleResult<Finding> {
+    pub(super) fn judge_later_retry(&self, occasion: &str) -> RuleResult<Finding> {
         self.ensure_retry_was_recognised(occasion)?;
         Ok(pass(format!("1 effect for a retry {occasion}")))
     }
@@ -55,7 +55,7 @@ impl Judge<'_> {
         })
     }
 
-    pub(super) fn reordered_json(&self) -> RuleResult<Finding> {
+    pub(super) fn judge_reordered_json(&self) -> RuleResult<Finding> {
         self.ensure_first_succeeded()?;
         self.ensure_no_duplicate()?;
         let retry = self.trial.last();
@@ -65,26 +65,26 @@ impl Judge<'_> {
                 "a retry with reordered JSON got {status}, so clients must resend the same bytes"
             )));
         }
-        self.later_retry("with reordered JSON")
+        self.judge_later_retry("with reordered JSON")
     }
 
     /// `control` sends a new key to the second instance, to show that it works and that its effects are counted.
-    pub(super) fn second_instance(&self, control: Option<&Trial>) -> RuleResult<Finding> {
+    pub(super) fn judge_second_instance(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         // This is called for each trial: first one with a single retry, and then several rounds of simultaneous copies.
         if self.trial.first().role == Role::Copy {
-            return self.concurrent();
+            return self.judge_concurrent();
         }
 
         self.ensure_no_duplicate()?;
         // The probe always sends the control after this trial, so `None` is not expected.
-        let control = control.ok_or_else(|| self.new_operation_failed_finding())?;
+        let control = control.ok_or_else(|| self.first_request_failed_finding())?;
         if control.first().success().is_none() {
             return Ok(unknown(format!(
                 "--second-url must accept a new key, but got {}",
                 control.first().describe_status()
             )));
         }
-        if self.observations.effects(control) == Some(0) {
+        if self.observations.counted_effects(control) == Some(0) {
             return Ok(unknown("the count does not cover --second-url; both instances must share their data"));
         }
 
@@ -94,11 +94,11 @@ impl Judge<'_> {
     }
 
     /// Judges one round of simultaneous copies, and the retry that follows them.
-    pub(super) fn concurrent(&self) -> RuleResult<Finding> {
+    pub(super) fn judge_concurrent(&self) -> RuleResult<Finding> {
         self.ensure_no_duplicate().map_err(|finding| self.blame_freed_key_if_one_copy_ran(finding))?;
-        let Some(original) = self.observations.results(self.trial).next() else {
+        let Some(original) = self.observations.final_successes(self.trial).next() else {
             // No request got a result, so the service did not even accept the order.
-            return Ok(self.new_operation_failed_finding());
+            return Ok(self.first_request_failed_finding());
         };
         if !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());
@@ -111,7 +111,7 @@ impl Judge<'_> {
     fn round_with_one_effect(&self, original: &Reply) -> Finding {
         // The round proves something only if at least two copies reached the service, and all have ended.
         let copies: Vec<_> = self.trial.with_role(Role::Copy).collect();
-        if copies.iter().any(|copy| matches!(copy.ending, Ending::TimedOut)) {
+        if copies.iter().any(|copy| matches!(copy.result, ExchangeResult::TimedOut)) {
             return unknown("a copy timed out and may still take effect; raise --timeout");
         }
         if copies.iter().filter(|copy| copy.reply().is_some()).count() < 2 {
@@ -127,14 +127,16 @@ impl Judge<'_> {
             return warn(format!("1 effect, but a simultaneous copy got {} instead of 409", copy.describe_status()));
         }
         // A bare `{"ok": true}` lacks the result only if this service normally gives each order its own id.
-        let all_have_result =
-            self.trial.successes().all(|reply| self.comparison.relation(reply, original) == Relation::Same);
+        let all_have_result = self
+            .trial
+            .successes()
+            .all(|reply| self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame);
         if self.comparison.has_unique_object_ids() && !all_have_result {
             return warn("1 effect, but a simultaneous copy succeeded without the result");
         }
 
         let rounds = self.observations.trials_of(Check::Concurrent).len();
-        pass(format!("1 effect in each of {rounds} rounds of {COPIES} simultaneous copies"))
+        pass(format!("1 effect in each of {rounds} rounds of {COPIES_PER_ROUND} simultaneous copies"))
     }
 
     /// Adds the cause to a duplicate that the copies did not make.
@@ -152,7 +154,7 @@ impl Judge<'_> {
         finding
     }
 
-    pub(super) fn disconnect(&self) -> RuleResult<Finding> {
+    pub(super) fn judge_disconnect(&self) -> RuleResult<Finding> {
         if self.trial.first().role == Role::Truncated {
             self.truncated_request()
         } else {

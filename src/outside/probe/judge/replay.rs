@@ -1,4 +1,4 @@
-//! Judges the `replay` check. The probe has sent an order, got "201, order 7", and resent it unchanged a few times. Did
+//! Judges the `judge_replay` check. The probe has sent an order, got "201, order 7", and resent it unchanged a few times. Did
 //! the service recognise the retries?
 //!
 //! | The retries get | Finding |
@@ -19,7 +19,7 @@ use crate::probe::reply::Reply;
 use crate::probe::trial::Exchange;
 
 impl Judge<'_> {
-    pub(super) fn replay(&self) -> RuleResult<Finding> {
+    pub(super) fn judge_replay(&self) -> RuleResult<Finding> {
         let original = self.ensure_first_succeeded()?;
         self.ensure_no_duplicate()?;
         // A refusal counts as final unless it tells the client to come back later. So "409, in progress" ends the check
@@ -31,7 +31,7 @@ impl Judge<'_> {
         }
         self.ensure_one_effect_is_proven()?;
         self.ensure_retry_has_id()?;
-        for reply in self.observations.results(self.trial).skip(1) {
+        for reply in self.observations.final_successes(self.trial).skip(1) {
             self.ensure_same_response(reply, original)?;
         }
         Ok(pass("1 effect, and each retry got the same response"))
@@ -90,7 +90,7 @@ impl Judge<'_> {
         let lock_responds_differently = copies
             .filter_map(Exchange::reply)
             .filter(|reply| reply.is_refusal() && reply.is_temporary_error())
-            .any(|lock_response| !lock_response.resembles(refusal));
+            .any(|lock_response| !lock_response.is_same_kind_as(refusal));
         !lock_responds_differently
     }
 

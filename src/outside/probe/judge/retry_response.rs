@@ -21,13 +21,13 @@ impl Judge<'_> {
         }
         let Some(retry) = self.trial.last().success() else { return Ok(()) };
         // If every success was a "202, processing", no id is due yet.
-        if self.observations.results(self.trial).next().is_none() {
+        if self.observations.final_successes(self.trial).next().is_none() {
             return Ok(());
         }
 
         // An id is due. There are two kinds: a field in the body, and the `Location` header. The retry must have the
         // kind that the client saw first.
-        if let Some(first_with_id) = self.observations.results(self.trial).find(|result| result.has_object_id())
+        if let Some(first_with_id) = self.observations.final_successes(self.trial).find(|result| result.has_object_id())
             && retry.has_same_kind_of_id_as(first_with_id)
         {
             return Ok(());
@@ -87,7 +87,7 @@ impl Judge<'_> {
     /// The finding for a key whose retries never got a final answer.
     pub(super) fn stuck_key_finding(&self) -> Finding {
         let retry = self.trial.last();
-        let waited = retry.ended.saturating_sub(self.trial.first().ended);
+        let waited = retry.ended_at.saturating_sub(self.trial.first().ended_at);
         let observed = format!("the retry still got {} after {:.1} s", retry.describe_status(), waited.as_secs_f64());
         match retry.retry_after() {
             // The probe gave up sooner than the service asked, so the service's lock on the key may yet expire.

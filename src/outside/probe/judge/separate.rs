@@ -14,8 +14,8 @@ mod missing_key;
 
 use self::handling::Handling;
 use super::{Defect, Finding, Judge, NEEDS_COUNT, RuleResult, SUCCESS_NOT_COUNTED, fail, pass, unknown, warn};
-use crate::probe::comparison::Relation;
-use crate::probe::observations::Counting;
+use crate::probe::comparison::ResultRelation;
+use crate::probe::observations::CountReliability;
 use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
 
@@ -24,13 +24,13 @@ const NEW_KEY_REPLAYED: &str = "a new key with the same payload was treated as a
 
 impl Judge<'_> {
     /// The check sends one payload under two keys, and expects both requests to be carried out.
-    pub(super) fn new_key(&self) -> RuleResult<Finding> {
+    pub(super) fn judge_new_key(&self) -> RuleResult<Finding> {
         let second = self.trial.last();
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
-        let original = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
-        let reply = second.success().ok_or_else(|| self.new_operation_failed_finding())?;
+        let original = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
+        let reply = second.success().ok_or_else(|| self.first_request_failed_finding())?;
 
         // The ids differ or, without ids, only the numbers in the bodies do, as in "order 1" and "order 2".
         let are_results_distinct = reply.has_other_id_or_numbers(original);
@@ -62,11 +62,11 @@ impl Judge<'_> {
         if reply.status == Some(202) {
             return false;
         }
-        self.observations.counting == Counting::StoppedRising && reply.is_surely_same_object(original)
+        self.observations.count_reliability == CountReliability::StoppedRising && reply.is_surely_same_object(original)
     }
 
     /// The check sends two payloads under one key, and expects the second to be refused with 422.
-    pub(super) fn changed_body(&self, control: Option<&Trial>) -> RuleResult<Finding> {
+    pub(super) fn judge_changed_body(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         let second = self.trial.last();
         let original = self.ensure_first_succeeded()?;
         let option_in_messages = "--other-data";
@@ -100,11 +100,11 @@ impl Judge<'_> {
     /// The check reuses a key as another user or at another endpoint, and expects a new operation or a refusal.
     ///
     /// `part` and `option` are for the messages, such as "user" and "--other-user".
-    pub(super) fn scope(&self, part: &str, option: &str, control: Option<&Trial>) -> RuleResult<Finding> {
+    pub(super) fn judge_key_scope(&self, part: &str, option: &str, control: Option<&Trial>) -> RuleResult<Finding> {
         let status = self.trial.last().describe_status();
         let original = self.ensure_first_succeeded()?;
         let reveals_id = self.trial.last().reply().is_some_and(|reply| {
-            self.comparison.relation(reply, original) == Relation::Same
+            self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame
                 && (reply.has_same_object_id(original) || reply.has_same_content(original))
         });
         Ok(match self.handling_of_second(original, option, control)? {

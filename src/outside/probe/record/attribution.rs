@@ -6,16 +6,16 @@
 //! A [`Trial`] is one such experiment. Each [`Exchange`] in it is one request, with its response if there was one.
 
 use super::task_of;
-use crate::probe::observations::Counting;
+use crate::probe::observations::CountReliability;
 use crate::probe::trial::{Exchange, Role, Trial};
 
 /// The most effects that are drawn for one rise of the count.
 const EFFECTS_MAX: u64 = 1_000;
 
 /// The number of effects of each request in the trial.
-pub(super) fn attribute_effects(trial: &Trial, counting: Counting) -> Vec<u64> {
+pub(super) fn attribute_effects(trial: &Trial, counting: CountReliability) -> Vec<u64> {
     let exchanges = &trial.exchanges;
-    let Counting::Reliable { increase_per_effect } = counting else {
+    let CountReliability::Reliable { increase_per_effect } = counting else {
         // The responses are the only evidence. Each new result, such as a new order id, is taken for one effect.
         return (0..exchanges.len())
             .map(|index| u64::from(is_new_result(&exchanges[index], &exchanges[..index])))

@@ -5,13 +5,13 @@ use serde_json::{Value, json};
 use super::Report;
 use crate::probe::Check;
 use crate::probe::judge::Cause;
-use crate::probe::observations::Counting;
+use crate::probe::observations::CountReliability;
 use crate::probe::record::millis;
 use crate::probe::trial::{Exchange, Trial};
 use crate::report::json::pretty;
 
 pub(super) fn render(report: &Report) -> String {
-    let is_counted = matches!(report.observations.counting, Counting::Reliable { .. });
+    let is_counted = matches!(report.observations.count_reliability, CountReliability::Reliable { .. });
     let cause_json = |(cause, checks): (Cause, Vec<Check>)| {
         let checks: Value = checks.iter().map(Check::to_string).collect();
         json!({ "cause": cause.description(), "fix": cause.fix(), "checks": checks })
@@ -35,7 +35,7 @@ fn check(report: &Report, id: Check) -> Value {
     let cause = report.causes.get(&id);
     let trial_json = |trial: &Trial| {
         let requests: Value = trial.exchanges.iter().map(request).collect();
-        json!({ "effects": report.observations.effects(trial), "requests": requests })
+        json!({ "effects": report.observations.counted_effects(trial), "requests": requests })
     };
     json!({
         "id": id.to_string(),
@@ -54,9 +54,9 @@ fn request(exchange: &Exchange) -> Value {
         "route": exchange.route,
         "key": exchange.key,
         "body": exchange.body,
-        "sentAtMs": millis(exchange.sent),
-        "endedAtMs": millis(exchange.ended),
+        "sentAtMs": millis(exchange.sent_at),
+        "endedAtMs": millis(exchange.ended_at),
         "httpStatus": exchange.status(),
-        "response": exchange.ending.to_string(),
+        "response": exchange.result.to_string(),
     })
 }

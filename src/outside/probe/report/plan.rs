@@ -11,7 +11,7 @@ use crate::probe::target::Target;
 use crate::report::json::pretty;
 use crate::report::junit::{Skipped, suite_with_skipped};
 
-pub(in crate::probe) fn plan(target: &Target, format: Format) -> String {
+pub(in crate::probe) fn render_dry_run(target: &Target, format: Format) -> String {
     match format {
         Format::Text => text_lines(target).join("\n") + "\n",
         Format::Markdown => format!("    {}\n", text_lines(target).join("\n    ")),
@@ -26,8 +26,11 @@ fn text_lines(target: &Target) -> Vec<String> {
     let mut lines = vec![
         format!("Dry run: nothing is sent. The probe would send at most {} write requests.", target.requests_max()),
         format!("Request: {}", target.name()),
-        format!("Body:    {}", redactor.body(template.new_request().http.body())),
-        format!("Key:     a new {key_form} per operation, in {}", redactor.text(&template.key_location.describe())),
+        format!("Body:    {}", redactor.redact_body(template.new_request().http.body())),
+        format!(
+            "Key:     a new {key_form} per operation, in {}",
+            redactor.redact_text(&template.key_location.describe())
+        ),
         String::new(),
     ];
 

@@ -53,8 +53,11 @@ pub(super) fn markdown(report: &Report) -> String {
 
 /// Reminds the user that clients must also pin their keys. `None` if no check has failed.
 fn advice_for_clients(report: &Report) -> Option<String> {
-    let advice =
-        format!("\nYour clients need the other half of the fix.\n{}\n{}", recipe::SUMMARY, recipe::STARTER_HINT);
+    let advice = format!(
+        "\nYour clients need the other half of the fix.\n{}\n{}",
+        recipe::PINNING_SUMMARY,
+        recipe::STARTER_HINT
+    );
     (!report.causes.is_empty()).then_some(advice)
 }
 
@@ -85,7 +88,7 @@ fn explanations(report: &Report) -> Vec<(Check, Vec<String>)> {
 pub(super) fn details(report: &Report, check: Check) -> Vec<String> {
     let Some(trial) = report.deciding_trial(check) else { return Vec::new() };
     let mut lines = if check == Check::History { history_lines(trial) } else { exchange_lines(trial) };
-    let effects = report.observations.effects(trial);
+    let effects = report.observations.counted_effects(trial);
     lines.push(format!("Effects:     {}", effects.map_or("not counted".to_owned(), |effects| effects.to_string())));
     if let Some(cause) = report.causes.get(&check) {
         lines.extend(wrap_after_label("Usual cause: ", cause.description()));
@@ -113,7 +116,7 @@ fn exchange_lines(trial: &Trial) -> Vec<String> {
             previous_request = request;
         }
         if is_shown_in_full || !hidden.contains(&index) {
-            lines.push(fit(&format!("  {:<10} -> {}", exchange.role, exchange.ending), COLUMNS, "..."));
+            lines.push(fit(&format!("  {:<10} -> {}", exchange.role, exchange.result), COLUMNS, "..."));
         } else if index == hidden.start {
             lines.push(format!("  ({} more)", hidden.len()));
         }
@@ -124,9 +127,10 @@ fn exchange_lines(trial: &Trial) -> Vec<String> {
 /// One line for each request of a history, with the times at which it left and ended.
 fn history_lines(trial: &Trial) -> Vec<String> {
     let step = |exchange: &Exchange| {
-        let [sent, ended] = [exchange.sent, exchange.ended].map(|time| millis(time.saturating_sub(trial.first().sent)));
+        let [sent, ended] =
+            [exchange.sent_at, exchange.ended_at].map(|time| millis(time.saturating_sub(trial.first().sent_at)));
         let key = short_key(exchange.key.as_deref().unwrap_or_default());
-        let line = format!("{sent:>5} to {ended:>5} ms  key {key}  {:<10} -> {}", exchange.role, exchange.ending);
+        let line = format!("{sent:>5} to {ended:>5} ms  key {key}  {:<10} -> {}", exchange.role, exchange.result);
         fit(&line, COLUMNS, "...")
     };
     let mut lines: Vec<_> = trial.exchanges.iter().take(HISTORY_REQUESTS_SHOWN).map(step).collect();

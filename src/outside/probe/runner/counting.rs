@@ -12,7 +12,7 @@
 //! The probe calls [`Runner::calibrate_count`] to learn the rows per effect. A check then sends its requests, and
 //! calls [`Runner::finish_trial`], which waits for the expected effects and then for the quiet time.
 //!
-//! The count proves something only while it is [`Counting::Reliable`]. The probe stops counting in these cases:
+//! The count proves something only while it is [`CountReliability::Reliable`]. The probe stops counting in these cases:
 //!
 //! | State | The count | Possible cause |
 //! |---|---|---|
@@ -28,7 +28,7 @@ use tokio::time::sleep;
 use super::{POLL_INTERVAL, Runner};
 use crate::count::{CountError, CountTool};
 use crate::probe::Check;
-use crate::probe::observations::Counting;
+use crate::probe::observations::CountReliability;
 use crate::probe::progress::Pace;
 use crate::probe::target::{CountSource, std_duration};
 use crate::probe::trial::{Role, Trial};
@@ -44,7 +44,7 @@ const QUEUE_LAG: Duration = Duration::from_millis(50);
 
 /// The latest count, and the measured times that decide how long to wait for an effect.
 #[derive(Default)]
-pub(super) struct Meter {
+pub(super) struct EffectMeter {
     /// `None` after a failed count, so that its effects are not attributed to a later trial.
     last_count: Option<u64>,
     /// The count that a second account (`--other-user`) saw. That account's next increase is measured from here.
@@ -58,13 +58,13 @@ pub(super) struct Meter {
 }
 
 impl Runner<'_> {
-    pub(in crate::probe) const fn is_counting(&self) -> bool {
-        matches!(self.observations.counting, Counting::Reliable { .. })
+    pub(in crate::probe) const fn has_reliable_count(&self) -> bool {
+        matches!(self.observations.count_reliability, CountReliability::Reliable { .. })
     }
 
     /// The effects of the trial in progress so far. `None` without a reliable count.
-    pub(in crate::probe) fn effects(&self) -> Option<u64> {
-        self.observations.effects(&self.trial)
+    pub(in crate::probe) fn current_trial_effects(&self) -> Option<u64> {
+        self.observations.counted_effects(&self.current_trial)
     }
 
     /// Measures how much one operation raises the count, and how late. Call it after the very first request.
@@ -72,22 +72,22 @@ impl Runner<'_> {
         if self.target.count_source.is_none() {
             return;
         }
-        if self.trial.first().status() == Some(202) {
+        if self.current_trial.first().status() == Some(202) {
             self.meter.longest_lag = QUEUE_LAG;
         }
 
         // The increase per effect is not known yet, so assume 1 for now. Wait for any increase, and then for the rest
         // of the operation's rows.
-        self.observations.counting = Counting::Reliable { increase_per_effect: 1 };
+        self.observations.count_reliability = CountReliability::Reliable { increase_per_effect: 1 };
         self.poll_count(1, FIRST_EFFECT_TIMEOUT_MIN).await;
         // `poll_count` has just measured this lag.
         self.meter.first_lag = self.meter.longest_lag;
         self.count_until_steady().await;
 
-        if self.is_counting() {
-            self.observations.counting = match self.trial.count_increase() {
-                None | Some(0) => Counting::NeverRose,
-                Some(increase_per_effect) => Counting::Reliable { increase_per_effect },
+        if self.has_reliable_count() {
+            self.observations.count_reliability = match self.current_trial.count_increase() {
+                None | Some(0) => CountReliability::NeverRose,
+                Some(increase_per_effect) => CountReliability::Reliable { increase_per_effect },
             };
         }
     }
@@ -95,27 +95,27 @@ impl Runner<'_> {
     /// Counts, waiting a limited time until the trial has `expected` effects.
     /// With 0, it counts once and does not wait.
     pub(in crate::probe) async fn count_until_effects_reach(&mut self, expected: u64) {
-        let usual_time_to_effect = self.meter.first_lag + self.observations.latency;
+        let usual_time_to_effect = self.meter.first_lag + self.observations.shortest_response_time;
         self.poll_count(expected, EFFECT_TIMEOUT_MIN + 3 * usual_time_to_effect).await;
     }
 
     /// Waits for the effect of a new operation that has succeeded. If none shows, the count has stalled.
     pub(in crate::probe) async fn await_effect_or_distrust_count(&mut self) {
         self.count_until_effects_reach(1).await;
-        if self.effects() == Some(0) {
-            self.observations.counting = Counting::StoppedRising;
+        if self.current_trial_effects() == Some(0) {
+            self.observations.count_reliability = CountReliability::StoppedRising;
         }
     }
 
     /// Counts until the trial has `expected` effects, and notes their lag. Gives up after `patience` or the quiet time,
     /// whichever is longer.
     async fn poll_count(&mut self, expected: u64, patience: Duration) {
-        let Counting::Reliable { increase_per_effect } = self.observations.counting else { return };
+        let CountReliability::Reliable { increase_per_effect } = self.observations.count_reliability else { return };
         let expected_increase = expected.saturating_mul(increase_per_effect);
         let start = Instant::now();
         let mut waited = Duration::ZERO;
         while self.attribute_increase().await.is_some() {
-            if self.trial.count_increase().is_some_and(|increase| increase >= expected_increase) {
+            if self.current_trial.count_increase().is_some_and(|increase| increase >= expected_increase) {
                 self.meter.longest_lag = self.meter.longest_lag.max(waited);
                 return;
             }
@@ -133,8 +133,8 @@ impl Runner<'_> {
     /// keeps rising well beyond that is noisy.
     pub(in crate::probe) async fn count_until_steady(&mut self) {
         const SPARE_PERIODS: usize = 4;
-        for _ in 0..self.trial.exchanges.len() + SPARE_PERIODS {
-            if !self.is_counting() {
+        for _ in 0..self.current_trial.exchanges.len() + SPARE_PERIODS {
+            if !self.has_reliable_count() {
                 return;
             }
             sleep(self.quiet_time()).await;
@@ -142,12 +142,12 @@ impl Runner<'_> {
                 return;
             }
         }
-        self.observations.counting = Counting::Noisy;
+        self.observations.count_reliability = CountReliability::Noisy;
     }
 
     /// Waits for effects that come much later than the first one did, and allows for that delay from then on.
     pub(in crate::probe) async fn count_after_long_pause(&mut self) {
-        if self.is_counting() {
+        if self.has_reliable_count() {
             sleep(IDLE_WAIT).await;
             if self.attribute_increase().await.is_some_and(|increase| increase > 0) {
                 // The quiet time includes twice the lag, so it now covers this whole wait.
@@ -159,7 +159,7 @@ impl Runner<'_> {
     /// Waits for `expected` effects and for any further ones, stores the trial under `check`, and starts an empty one.
     pub(in crate::probe) async fn finish_trial(&mut self, check: Check, expected: u64) {
         let trial = self.take_settled_trial(expected).await;
-        let lacks_effect = self.observations.effects(&trial).is_some_and(|effects| effects < expected);
+        let lacks_effect = self.observations.counted_effects(&trial).is_some_and(|effects| effects < expected);
         self.observations.trials.entry(check).or_default().push(trial);
 
         // Either the service has lost a write, or the count has stalled.
@@ -177,31 +177,31 @@ impl Runner<'_> {
     pub(in crate::probe) async fn take_settled_trial(&mut self, expected: u64) -> Trial {
         self.count_until_effects_reach(expected).await;
         self.count_until_steady().await;
-        mem::take(&mut self.trial)
+        mem::take(&mut self.current_trial)
     }
 
     /// Tests the count itself: a new operation, sent once, must show as exactly one effect.
     pub(in crate::probe) async fn verify_count_rises(&mut self) {
         // A service may refuse this payload under any new key, for example because an e-mail address must be unique.
         // Such a service cannot be asked for another effect.
-        if !self.is_counting() || !self.observations.accepts_new_operations() {
+        if !self.has_reliable_count() || !self.observations.accepts_new_operations() {
             return;
         }
         self.send(Role::Control, &self.target.template.new_request()).await;
         let trial = self.take_settled_trial(1).await;
-        if self.is_counting() {
-            match self.observations.effects(&trial) {
+        if self.has_reliable_count() {
+            match self.observations.counted_effects(&trial) {
                 Some(1) => {}
-                Some(0) | None => self.observations.counting = Counting::StoppedRising,
-                Some(_) => self.observations.counting = Counting::Noisy,
+                Some(0) | None => self.observations.count_reliability = CountReliability::StoppedRising,
+                Some(_) => self.observations.count_reliability = CountReliability::Noisy,
             }
         }
-        self.observations.auxiliary.push(trial);
+        self.observations.unjudged_trials.push(trial);
     }
 
     /// Stays idle briefly. If the count moves meanwhile, effects cannot be attributed to trials.
     pub(in crate::probe) async fn verify_count_stays_still(&mut self) {
-        if self.is_counting() {
+        if self.has_reliable_count() {
             self.stay_idle(IDLE_WAIT + 2 * self.meter.longest_lag).await;
         }
     }
@@ -209,14 +209,14 @@ impl Runner<'_> {
     /// Sends nothing for the time `wait`, and marks the count as noisy if it changes meanwhile.
     pub(in crate::probe) async fn stay_idle(&mut self, wait: Duration) {
         sleep(wait).await;
-        if !self.is_counting() {
+        if !self.has_reliable_count() {
             return;
         }
 
         let before = self.meter.last_count;
-        let has_new_count = self.read_count().await.is_ok();
+        let has_new_count = self.refresh_last_count().await.is_ok();
         if has_new_count && before.is_some() && self.meter.last_count != before {
-            self.observations.counting = Counting::Noisy;
+            self.observations.count_reliability = CountReliability::Noisy;
         }
     }
 
@@ -227,12 +227,12 @@ impl Runner<'_> {
         if self.observations.trials.is_empty() {
             return None;
         }
-        let counting_time = if self.is_counting() {
+        let counting_time = if self.has_reliable_count() {
             self.quiet_time() + COUNTS_PER_TRIAL * self.meter.count_time
         } else {
             Duration::ZERO
         };
-        Some(Pace { response_time: self.observations.latency, counting_time })
+        Some(Pace { response_time: self.observations.shortest_response_time, counting_time })
     }
 
     /// The user can set the quiet time with `--settle`. Otherwise it is estimated from the longest lag so far.
@@ -253,21 +253,21 @@ impl Runner<'_> {
     /// The count as `--other-user` sees it, because each user may see only their own effects.
     /// `None` if it fails, or if the count is not a request with the main user's credentials.
     async fn count_as_other_user(&self) -> Option<u64> {
-        let Some(CountSource::Counter(counter)) = &self.target.count_source else { return None };
+        let Some(CountSource::HttpOrCommand(counter)) = &self.target.count_source else { return None };
         let is_http_request = self.target.options.count.is_some();
         let has_separate_headers = !self.target.options.count_headers.is_empty();
         if !is_http_request || has_separate_headers {
             return None;
         }
-        counter.count_as(&self.target.other_user).await.ok()
+        counter.count_as(&self.target.other_user_headers).await.ok()
     }
 
     /// Reads the count into `last_count`, without attributing the change to a request.
-    pub(in crate::probe) async fn read_count(&mut self) -> Result<(), CountError> {
+    pub(in crate::probe) async fn refresh_last_count(&mut self) -> Result<(), CountError> {
         let start = Instant::now();
         let count = match &self.target.count_source {
             None => return Ok(()),
-            Some(CountSource::Counter(counter)) => counter.count().await,
+            Some(CountSource::HttpOrCommand(counter)) => counter.count().await,
             Some(CountSource::Tool(tool)) => {
                 let pointer = self.target.options.pointer.as_deref().unwrap_or_default();
                 match self.transport.count(&self.target.template.new_request(), tool).await {
@@ -286,20 +286,22 @@ impl Runner<'_> {
     /// `None` if this count or the one before it failed, or if the count fell.
     async fn attribute_increase(&mut self) -> Option<u64> {
         let before = self.meter.last_count;
-        if let Err(error) = self.read_count().await {
-            self.trial.problem.get_or_insert(self.target.redactor.text(&format!("the count failed: {error}")));
+        if let Err(error) = self.refresh_last_count().await {
+            self.current_trial
+                .problem
+                .get_or_insert(self.target.redactor.redact_text(&format!("the count failed: {error}")));
             return None;
         }
         let Some(before) = before else {
-            self.trial.problem.get_or_insert("the count before this check failed; check --count".to_owned());
+            self.current_trial.problem.get_or_insert("the count before this check failed; check --count".to_owned());
             return None;
         };
         let Some(increase) = self.meter.last_count?.checked_sub(before) else {
-            self.observations.counting = Counting::Noisy;
+            self.observations.count_reliability = CountReliability::Noisy;
             return None;
         };
 
-        let latest = self.trial.exchanges.last_mut()?;
+        let latest = self.current_trial.exchanges.last_mut()?;
         *latest.count_increase.get_or_insert(0) += increase;
         Some(increase)
     }

@@ -8,7 +8,7 @@ use serde::de::IgnoredAny;
 
 use crate::evidence::fields;
 use crate::evidence::json_text;
-use crate::probe::template::{Template, fill_keeping_positions};
+use crate::probe::template::{Template, fill_placeholders_keeping_length};
 use crate::probe::{Error, Options};
 
 /// What a body must be like.
@@ -27,7 +27,7 @@ pub(super) fn validate(main_request: &Template, options: &Options) -> Result<(),
         ("--failing-data", &options.failing_data, Syntax::Any),
     ] {
         // Replace the placeholders by values of the same length, so that an error has the right line and column.
-        let Some(body) = body.as_deref().map(fill_keeping_positions) else { continue };
+        let Some(body) = body.as_deref().map(fill_placeholders_keeping_length) else { continue };
         if let Some(problem) = problem(&body, syntax, main_request, options) {
             return Err(Error::invalid(option, problem));
         }

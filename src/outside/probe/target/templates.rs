@@ -14,7 +14,7 @@ use crate::evidence::payload;
 use crate::http::client::parse_url;
 use crate::mcp::message::Message;
 use crate::probe::key::KeyLocation;
-use crate::probe::template::{Endpoint, Framing, Operation, Peer, Template, path_and_query};
+use crate::probe::template::{Endpoint, McpFraming, OperationValues, SessionKind, Template, path_and_query};
 use crate::probe::{Check, Error, Options};
 
 /// The limit in the MCP specification.
@@ -27,29 +27,38 @@ pub(super) fn base_template(options: &Options) -> Result<Template, Error> {
     let body = options.data.as_deref().unwrap_or(default_body).to_owned();
 
     // A body with placeholders may not parse. So fill them in, and look for the key in the resulting sample.
-    let placeholder_values = Operation::new();
-    let sample_body = placeholder_values.fill(&body);
+    let placeholder_values = OperationValues::new();
+    let sample_body = placeholder_values.fill_placeholders(&body);
     let query = endpoint.url().and_then(Uri::query).unwrap_or_default();
     let mut headers = parse_headers("--header", &options.headers)?;
     let (key_location, framing) = if let Some(tool) = &options.tool {
         validate_tool_name(tool)?;
-        (KeyLocation::find_for_tool(options.key.as_deref(), &headers, &sample_body)?, Framing::Tool(tool.clone()))
+        (KeyLocation::find_for_tool(options.key.as_deref(), &headers, &sample_body)?, McpFraming::Tool(tool.clone()))
     } else {
         let key_location = KeyLocation::find(options.key.as_deref(), &headers, query, &sample_body)?;
-        let is_tool_call = Message::parse(sample_body.clone()).tool().is_some();
+        let is_tool_call = Message::parse(sample_body.clone()).called_tool_name().is_some();
         // The body may be a whole MCP call. Each attempt then gets a new JSON-RPC id, unless the key is in a header: a
         // middleware that reads the header may compare whole bodies, and would take a new id for a changed payload.
         let framing = if is_tool_call {
-            Framing::JsonRpc { new_id_per_attempt: key_location.header.is_none() }
+            McpFraming::JsonRpc { new_id_per_attempt: key_location.header.is_none() }
         } else {
-            Framing::NotMcp
+            McpFraming::NotMcp
         };
         (key_location, framing)
     };
     add_default_headers(&mut headers, &framing, &body);
 
     let key_pattern = key_pattern(&key_location.sample_keys(&headers, query, &sample_body), &placeholder_values)?;
-    let template = Template { endpoint, peer: Peer::Main, framing, method, headers, body, key_location, key_pattern };
+    let template = Template {
+        endpoint,
+        session_kind: SessionKind::Main,
+        framing,
+        method,
+        headers,
+        body,
+        key_location,
+        key_pattern,
+    };
     bodies::validate(&template, options)?;
     Ok(template)
 }
@@ -92,8 +101,8 @@ fn write_method(options: &Options) -> Result<Method, Error> {
 }
 
 /// Adds the usual headers that the user has not set.
-fn add_default_headers(headers: &mut HeaderMap, framing: &Framing, body: &str) {
-    let accept = if *framing == Framing::NotMcp { "*/*" } else { "application/json, text/event-stream" };
+fn add_default_headers(headers: &mut HeaderMap, framing: &McpFraming, body: &str) {
+    let accept = if *framing == McpFraming::NotMcp { "*/*" } else { "application/json, text/event-stream" };
     headers.entry(USER_AGENT).or_insert(HeaderValue::from_static("retryscope-probe"));
     headers.entry(ACCEPT).or_insert(HeaderValue::from_static(accept));
     if !body.is_empty() {
@@ -105,14 +114,17 @@ fn add_default_headers(headers: &mut HeaderMap, framing: &Framing, body: &str) {
 
 /// The form of generated keys, such as `order-{{unique}}` if the user wrote that as the key. A fixed key such as `abc`
 /// cannot serve more than one operation, so UUIDs replace it.
-fn key_pattern(sample_keys: &[String], placeholder_values: &Operation) -> Result<String, Error> {
+fn key_pattern(sample_keys: &[String], placeholder_values: &OperationValues) -> Result<String, Error> {
     // A key from the body was read after its placeholders had been filled in, so put them back.
-    let mut patterns = sample_keys.iter().map(|value| placeholder_values.unfill(value));
-    let has_placeholder = |pattern: &String| placeholder_values.fill(pattern) != *pattern;
+    let mut patterns = sample_keys.iter().map(|value| placeholder_values.restore_placeholders(value));
+    let has_placeholder = |pattern: &String| placeholder_values.fill_placeholders(pattern) != *pattern;
     let pattern = patterns.find(has_placeholder).unwrap_or_else(|| "{{uuid}}".to_owned());
 
     // The key may go into a header, a form and a query, and is escaped for none of them.
-    if !placeholder_values.fill(&pattern).bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~:/@".contains(&byte))
+    if !placeholder_values
+        .fill_placeholders(&pattern)
+        .bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || b"-._~:/@".contains(&byte))
     {
         return Err(Error::invalid("--key", "a key with a placeholder may only contain letters, digits and -._~:/@"));
     }
@@ -130,7 +142,7 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
         variants.insert(Check::ChangedBody, other);
     }
     if !options.other_user.is_empty() {
-        let mut other = Template { peer: Peer::OtherUser, ..base.clone() };
+        let mut other = Template { session_kind: SessionKind::OtherUser, ..base.clone() };
         other.headers.extend(parse_headers("--other-user", &options.other_user)?);
         if other.headers == base.headers {
             return Err(Error::invalid("--other-user", "must differ from the --header values"));
@@ -145,7 +157,7 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
     if let Some(url) = &options.other_url {
         let url = if url.starts_with('/') { origin(base_url) + url } else { url.clone() };
         let endpoint = other_endpoint("--other-url", &url, base_url, options)?;
-        variants.insert(Check::RouteScope, Template { endpoint, peer: Peer::OtherUrl, ..base.clone() });
+        variants.insert(Check::RouteScope, Template { endpoint, session_kind: SessionKind::OtherUrl, ..base.clone() });
     }
     if let Some(url) = &options.second_url {
         // A bare origin, such as `http://localhost:3001`, gets the path and query of the URL under test.
@@ -156,7 +168,10 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
             _ => url.clone(),
         };
         let endpoint = other_endpoint("--second-url", &url, base_url, options)?;
-        variants.insert(Check::SecondInstance, Template { endpoint, peer: Peer::SecondInstance, ..base.clone() });
+        variants.insert(
+            Check::SecondInstance,
+            Template { endpoint, session_kind: SessionKind::SecondInstance, ..base.clone() },
+        );
     }
     Ok(variants)
 }

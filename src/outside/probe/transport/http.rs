@@ -13,7 +13,7 @@ use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
 use tokio::time::{sleep, timeout};
 
-use super::{Completion, Delivery, Release};
+use super::{Completion, SendMode, SyncPoint};
 use crate::http::client::{self, Client, ClientError, Stream};
 use crate::http::sse::EventReader;
 use crate::mcp::http::{is_readable_event_stream, next_response};
@@ -21,7 +21,7 @@ use crate::mcp::http::{is_readable_event_stream, next_response};
 const RESPONSE_BYTES_MAX: usize = 8 * 1024 * 1024;
 const CANCELLATION_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub(in crate::probe) struct Outgoing {
+pub(in crate::probe) struct PreparedRequest {
     pub(super) client: Client,
     pub(super) http: hyper::Request<String>,
     /// Whether an event stream is read only up to its JSON-RPC response.
@@ -30,30 +30,30 @@ pub(in crate::probe) struct Outgoing {
     pub(super) cancellation: Option<hyper::Request<String>>,
 }
 
-impl Outgoing {
+impl PreparedRequest {
     /// Sends the request, and reads the response unless `delivery` says to hang up.
     ///
     /// The time of the last write goes into `sent_at`, so that the caller has it even if a timeout drops this future.
-    pub(super) async fn send(&self, delivery: Delivery, sent_at: &mut Instant) -> Result<Completion, ClientError> {
+    pub(super) async fn send(&self, delivery: SendMode, sent_at: &mut Instant) -> Result<Completion, ClientError> {
         let bytes = serialize(&self.http);
         let held_back_length = match delivery {
-            Delivery::Whole | Delivery::Abandon(_) => 0,
-            Delivery::Together { release: Release::FirstByte, .. } => bytes.len(),
-            Delivery::Together { release: Release::LastByte, .. } => 1,
-            // `Abandon` hangs up after the whole request, and `Truncate` in the middle of its body.
-            Delivery::Truncate(_) => self.http.body().len().div_ceil(2),
+            SendMode::AwaitResponse | SendMode::HangUpAfterRequest(_) => 0,
+            SendMode::Simultaneous { sync_point: SyncPoint::FirstByte, .. } => bytes.len(),
+            SendMode::Simultaneous { sync_point: SyncPoint::LastByte, .. } => 1,
+            // `HangUpAfterRequest` hangs up after the whole request, and `HangUpMidBody` in the middle of its body.
+            SendMode::HangUpMidBody(_) => self.http.body().len().div_ceil(2),
         };
         let (first_part, held_back) = bytes.split_at(bytes.len() - held_back_length);
 
         let mut stream = connect(&self.client, &delivery).await?;
         *sent_at = write(&mut stream, first_part).await;
         match delivery {
-            Delivery::Whole => {}
-            Delivery::Together { barrier, patience, .. } => {
-                _ = timeout(patience, barrier.wait()).await;
+            SendMode::AwaitResponse => {}
+            SendMode::Simultaneous { barrier, barrier_timeout, .. } => {
+                _ = timeout(barrier_timeout, barrier.wait()).await;
                 *sent_at = write(&mut stream, held_back).await;
             }
-            Delivery::Abandon(wait) | Delivery::Truncate(wait) => {
+            SendMode::HangUpAfterRequest(wait) | SendMode::HangUpMidBody(wait) => {
                 sleep(wait).await;
                 drop(stream);
                 self.cancel().await;
@@ -121,9 +121,9 @@ async fn write(stream: &mut Box<dyn Stream>, bytes: &[u8]) -> Instant {
 /// The copies can fill the server's listen backlog. A copy that does not fit would wait a whole second for TCP to try
 /// again. But the connected copies wait only for the time `patience`, and are then sent without the late copy. That
 /// drains the backlog. So after 1.5 times `patience`, the late copy connects afresh.
-async fn connect(client: &Client, delivery: &Delivery) -> Result<Box<dyn Stream>, ClientError> {
-    if let Delivery::Together { patience, .. } = delivery
-        && let Ok(connected) = timeout(*patience * 3 / 2, client.connect()).await
+async fn connect(client: &Client, delivery: &SendMode) -> Result<Box<dyn Stream>, ClientError> {
+    if let SendMode::Simultaneous { barrier_timeout, .. } = delivery
+        && let Ok(connected) = timeout(*barrier_timeout * 3 / 2, client.connect()).await
     {
         return connected;
     }

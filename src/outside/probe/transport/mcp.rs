@@ -10,7 +10,7 @@ use std::time::Duration;
 use hyper::header::HeaderMap;
 use serde_json::Value;
 
-use super::{Delivery, Outgoing, Transport, TransportError, http, stdio};
+use super::{PreparedMessage, SendMode, Transport, TransportError, http, stdio};
 use crate::count::CountTool;
 use crate::mcp::client::{self, Channel, HANDSHAKE_VERSION, Session, ToolCall};
 use crate::mcp::http::find_response;
@@ -26,17 +26,17 @@ impl Transport {
         &mut self,
         request: &Request,
         name: &str,
-    ) -> Result<Outgoing, TransportError> {
+    ) -> Result<PreparedMessage, TransportError> {
         let session = self.session(request).await?;
         let id = fresh_id();
         // Over HTTP without a session, closing the connection cancels a call. Otherwise, that takes a notification.
         let hang_up_cancels = session.is_stateless() && !request.endpoint.is_stdio();
-        let cancellation = if hang_up_cancels { None } else { Some(session.cancel(&id)) };
+        let cancellation = if hang_up_cancels { None } else { Some(session.cancel_notification(&id)) };
 
         let call =
             ToolCall { name, arguments: request.http.body(), meta: request.meta.clone(), definitions: &self.tools };
-        let call = session.call_tool(id, call);
-        self.frame(request, call, cancellation)
+        let call = session.call_tool_request(id, call);
+        self.address_message(request, call, cancellation)
     }
 
     /// Calls the tool of `--count-tool`, which reports the service's number of effects.
@@ -60,7 +60,7 @@ impl Transport {
 
     /// The session in which `base` is sent, opened on first use. Each *peer*, such as another user, has its own.
     async fn session(&mut self, base: &Request) -> Result<Session, TransportError> {
-        if let Some(session) = self.sessions.get(&base.peer) {
+        if let Some(session) = self.sessions.get(&base.session_kind) {
             return Ok(session.clone());
         }
         let mut channel = self.channel(base);
@@ -72,22 +72,22 @@ impl Transport {
             Err(TransportError::Status { status: 400, .. }) => Session::stateless(),
             other => other?,
         };
-        self.sessions.insert(base.peer, session.clone());
+        self.sessions.insert(base.session_kind, session.clone());
         Ok(session)
     }
 
-    const fn channel<'a>(&'a mut self, base: &'a Request) -> SideChannel<'a> {
-        SideChannel { timeout: self.timeout, transport: self, base }
+    const fn channel<'a>(&'a mut self, request_under_test: &'a Request) -> SideChannel<'a> {
+        SideChannel { timeout: self.timeout, transport: self, request_under_test }
     }
 
     /// Addresses a message to the endpoint of `base`, with its headers. Starts a server on standard input if none is
     /// running yet. `cancellation` is sent only if the probe abandons the message.
-    fn frame(
+    fn address_message(
         &mut self,
         base: &Request,
         message: client::Request,
         cancellation: Option<client::Request>,
-    ) -> Result<Outgoing, TransportError> {
+    ) -> Result<PreparedMessage, TransportError> {
         match &base.endpoint {
             Endpoint::Stdio => {
                 let server = match &mut self.server {
@@ -96,12 +96,12 @@ impl Transport {
                         not_started.insert(stdio::Server::start(&self.command).map_err(TransportError::Start)?)
                     }
                 };
-                Ok(Outgoing::Stdio(server.prepare(message, cancellation)))
+                Ok(PreparedMessage::Stdio(server.prepare(message, cancellation)))
             }
             Endpoint::Http(http_client) => {
                 let request = http_request(base, message);
                 let cancellation = cancellation.map(|notification| http_request(base, notification));
-                Ok(Outgoing::Http(Box::new(http::Outgoing {
+                Ok(PreparedMessage::Http(Box::new(http::PreparedRequest {
                     client: http_client.clone(),
                     http: request,
                     is_mcp: true,
@@ -128,7 +128,7 @@ fn http_request(base: &Request, message: client::Request) -> hyper::Request<Stri
 /// Sends the supporting requests.
 struct SideChannel<'a> {
     transport: &'a mut Transport,
-    base: &'a Request,
+    request_under_test: &'a Request,
     timeout: Duration,
 }
 
@@ -137,7 +137,11 @@ impl Channel for SideChannel<'_> {
 
     async fn request(&mut self, request: client::Request) -> Result<(Message, HeaderMap), TransportError> {
         let method = request.method;
-        let transfer = self.transport.frame(self.base, request, None)?.send(Delivery::Whole, self.timeout).await;
+        let transfer = self
+            .transport
+            .address_message(self.request_under_test, request, None)?
+            .send(SendMode::AwaitResponse, self.timeout)
+            .await;
         let response =
             transfer.result.map_err(|ending| TransportError::NoResponse { method, ending: ending.to_string() })?;
 
@@ -152,7 +156,10 @@ impl Channel for SideChannel<'_> {
     }
 
     async fn notify(&mut self, notification: client::Request) -> Result<(), TransportError> {
-        self.transport.frame(self.base, notification, None)?.send(Delivery::Whole, self.transport.timeout).await;
+        self.transport
+            .address_message(self.request_under_test, notification, None)?
+            .send(SendMode::AwaitResponse, self.transport.timeout)
+            .await;
         Ok(())
     }
 }

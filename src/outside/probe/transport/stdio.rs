@@ -3,8 +3,8 @@
 //! Each message is one line. A request registers its JSON-RPC id as *pending*, and a background task hands it the line
 //! of the server's output that has the same id.
 //!
-//! Sending takes two steps, so that several requests can leave at once. [`Server::prepare`] builds an [`Outgoing`]
-//! message, and [`Outgoing::send`] later writes it and waits for the response.
+//! Sending takes two steps, so that several requests can leave at once. [`Server::prepare`] builds an [`PreparedLine`]
+//! message, and [`PreparedLine::send`] later writes it and waits for the response.
 
 use std::ffi::OsString;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use tokio::sync::mpsc::{Receiver, Sender, WeakSender};
 use tokio::time::{sleep, timeout};
 
-use super::{Completion, Delivery};
+use super::{Completion, SendMode};
 use crate::http::client::ClientError;
 use crate::mcp::client::Request;
 use crate::mcp::message::Message;
@@ -57,11 +57,11 @@ impl Server {
         Ok(Self { input: server_input, pending, _process: GracefulExit(process) })
     }
 
-    pub(super) fn prepare(&self, message: Request, cancellation: Option<Request>) -> Outgoing {
+    pub(super) fn prepare(&self, message: Request, cancellation: Option<Request>) -> PreparedLine {
         // JSON has line breaks only between tokens, so replacing them changes no value.
         let line = message.text.replace(['\r', '\n'], " ");
         let cancellation = cancellation.map(|notification| notification.text);
-        Outgoing {
+        PreparedLine {
             input: self.input.downgrade(),
             pending: Arc::clone(&self.pending),
             id: message.id,
@@ -106,7 +106,7 @@ async fn write(input: &WeakSender<String>, line: String) -> Result<(), ClientErr
 }
 
 /// A message that is ready to send.
-pub(in crate::probe) struct Outgoing {
+pub(in crate::probe) struct PreparedLine {
     input: WeakSender<String>,
     pending: Arc<PendingRequests>,
     /// `None` for a notification.
@@ -116,22 +116,22 @@ pub(in crate::probe) struct Outgoing {
     cancellation: Option<String>,
 }
 
-impl Outgoing {
+impl PreparedLine {
     /// Writes the message, and waits for its response unless it is a notification or is cancelled.
     ///
     /// The time of the write goes into `sent_at`, so that the caller has it even if a timeout drops this future.
-    pub(super) async fn send(self, delivery: Delivery, sent_at: &mut Instant) -> Result<Completion, ClientError> {
+    pub(super) async fn send(self, delivery: SendMode, sent_at: &mut Instant) -> Result<Completion, ClientError> {
         let request = self.id.map(|id| self.pending.register(id));
         // Simultaneous copies wait for each other, so that they leave at once.
-        if let Delivery::Together { barrier, patience, .. } = &delivery {
-            _ = timeout(*patience, barrier.wait()).await;
+        if let SendMode::Simultaneous { barrier, barrier_timeout, .. } = &delivery {
+            _ = timeout(*barrier_timeout, barrier.wait()).await;
         }
         *sent_at = Instant::now();
         write(&self.input, self.line).await?;
 
         let Some(request) = request else { return Ok(Completion::NotAwaited) };
         // Stdio has no connection to cut, so either kind of hang-up is a cancellation.
-        if let Delivery::Abandon(wait) | Delivery::Truncate(wait) = delivery
+        if let SendMode::HangUpAfterRequest(wait) | SendMode::HangUpMidBody(wait) = delivery
             && let Some(cancellation) = self.cancellation
         {
             sleep(wait).await;

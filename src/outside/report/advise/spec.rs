@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use crate::report::fix::ClientFix;
 use crate::report::json::pretty;
 use crate::report::markdown::cell;
-use crate::report::outline::{Length, Outline};
+use crate::report::outline::{Outline, ReportLength};
 use crate::report::{assumptions, build_string, contract_label, excerpt, fix, story, truncated_name};
 
 /// Introduces the recipe's pseudocode, which leaves out too much to be copied.
@@ -25,25 +25,25 @@ const RECIPE_INTRODUCTION: &str = "The recipe in outline, which is not complete 
 
 /// The verdict with its assumptions, its example, the fix and the CI commands. The full text also has the checklist,
 /// the recipe and the user's answers to the questions of `advise`.
-pub fn text(advice: &SpecAdvice, file: &str, length: Length) -> String {
+pub fn text(advice: &SpecAdvice, file: &str, length: ReportLength) -> String {
     let mut report = Outline::default();
     add_verdict(&mut report, advice);
     add_fix(&mut report, advice);
 
-    report.blank();
+    report.add_blank_line();
     let own_fault = if advice.spec().base_scenario().fault.plan.is_empty() { "" } else { ", and the file's own fault" };
-    report.line(format!("Bounds: {}{own_fault}.", advice.describe_bounds()));
+    report.add_line(format!("Bounds: {}{own_fault}.", advice.describe_bounds()));
     // If a new policy is enough, `add_fix` has already said what was not tested.
     let is_new_policy_enough = matches!(advice.results().mend, Remedy::Policy(_));
     if !is_new_policy_enough {
-        report.line(advice.not_tested());
+        report.add_line(advice.untested_sentence());
     }
-    report.details(details(advice));
+    report.add_to_full_report_only(details(advice));
 
     let search = advice.ci_search();
-    report.line("--scenario-out saves the recommended scenario. Run this in CI:");
-    report.lines(ci_commands(search.as_ref(), file).iter().map(|command| format!("  {command}")));
-    report.lines(ci_caveat(advice, search.as_ref(), file));
+    report.add_line("--scenario-out saves the recommended scenario. Run this in CI:");
+    report.add_lines(ci_commands(search.as_ref(), file).iter().map(|command| format!("  {command}")));
+    report.add_lines(ci_caveat(advice, search.as_ref(), file));
 
     let client_fix = if advice.results().is_safe() { ClientFix::NotNeeded } else { ClientFix::Needed };
     let shown_only_with_details = "a checklist, and the answers that describe this setup";
@@ -55,17 +55,17 @@ fn add_verdict(report: &mut Outline, advice: &SpecAdvice) {
     let assumed = advice.assumptions();
     if advice.results().is_safe() {
         assumptions::add_claim(report, "Safe", &assumed.relied_on);
-        report.lines(assumed.alternative());
-        report.line(advice.meaning_of_safe());
+        report.add_lines(assumed.pinned_key_recommendation());
+        report.add_line(advice.meaning_of_safe());
     } else {
-        report.line(advice.negative_verdict());
+        report.add_line(advice.negative_verdict());
         assumptions::add_failed(report, &assumed);
     }
-    report.line(format!("Setup: {}.", advice.spec().setup()));
+    report.add_line(format!("Setup: {}.", advice.spec().describe_setup()));
 }
 
 fn add_fix(report: &mut Outline, advice: &SpecAdvice) {
-    let failure = advice.failure();
+    let failure = advice.smallest_failure();
     if let Some(failure) = &failure {
         excerpt::add_example(report, failure);
     }
@@ -75,7 +75,7 @@ fn add_fix(report: &mut Outline, advice: &SpecAdvice) {
     }
     let material_arguments_line = changes.as_ref().and_then(Changes::material_arguments_line);
     fix::add_instructions(report, advice.fix_outline(), material_arguments_line.as_ref());
-    report.lines(failure.and_then(|failure| failure.hint()));
+    report.add_lines(failure.and_then(|failure| failure.hint()));
 }
 
 /// The checklist, the recipe if the policy needs it, and the answers, with a blank line around each.
@@ -89,7 +89,7 @@ fn details(advice: &SpecAdvice) -> Vec<String> {
             lines.extend([condition.to_owned(), String::new()]);
         }
         lines.push(RECIPE_INTRODUCTION.to_owned());
-        lines.extend(recipe::outline().lines.iter().map(|line| format!("  {line}").trim_end().to_owned()));
+        lines.extend(recipe::code_outline().lines.iter().map(|line| format!("  {line}").trim_end().to_owned()));
         lines.push(String::new());
     }
 
@@ -104,7 +104,7 @@ pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
         let verdict = if advice.results().is_safe() { "safe" } else { "not safe" };
         writeln!(out, "# Retries of {}: {verdict}\n", tool_and_contract(advice))?;
         writeln!(out, "{}\n", advice.verdict_lines().join("\n"))?;
-        writeln!(out, "Setup: {}.\n", advice.spec().setup())?;
+        writeln!(out, "Setup: {}.\n", advice.spec().describe_setup())?;
 
         writeln!(out, "## To do\n\n{}\n", advice.fix_lines("- [ ] ").join("\n\n"))?;
         if let Some(snippet) = advice.changes().as_ref().and_then(fix::snippet) {
@@ -138,7 +138,7 @@ fn write_recipe(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
         writeln!(out, "{number}. {step}")?;
     }
     writeln!(out, "\n{RECIPE_INTRODUCTION}\n\n```python")?;
-    for line in &recipe::outline().lines {
+    for line in &recipe::code_outline().lines {
         writeln!(out, "{line}")?;
     }
     writeln!(out, "```\n\n{} {}", recipe::STARTER_HINT, recipe::GUARD_HINT)
@@ -155,7 +155,7 @@ fn write_scenario_and_ci(out: &mut impl Write, advice: &SpecAdvice, file: &str) 
     let is_fix_safe = advice.results().is_recommendation_safe();
     let with_policy = if is_fix_safe { "with the recommended policy" } else { "with the policy for today's service" };
     writeln!(out, "\n## The scenario file\n\n`{file}`, {with_policy}:\n")?;
-    writeln!(out, "```json\n{}```\n", pretty(&advice.recommended()))?;
+    writeln!(out, "```json\n{}```\n", pretty(&advice.recommended_spec()))?;
 
     let search = advice.ci_search();
     writeln!(out, "Run this in CI:\n\n```sh\n{}\n```", ci_commands(search.as_ref(), file).join("\n"))?;
@@ -191,7 +191,7 @@ pub fn json(advice: &SpecAdvice, file: &str, assumed: bool) -> String {
         "safe": advice.results().is_safe(),
         "verdict": advice.verdict_lines().join(" "),
         "assumptions": assumptions::json(&advice.assumptions()),
-        "setup": advice.spec().setup(),
+        "setup": advice.spec().describe_setup(),
         "bounds": advice.describe_bounds(),
         "plans": current_policy.plans,
         "escalations": current_policy.escalations,
@@ -207,7 +207,7 @@ pub fn json(advice: &SpecAdvice, file: &str, assumed: bool) -> String {
         // In this JSON format, "recipe" is the recommended scenario file. "scenario" is the closest plain `Scenario`,
         // which cannot hold a pinned key's record.
         "scenario": advice.recommended_scenario(),
-        "recipe": advice.recommended(),
+        "recipe": advice.recommended_spec(),
         // The steps of the fix, and then the precautions.
         "checklist": advice.checklist(),
         "ci": ci_line(advice, file),
@@ -224,7 +224,7 @@ pub(super) fn ci_line(advice: &SpecAdvice, file: &str) -> String {
 fn ci_commands(search: Option<&CiSearch>, file: &str) -> Vec<String> {
     let file = shell_quoted(file);
     let mut commands = vec![format!("retryscope check {file}")];
-    commands.extend(search.map(|search| format!("retryscope explore {file} {}", search.options())));
+    commands.extend(search.map(|search| format!("retryscope explore {file} {}", search.command_options())));
     commands
 }
 
@@ -243,11 +243,11 @@ fn ci_caveat(advice: &SpecAdvice, search: Option<&CiSearch>, file: &str) -> Opti
 
     let until = if matches!(advice.results().mend, Remedy::None) { "" } else { " until the service has changed" };
     // Even the single run of `check` can fail, because an agent's crash is part of the scenario and needs no fault.
-    if advice.recommended().simulate().is_ok_and(|run| !run.unmet_expectations().is_empty()) {
+    if advice.recommended_spec().simulate().is_ok_and(|run| !run.unmet_expectations().is_empty()) {
         return Some(format!("This check fails{until}: the outcome is wrong even without a fault."));
     }
     match search {
-        Some(search) => search.limits(),
+        Some(search) => search.describe_omitted_faults(),
         None => Some(format!("This checks only one run. `retryscope explore {file}` fails{until}.")),
     }
 }

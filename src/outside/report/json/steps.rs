@@ -27,8 +27,8 @@ impl Serialize for Steps<'_> {
 }
 
 fn step_json(run: &Trace, step: &HarnessStep) -> Value {
-    let common = json!({ "atMs": step.at, "agent": step.agent.index() + 1, "kind": <&str>::from(step.what) });
-    let details = match step.what {
+    let common = json!({ "atMs": step.at, "agent": step.agent.index() + 1, "kind": <&str>::from(step.kind) });
+    let details = match step.kind {
         StepKind::Called(args) | StepKind::BlocksChangedCall(args) => json!({ "args": run.args(args) }),
         StepKind::Saves(key) => json!({ "key": run.key_text(key) }),
         StepKind::Sends(key, args) => json!({ "key": run.key_text(key), "args": run.args(args) }),

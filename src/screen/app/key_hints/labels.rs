@@ -7,7 +7,7 @@
 
 use retryscope_core::challenge::Kind;
 
-use crate::app::{App, Escape, Origin, View};
+use crate::app::{App, EscapeEffect, PlaceOrigin, PlaceView};
 use crate::keys::step::StepDirection::Forward;
 use crate::keys::{Action, Binding, Context, Direction};
 
@@ -51,12 +51,12 @@ fn forward_label(app: &App, context: Context, default: Option<&'static str>) -> 
 /// `]` goes to the next chapter. A lesson page advertises it only at the end of the talk, where the advanced chapters
 /// come next. The label calls those chapters "questions" if all their titles end in a question mark.
 fn chapter_label(app: &App, default: Option<&'static str>) -> Option<&'static str> {
-    if let Some(lesson) = app.lesson_if_on_page()
+    if let Some(lesson) = app.lesson_on_screen()
         && !lesson.leads_to_advanced_chapters()
     {
         return None;
     }
-    let chapters_are_questions = app.lesson_state().has_audience_questions();
+    let chapters_are_questions = app.lesson_state().has_questions_as_advanced_titles();
     relabel_if_shown(default, if chapters_are_questions { "questions" } else { "advanced" })
 }
 
@@ -69,18 +69,18 @@ fn escape_label(app: &App, context: Context, default: Option<&'static str>) -> O
         _ => {}
     }
 
-    let effect_of_escape = app.next_escape()?;
+    let effect_of_escape = app.escape_effect()?;
     match effect_of_escape {
         // The user opened this run by picking a change on the "What if" screen, so going back takes that change back.
-        Escape::Back(_) if matches!(app.place.origin, Origin::WhatIfQuestion) => Some("undo"),
+        EscapeEffect::Back(_) if matches!(app.place.origin, PlaceOrigin::WhatIfQuestion) => Some("undo"),
         // The user opened this run from the list of findings of `retryscope import`.
-        Escape::BackToFindings => Some("findings"),
+        EscapeEffect::BackToFindings => Some("findings"),
         // On a lesson page, Esc opens the page's run. The bar needs its space for the keys of the talk.
-        Escape::ExplorePage => None,
+        EscapeEffect::ExplorePage => None,
         _ => {
             // The bar of a run is crowded too, so there Esc appears only as a player's way back to the game.
             let is_on_run = matches!(context, Context::Run | Context::Recorded | Context::Live);
-            let returns_to_game = effect_of_escape == Escape::Back(View::Game);
+            let returns_to_game = effect_of_escape == EscapeEffect::Back(PlaceView::Game);
             if is_on_run && !returns_to_game { None } else { default }
         }
     }

@@ -4,30 +4,30 @@
 //! are dropped first. A key's rank is a judgement of how much its screen needs it.
 
 use crate::app::App;
-use crate::frame::key_bar::Rank;
+use crate::frame::key_bar::HintRank;
 use crate::keys::{Action, Binding, Context};
 
-pub(super) fn rank(app: &App, context: Context, binding: &Binding) -> Rank {
+pub(super) fn rank(app: &App, context: Context, binding: &Binding) -> HintRank {
     match (binding.action, context) {
         // The ways out. They include unlocking the keyboard, and returning from a run to the lesson.
         (Action::Help | Action::Quit | Action::Close | Action::LockKeyboard, _) | (Action::Lesson, Context::Run) => {
-            Rank::Exit
+            HintRank::Exit
         }
         // Stepping ranks lower on the title page than on the lesson's other pages.
-        (Action::StepClock(_), _) if app.is_on_title_page_with_run() => Rank::Screen,
+        (Action::StepClock(_), _) if app.is_on_title_page_with_run() => HintRank::Screen,
         (Action::Why, Context::Run | Context::Recorded)
         | (Action::Summary, Context::Lesson)
-        | (Action::StepClock(_), Context::Lesson | Context::Question) => Rank::Important,
-        (action, _) if is_core(action, context) => Rank::Core,
-        (Action::Menu, Context::Run | Context::Recorded | Context::Lesson | Context::Question) => Rank::Menu,
-        (Action::Menu, _) | (Action::StepClock(_), Context::WhatIf) => Rank::Screen,
+        | (Action::StepClock(_), Context::Lesson | Context::Question) => HintRank::Important,
+        (action, _) if is_core(action, context) => HintRank::Core,
+        (Action::Menu, Context::Run | Context::Recorded | Context::Lesson | Context::Question) => HintRank::Menu,
+        (Action::Menu, _) | (Action::StepClock(_), Context::WhatIf) => HintRank::Screen,
         _ => {
             // A key that many screens share matters less than the screen's own keys.
             let is_global_key = binding.contexts == [Context::Anywhere];
             // The key table lists `Clock` first for the keys that move the clock.
             let is_clock_key = matches!(binding.contexts, [Context::Clock, ..]);
             let is_watching_run = matches!(context, Context::Run | Context::Live);
-            if is_global_key || (is_clock_key && !is_watching_run) { Rank::Extra } else { Rank::Screen }
+            if is_global_key || (is_clock_key && !is_watching_run) { HintRank::Extra } else { HintRank::Screen }
         }
     }
 }

@@ -8,7 +8,7 @@
 //! A `Context` names the screen or mode that has the keyboard. Leaving a key out of the bar does not disable it.
 
 use super::{Entry, has_entry};
-use crate::app::{App, View};
+use crate::app::{App, PlaceView};
 use crate::keys::step::StepDirection::Forward;
 use crate::keys::{Action, Context, Direction};
 use crate::lesson::state::LessonState;
@@ -31,12 +31,12 @@ pub(super) fn is_useful_now(app: &App, context: Context, action: Action) -> bool
 }
 
 fn has_lesson_page_to_return_to(app: &App) -> bool {
-    app.depth_of(View::Page).is_some()
+    app.depth_of(PlaceView::LessonPage).is_some()
 }
 
 fn works_now(app: &App, action: Action) -> bool {
     // A refusal is a message that appears instead of the action, such as "This is the last page."
-    let is_refused = app.refusal(action).is_some();
+    let is_refused = app.refusal_reason(action).is_some();
     // A speaker can lock the keyboard, so that only the keys for presenting work.
     let is_locked_out = app.is_locked() && !action.works_while_locked();
     !is_refused && !is_locked_out
@@ -54,7 +54,7 @@ fn is_worth_showing(app: &App, context: Context, action: Action) -> bool {
 
         (Context::Lesson, Action::Quit) => {
             let is_title_page = app.is_on_title_page_with_run();
-            let is_last_page = app.lesson_if_on_page().is_some_and(LessonState::is_at_end);
+            let is_last_page = app.lesson_on_screen().is_some_and(LessonState::is_at_end);
             is_title_page || is_last_page
         }
         // A question page may play a run before it shows its question. Until then, hide the keys for answering. Hide

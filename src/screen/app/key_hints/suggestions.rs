@@ -5,7 +5,7 @@ use retryscope_core::model::Time;
 use super::{Entry, hint_mut};
 use crate::app::App;
 use crate::frame::input::ViewInput;
-use crate::frame::key_bar::Rank;
+use crate::frame::key_bar::HintRank;
 use crate::keys::step::StepDirection::Forward;
 use crate::keys::{self, Action, Context};
 use crate::lesson::state::LessonState;
@@ -19,10 +19,10 @@ pub(super) fn is_suggested(app: &App, input: &ViewInput<'_>, action: Action) -> 
             // If an event is happening right now, the user still has something to look at.
             is_next_event_far_off && app.trace().events_at(app.clock_time()).is_empty()
         }
-        Action::Play => app.context() == Context::Run && input.clock.at == Time::ZERO && !app.player.playing,
+        Action::Play => app.layer_key_context() == Context::Run && input.clock.at == Time::ZERO && !app.player.playing,
         // At a planned stop, a lesson page has paused its run, and waits for the speaker.
         Action::PageForward => {
-            app.is_at_planned_stop() || app.lesson_if_on_page().is_some_and(LessonState::is_title_page)
+            app.is_at_planned_stop() || app.lesson_on_screen().is_some_and(LessonState::is_title_page)
         }
         _ => false,
     }
@@ -30,7 +30,7 @@ pub(super) fn is_suggested(app: &App, input: &ViewInput<'_>, action: Action) -> 
 
 /// Once a run has ended, changes the hints to say where to go next.
 pub(super) fn offer_next_steps(entries: &mut Vec<Entry>, app: &App, input: &ViewInput<'_>) {
-    match app.context() {
+    match app.layer_key_context() {
         Context::Run if input.clock.at >= input.end_of_run() => {
             offer_fix(entries, input);
             offer_next_screen(entries, app);
@@ -58,7 +58,7 @@ fn offer_fix(entries: &mut [Entry], input: &ViewInput<'_>) {
     }
     hint.label = "see the fix";
     // A narrow key bar drops the hints of lower rank first.
-    hint.rank = Rank::Core;
+    hint.rank = HintRank::Core;
     hint.is_suggested = true;
 }
 

@@ -13,20 +13,20 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use crate::app::{App, Layer, Modal, Overlay, View};
+use crate::app::{App, Layer, Modal, Overlay, PlaceView};
 use crate::frame::input::ViewInput;
 use crate::keys::Action;
 use crate::screens::join::view::JoinInput;
 use crate::screens::menu::view::MenuInput;
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 use crate::screens::{audience_questions, details, help, join, menu};
 
 impl App {
     /// Gives an action to a layer. The reply says what else the app should do, such as closing that layer.
-    pub(in crate::app) fn reply_of(&mut self, layer: Layer, action: Action) -> Reply {
+    pub(in crate::app) fn send_action_to_layer(&mut self, layer: Layer, action: Action) -> ScreenReply {
         match layer {
             // A blanked screen, and the address at which phones join the room, have no actions, so any key closes them.
-            Layer::Blank | Layer::Join => Reply::Close,
+            Layer::Blank | Layer::Join => ScreenReply::Close,
             Layer::Help { mut page } => {
                 let reply = help::actions::act(&mut page, action);
                 self.overlay = Some(Overlay::Help(page));
@@ -48,10 +48,10 @@ impl App {
                 self.modal = Some(modal);
                 reply
             }
-            Layer::Screen(View::Page) if self.is_on_selectable_summary() => {
-                Reply::handled_if(self.act_on_summary_page(action))
+            Layer::Screen(PlaceView::LessonPage) if self.is_on_selectable_summary() => {
+                ScreenReply::handled_if(self.act_on_summary_page(action))
             }
-            Layer::Screen(view) => self.reply_of_view(view, action).unwrap_or(Reply::Ignored),
+            Layer::Screen(view) => self.reply_of_view(view, action).unwrap_or(ScreenReply::Ignored),
         }
     }
 
@@ -68,9 +68,9 @@ impl App {
             Layer::Join => {
                 let join_input = JoinInput {
                     phones: self.analysis.phones.as_ref()?,
-                    workshop: self.workshop.as_ref().map(|workshop| &workshop.join_notice),
+                    workshop_notice: self.workshop.as_ref().map(|workshop| &workshop.join_notice),
                     // While a command waits for a second press, the status message says so: "Press q again".
-                    prompt: if self.prompt.is_some() { self.message() } else { None },
+                    restart_prompt: if self.prompt.is_some() { self.status_message() } else { None },
                 };
                 join::view::draw(frame, area, join_input, input.appearance);
             }
@@ -79,7 +79,7 @@ impl App {
                 details::view::draw(frame, area, &self.details_input(), first_paragraph, input);
             }
             Layer::Modal(Modal::Menu { selected }) => {
-                let is_available = &|action| self.refusal(action).is_none();
+                let is_available = &|action| self.refusal_reason(action).is_none();
                 menu::view::draw(
                     frame,
                     area,

@@ -48,7 +48,7 @@ impl App {
         } else if self.lesson_or_quiz.is_at_end() {
             self.lesson_or_quiz.restart();
             // Showing the first page loads its runs, which can then play.
-            self.show_page_fully_played();
+            self.load_page_at_end();
             self.play_page();
         } else {
             self.page_forward();

@@ -10,7 +10,7 @@
 //! | `s` or End | The summary of all runs |
 //! | Another key that jumps, such as Home | The target of the jump, such as page 1 |
 
-use crate::app::{App, Origin};
+use crate::app::{App, PlaceOrigin};
 use crate::keys::Action;
 
 impl App {
@@ -20,13 +20,13 @@ impl App {
         self.close_screens_above(self.depth_without_quiz_or_prepared_answer());
 
         if self.lesson_or_quiz.advanced_chapters().contains(&chapter) {
-            self.open_lesson_screen(Origin::PreparedAnswer { return_page: self.lesson_or_quiz.page_index() });
+            self.open_lesson_screen(PlaceOrigin::PreparedAnswer { return_page: self.lesson_or_quiz.page_index() });
         } else {
             self.return_to_lesson();
         }
         self.lesson_or_quiz.open_chapter(chapter);
         // A page normally plays its run as an animation. A jump skips that animation.
-        self.show_page_fully_played();
+        self.load_page_at_end();
     }
 
     /// Closes a prepared answer if `action` has just turned the lesson to a page of the main chapters.
@@ -45,7 +45,7 @@ impl App {
         // `s` or End: show the summary.
         if matches!(action, Action::Summary | Action::End) {
             if !self.shows_summary() {
-                self.open_summary(Origin::Ordinary);
+                self.open_summary(PlaceOrigin::Ordinary);
             }
             return;
         }
@@ -59,6 +59,6 @@ impl App {
         // Another jump, such as Home: show the page that the speaker asked for.
         self.return_to_lesson();
         self.lesson_or_quiz.open_page(reached_page);
-        self.show_page_fully_played();
+        self.load_page_at_end();
     }
 }

@@ -33,7 +33,7 @@ impl App {
             talked_s: self.talk.elapsed.as_secs(),
             say: text_on_screen,
             now: self.projector_status().map(Text::new),
-            note: lesson.note().cloned(),
+            note: lesson.presenter_note().cloned(),
             answers: answers.collect(),
             next: next_text,
         }

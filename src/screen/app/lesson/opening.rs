@@ -1,22 +1,22 @@
 //! Opens the lesson, or returns to it.
 //!
 //! A *place* is an open screen. Places form a stack, and `place_at(0)` is the screen on which the program started.
-//! The lesson's screen is `View::Page`, whichever page it shows.
+//! The lesson's screen is `PlaceView::LessonPage`, whichever page it shows.
 //!
 //! A page can play its run as an animation. A *fully played* page shows the last picture of that animation.
 
-use crate::app::{App, Origin, Place, View};
+use crate::app::{App, Place, PlaceOrigin, PlaceView};
 
 impl App {
     /// Starts the program with the lesson.
     pub(crate) fn start_talk(&mut self) {
-        self.start_at(View::Page);
+        self.reset_stack_to(PlaceView::LessonPage);
         self.begin_lesson();
-        self.show_page_fully_played();
+        self.load_page_at_end();
     }
 
     pub(in crate::app) fn started_with_lesson(&self) -> bool {
-        self.place_at(0).view() == View::Page
+        self.place_at(0).view() == PlaceView::LessonPage
     }
 
     fn begin_lesson(&mut self) {
@@ -25,11 +25,11 @@ impl App {
         self.lesson_or_quiz.begun = true;
     }
 
-    pub(super) fn open_lesson_screen(&mut self, origin: Origin) {
+    pub(super) fn open_lesson_screen(&mut self, origin: PlaceOrigin) {
         let runs_of_current_screen = self.grid().clone();
-        self.push(Place::new(View::Page, runs_of_current_screen, self.clock_time()).opened_by(origin));
+        self.push_place(Place::new(PlaceView::LessonPage, runs_of_current_screen, self.clock_time()).opened_by(origin));
         self.begin_lesson();
-        self.show_page_fully_played();
+        self.load_page_at_end();
     }
 
     /// Closes any quiz, and returns to the lesson's page. Opens the lesson if it is not open yet.
@@ -47,14 +47,14 @@ impl App {
             return;
         }
 
-        if self.is_on_lesson_page() { self.show_page_fully_played() } else { self.uncover_or_open_page() }
+        if self.is_on_lesson_page() { self.load_page_at_end() } else { self.uncover_or_open_page() }
     }
 
     /// If other screens cover the lesson, this closes them, and the page reappears as the user left it.
     fn uncover_or_open_page(&mut self) {
-        match self.depth_of(View::Page) {
+        match self.depth_of(PlaceView::LessonPage) {
             Some(depth) => self.close_screens_above(depth),
-            None => self.open_lesson_screen(Origin::Ordinary),
+            None => self.open_lesson_screen(PlaceOrigin::Ordinary),
         }
     }
 }

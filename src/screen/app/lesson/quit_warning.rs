@@ -15,7 +15,7 @@
 //! | There are answers worth keeping. | Quitting discards them. |
 //! | Someone has joined. | Quitting closes the room. |
 //!
-//! A quiz can open over the lesson. `lesson_or_quiz` is then the quiz, and `lesson_ignoring_quiz()` is the lesson.
+//! A quiz can open over the lesson. `lesson_or_quiz` is then the quiz, and `main_lesson()` is the lesson.
 
 use crate::app::App;
 use crate::lesson::state::{LessonState, PageKind};
@@ -58,11 +58,11 @@ impl App {
     /// names a results file.
     fn has_answers_worth_keeping(&self) -> bool {
         let current = &self.lesson_or_quiz;
-        let is_mid_quiz = current.is_taking_quiz() && current.page().kind == PageKind::Question;
+        let is_mid_quiz = current.is_quiz_hiding_answers() && current.page().kind == PageKind::Question;
         let answers_matter = current.has_voting_audience() || is_mid_quiz || self.has_results_path();
 
         // The lesson below an open quiz may have votes too.
-        let lesson = self.lesson_ignoring_quiz();
+        let lesson = self.main_lesson();
         let lesson_has_votes = lesson.has_voting_audience() && lesson.has_any_vote();
         (answers_matter && current.has_any_vote()) || lesson_has_votes
     }

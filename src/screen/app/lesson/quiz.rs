@@ -5,7 +5,7 @@
 
 use retryscope_core::internal::lesson::quiz_about;
 
-use crate::app::{App, Origin};
+use crate::app::{App, PlaceOrigin};
 use crate::lesson::state::LessonState;
 
 impl App {
@@ -16,24 +16,24 @@ impl App {
 
     pub(in crate::app) fn push_quiz(&mut self, quiz: LessonState) {
         let suspended_lesson = Box::new(std::mem::replace(&mut self.lesson_or_quiz, quiz));
-        self.open_lesson_screen(Origin::Quiz { suspended_lesson });
+        self.open_lesson_screen(PlaceOrigin::Quiz { suspended_lesson });
     }
 
     /// Closes the quiz, if one is open, and every place above it.
     pub(in crate::app) fn close_quiz(&mut self) {
-        self.close_screens_above(self.depth_below(Origin::is_quiz));
+        self.close_screens_above(self.depth_below(PlaceOrigin::is_quiz));
     }
 
     /// The lesson that a quiz has replaced.
     fn suspended_lesson(&self) -> Option<&LessonState> {
         self.places().find_map(|place| match &place.origin {
-            Origin::Quiz { suspended_lesson } => Some(&**suspended_lesson),
+            PlaceOrigin::Quiz { suspended_lesson } => Some(&**suspended_lesson),
             _ => None,
         })
     }
 
     /// The lesson itself, even while a quiz is open.
-    pub(crate) fn lesson_ignoring_quiz(&self) -> &LessonState {
+    pub(crate) fn main_lesson(&self) -> &LessonState {
         self.suspended_lesson().unwrap_or(&self.lesson_or_quiz)
     }
 

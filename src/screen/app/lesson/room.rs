@@ -37,7 +37,7 @@ impl App {
         }
         if let Some(address) = choice.chosen() {
             phones.address.clone_from(&address.url);
-            phones.reach = address.reach;
+            phones.reach = address.who_can_join;
         }
         // The list of the game's levels shows this address too.
         self.copy_join_address_to_levels();

@@ -31,7 +31,7 @@ impl App {
         }
 
         let page_shows_outcome =
-            !self.has_popup() && self.lesson_if_on_page().is_some_and(|lesson| lesson.page().kind == PageKind::Results);
+            !self.has_popup() && self.lesson_on_screen().is_some_and(|lesson| lesson.page().kind == PageKind::Results);
         if self.is_asking_to_quit() {
             match &outcome {
                 Ok(_) => self.show_hint("The answers so far are saved. Press q again to quit."),

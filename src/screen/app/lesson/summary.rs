@@ -19,16 +19,16 @@
 //! Open screens form a stack. `self.place` is the top screen, and `place_below()` is the screen that it covers.
 
 use super::Progress;
-use crate::app::{App, Layer, Origin, Place, View};
+use crate::app::{App, Layer, Place, PlaceOrigin, PlaceView};
 use crate::keys::{Action, Direction};
 use crate::lesson::state::LessonState;
 use crate::runs::grid::Cell;
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 use crate::screens::summary;
 
 impl App {
     pub(crate) fn is_on_selectable_summary(&self) -> bool {
-        self.lesson_if_on_page().is_some_and(LessonState::is_on_last_summary)
+        self.lesson_on_screen().is_some_and(LessonState::is_on_last_summary)
     }
 
     /// Whether `←` goes back instead of moving the cursor.
@@ -44,10 +44,10 @@ impl App {
             return true;
         }
         // `→` at the end of a run has opened the summary screen, so `←` returns to that run.
-        if matches!(self.place.origin, Origin::EndOfRun) {
+        if matches!(self.place.origin, PlaceOrigin::EndOfRun) {
             return true;
         }
-        let was_opened_from_page = self.place_below().is_some_and(|below| below.view() == View::Page);
+        let was_opened_from_page = self.place_below().is_some_and(|below| below.view() == PlaceView::LessonPage);
         if !was_opened_from_page {
             return false;
         }
@@ -58,9 +58,9 @@ impl App {
     }
 
     /// Handles an action on the summary screen, or one that the selectable page has passed on to its table.
-    pub(in crate::app) fn act_on_summary_table(&mut self, action: Action) -> Reply {
+    pub(in crate::app) fn act_on_summary_table(&mut self, action: Action) -> ScreenReply {
         if action == Action::Move(Direction::Left) && !self.is_on_lesson_page() && self.left_arrow_leaves_summary() {
-            return Reply::Close;
+            return ScreenReply::Close;
         }
         let before = self.grid().cursor();
         let reply = summary::actions::act(&mut self.place.grid, action);
@@ -81,7 +81,7 @@ impl App {
             Action::Move(Direction::Left) if self.left_arrow_leaves_summary() => {
                 // On a page that has played, `PageBack` may first rewind to a pause in the middle of the runs. Treat
                 // the page as opened at its end, so that `PageBack` turns the page at once.
-                self.place.progress = Progress::OpenedAtEnd;
+                self.place.page_progress = Progress::OpenedAtEnd;
                 self.act(Action::PageBack);
             }
             Action::Move(Direction::Right) if has_next_page && (is_unmoved || is_rightmost) => {
@@ -90,7 +90,7 @@ impl App {
             Action::Move(Direction::Up) if is_in_top_corner => self.act(Action::PageBack),
             Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
 
-            Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Screen(View::Summary), action),
+            Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Screen(PlaceView::Summary), action),
             Action::Open => self.open_run_under_cursor(),
             // The user is already on the page that `s` opens.
             Action::Summary if self.lesson_or_quiz.is_on_main_summary() => {
@@ -98,8 +98,8 @@ impl App {
             }
             // These change the runs, so the page's text would be wrong. They open a separate summary over the page.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
-                self.push(Place::new(View::Summary, self.grid().clone(), self.clock_time()));
-                return self.offer_to_layer(Layer::Screen(View::Summary), action);
+                self.push_place(Place::new(PlaceView::Summary, self.grid().clone(), self.clock_time()));
+                return self.offer_to_layer(Layer::Screen(PlaceView::Summary), action);
             }
             // The page's own contract never changes, so there is nothing to reset.
             Action::ResetContract => {}

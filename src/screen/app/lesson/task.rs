@@ -21,7 +21,7 @@ impl App {
 
     /// The task for the quiz and the challenges: the startup task until the lesson begins, and otherwise the lesson's.
     pub(in crate::app) fn task_for_exercises(&self) -> Task {
-        let LessonState { lesson, begun, .. } = self.lesson_ignoring_quiz();
+        let LessonState { lesson, begun, .. } = self.main_lesson();
         let task = match self.startup_task() {
             Some(startup_task) if !begun => startup_task,
             _ => task_of_first_page(lesson),

@@ -3,45 +3,45 @@
 //! Each open screen, or *place*, has a grid of runs: every strategy under every fault. Usually the grid's current run,
 //! `trace()`, is focused. On a screen with a cursor, such as the summary, the run under the cursor is focused instead.
 //!
-//! A lesson page can embed the summary. `view()` then returns `Page`, and `drawn_view()` returns `Summary`.
+//! A lesson page can embed the summary. `view()` then returns `LessonPage`, and `drawn_view()` returns `Summary`.
 
 use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
 
-use crate::app::{App, Place, View};
+use crate::app::{App, Place, PlaceView};
 use crate::runs::grid::{Cell, Grid};
 
 impl App {
     pub(in crate::app) fn focused_run(&self) -> &Trace {
         let selected = match self.drawn_view() {
-            View::Game => self.current_game().map(Game::trace),
-            View::Incidents => self.incidents_screen().selected_run(),
+            PlaceView::Game => self.current_game().map(Game::trace),
+            PlaceView::Incidents => self.incidents_screen().selected_run(),
             _ => self.cell_under_cursor().and_then(|cell| self.grid().run(cell)).map(|run| &**run),
         };
         selected.unwrap_or_else(|| self.trace())
     }
 
     pub(super) fn cell_under_cursor(&self) -> Option<Cell> {
-        match self.view() {
-            View::Summary => Some(self.grid().cursor()),
+        match self.active_view() {
+            PlaceView::Summary => Some(self.grid().cursor()),
             // An embedded summary does not always have a cursor.
-            View::Page if self.is_on_selectable_summary() => Some(self.grid().cursor()),
-            View::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
+            PlaceView::LessonPage if self.is_on_selectable_summary() => Some(self.grid().cursor()),
+            PlaceView::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
             _ => None,
         }
     }
 
     /// A new place whose current run is the focused run.
-    pub(super) fn place_for_focused_run(&self, view: View) -> Place {
+    pub(super) fn new_place_for_focused_run(&self, view: PlaceView) -> Place {
         if self.current_game().is_some_and(|game| !game.is_over()) {
             // A game in progress has no finished run, so use the runs of the screen from which it was opened.
             return Place::new(view, self.place_below().unwrap_or(&self.place).grid.clone(), Time::ZERO);
         }
         let focused = self.focused_run();
         // A game or an incident keeps its run outside the place's grid, so that run needs a grid of its own.
-        if matches!(self.view(), View::Game | View::Incidents) {
+        if matches!(self.active_view(), PlaceView::Game | PlaceView::Incidents) {
             return Place::new(view, Grid::with_presets_adapted_to(focused.spec()), focused.end());
         }
 

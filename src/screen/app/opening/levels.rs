@@ -2,14 +2,14 @@
 //!
 //! A player can leave a level with half a fix, and finds that edit again on coming back.
 
-use crate::app::{App, View};
+use crate::app::{App, PlaceView};
 use crate::screens::challenges::state::Challenges;
 use crate::screens::editor::state::Edit;
 
 impl App {
     /// Makes the list of challenges the first screen.
     pub fn show_challenges(&mut self, challenges: Challenges) {
-        self.start_at(View::Levels);
+        self.reset_stack_to(PlaceView::Levels);
         *self.analysis.challenges = challenges;
     }
 
@@ -31,7 +31,7 @@ impl App {
             self.show_run_from_editor();
         }
         // A restored game already has moves, so bring its grade up to date.
-        if self.challenges().game().is_some() {
+        if self.challenges().game_on_screen().is_some() {
             self.analysis.challenges.record_game_grade();
         }
     }

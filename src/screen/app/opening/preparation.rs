@@ -9,7 +9,7 @@
 use retryscope_core::model::Time;
 use retryscope_core::trace::Snapshot;
 
-use crate::app::{App, Role, View};
+use crate::app::{App, PlaceView, WorkshopRole};
 use crate::screens::advice::state::AdviceState;
 use crate::screens::compare::state::{Compare, CompareBy};
 use crate::screens::editor::state::Edit;
@@ -18,26 +18,26 @@ use crate::screens::why::state::Why;
 
 impl App {
     pub(in crate::app) fn prepare_screen_state(&mut self) {
-        match self.view() {
-            View::Why => {
+        match self.active_view() {
+            PlaceView::Why => {
                 // This screen explains the run up to the clock, or the whole run if there is no duplicate by then.
                 let is_duplicate = Snapshot::at(self.trace(), self.clock_time()).is_duplicate();
                 let at = if is_duplicate { self.clock_time() } else { self.end_of_run() };
                 self.analysis.why = Some(Why::new(self.trace(), at));
             }
-            View::WhatIf => self.prepare_what_if(),
-            View::Compare => self.prepare_comparison(CompareBy::Strategies),
-            View::Editor => self.prepare_editor(),
-            View::Advice => self.prepare_advice(),
+            PlaceView::WhatIf => self.prepare_what_if(),
+            PlaceView::Compare => self.prepare_comparison(CompareBy::Strategies),
+            PlaceView::Editor => self.prepare_editor(),
+            PlaceView::Advice => self.prepare_advice(),
             // The levels use the user's task, but not in a room with seats, where all play the same ones.
-            View::Levels if matches!(self.role, Role::Alone) => {
+            PlaceView::Levels if matches!(self.role, WorkshopRole::Alone) => {
                 let task = self.task_for_exercises();
                 self.analysis.challenges.adopt_task(&task);
             }
             _ => {}
         }
         // At its start, a run shows no difference between two strategies or settings.
-        if matches!(self.view(), View::Compare | View::Editor) && self.clock_time() == Time::ZERO {
+        if matches!(self.active_view(), PlaceView::Compare | PlaceView::Editor) && self.clock_time() == Time::ZERO {
             self.pause_at(self.end_of_visible_runs());
         }
     }
@@ -74,9 +74,9 @@ impl App {
         let run = self.spec().clone();
         let is_same_run = self.advice_and_map.last_advised_run.as_ref() == Some(&run);
         let keeps_answers =
-            self.analysis.advising.as_ref().is_some_and(|answers| is_same_run || answers.is_about_run(&run));
+            self.analysis.advising.as_ref().is_some_and(|answers| is_same_run || answers.keeps_answers_for(&run));
         if !keeps_answers {
-            self.analysis.advising = Some(AdviceState::of(&run));
+            self.analysis.advising = Some(AdviceState::prefilled_from(&run));
         }
         self.advice_and_map.last_advised_run = Some(run);
     }

@@ -1,10 +1,10 @@
 //! Opens the screen that a key or a menu entry names.
 //!
-//! Most such keys toggle: `w` sends `Action::Why`, which opens the screen `View::Why`, and a second `w` closes it.
+//! Most such keys toggle: `w` sends `Action::Why`, which opens the screen `PlaceView::Why`, and a second `w` closes it.
 //! Some open a popup over the current screen instead. A `Modal` is a list to choose from, such as the menu, and an
 //! `Overlay` is a page that covers everything, such as the help.
 
-use crate::app::{App, Modal, Origin, Overlay, View};
+use crate::app::{App, Modal, Overlay, PlaceOrigin, PlaceView};
 use crate::keys::Action;
 use crate::lesson::workshop::WorkshopQuiz;
 
@@ -20,7 +20,7 @@ impl App {
             Action::Details => self.open_overlay(Overlay::Details(FROM_START)),
             Action::Blank => self.open_overlay(Overlay::Blank),
             Action::ShowJoinAddress if self.has_phone_voting() => self.show_join_screen(),
-            Action::ShowJoinAddress => self.show_news("No room is open: retryscope --room opens one."),
+            Action::ShowJoinAddress => self.show_in_caption("No room is open: retryscope --room opens one."),
 
             Action::Lesson => self.return_to_lesson(),
             Action::Quiz => self.open_quiz(),
@@ -28,20 +28,22 @@ impl App {
             Action::QuizBefore => self.open_workshop_quiz(WorkshopQuiz::Before),
             Action::QuizAfter => self.open_workshop_quiz(WorkshopQuiz::After),
             Action::SearchAndMapTab(tab) => {
-                self.open_view(View::Search);
+                self.open_view(PlaceView::Search);
                 self.search_screen_mut().turn_to(tab);
             }
 
             _ => match view_opened_by(action) {
                 // The summary has rules of its own for choosing its runs. The origin says how it was opened: by its
                 // key, and not by stepping past the end of a run.
-                Some(View::Summary) if self.view() != View::Summary => self.open_summary(Origin::Ordinary),
+                Some(PlaceView::Summary) if self.active_view() != PlaceView::Summary => {
+                    self.open_summary(PlaceOrigin::Ordinary);
+                }
                 // From a lesson page, the user explores whatever that page shows.
-                Some(View::Run) if self.view() == View::Page => self.explore_page(),
+                Some(PlaceView::Run) if self.active_view() == PlaceView::LessonPage => self.open_page_as_screen(),
                 // The levels are another part of the workshop, so they replace its quiz. The quiz's votes are kept.
-                Some(View::Levels) if self.lesson_or_quiz.workshop_quiz.is_some() => {
+                Some(PlaceView::Levels) if self.lesson_or_quiz.workshop_quiz.is_some() => {
                     self.close_quiz();
-                    self.open_view(View::Levels);
+                    self.open_view(PlaceView::Levels);
                 }
                 Some(view) => self.toggle_view(view),
                 None => {}
@@ -51,27 +53,27 @@ impl App {
 
     /// Whether the screen that `action` opens is already open.
     pub(crate) fn is_on_screen_of(&self, action: Action) -> bool {
-        match (self.view(), action) {
+        match (self.active_view(), action) {
             // A page can be the lesson's own summary, or belong to a quiz instead of the lesson.
-            (View::Page, Action::Summary) => self.lesson_or_quiz.is_on_main_summary(),
-            (View::Page, Action::Lesson) => !self.quiz_covers_lesson(),
+            (PlaceView::LessonPage, Action::Summary) => self.lesson_or_quiz.is_on_main_summary(),
+            (PlaceView::LessonPage, Action::Lesson) => !self.quiz_covers_lesson(),
             (view, _) => view_opened_by(action) == Some(view),
         }
     }
 }
 
-const fn view_opened_by(action: Action) -> Option<View> {
+const fn view_opened_by(action: Action) -> Option<PlaceView> {
     Some(match action {
-        Action::PickRun => View::Run,
-        Action::Summary => View::Summary,
-        Action::Incidents => View::Incidents,
-        Action::Why => View::Why,
-        Action::WhatIf => View::WhatIf,
-        Action::Compare => View::Compare,
-        Action::SearchAndMap => View::Search,
-        Action::Edit => View::Editor,
-        Action::Challenges => View::Levels,
-        Action::Advise => View::Advice,
+        Action::PickRun => PlaceView::Run,
+        Action::Summary => PlaceView::Summary,
+        Action::Incidents => PlaceView::Incidents,
+        Action::Why => PlaceView::Why,
+        Action::WhatIf => PlaceView::WhatIf,
+        Action::Compare => PlaceView::Compare,
+        Action::SearchAndMap => PlaceView::Search,
+        Action::Edit => PlaceView::Editor,
+        Action::Challenges => PlaceView::Levels,
+        Action::Advise => PlaceView::Advice,
         _ => return None,
     })
 }

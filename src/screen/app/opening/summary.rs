@@ -9,12 +9,12 @@
 
 use retryscope_core::internal::spec::RunSpec;
 
-use crate::app::{App, Origin, Place, View};
+use crate::app::{App, Place, PlaceOrigin, PlaceView};
 use crate::runs::grid::{Cell, Grid, Sets};
 
 impl App {
     /// Opens the summary, with its cursor on the run that the user was looking at.
-    pub(in crate::app) fn open_summary(&mut self, origin: Origin) {
+    pub(in crate::app) fn open_summary(&mut self, origin: PlaceOrigin) {
         let previous_grid = self.grid_with_current_run();
         let talk_spec = self.spec_of_talk_summary();
 
@@ -28,7 +28,7 @@ impl App {
                 Some(spec) => Grid::with_unchanged_presets(spec),
                 None => previous_grid.clone(),
             };
-            self.push(Place::new(View::Summary, grid, self.clock_time()).opened_by(origin));
+            self.push_place(Place::new(PlaceView::Summary, grid, self.clock_time()).opened_by(origin));
             self.clamp_clock_to_run();
         }
 
@@ -37,10 +37,10 @@ impl App {
     }
 
     fn grid_with_current_run(&self) -> Grid {
-        if self.view() == View::Game {
+        if self.active_view() == PlaceView::Game {
             // A game's run comes from the player's moves, and is not in the game screen's grid. A place that is opened
             // from a finished game gets a grid with that run, so take the grid of such a place.
-            return self.place_for_focused_run(View::Summary).grid;
+            return self.new_place_for_focused_run(PlaceView::Summary).grid;
         }
         self.grid().clone()
     }
@@ -50,13 +50,13 @@ impl App {
     fn spec_of_talk_summary(&self) -> Option<RunSpec> {
         // The lesson was the program's first screen, or the user has opened it since and is on one of its pages.
         let is_talk = self.started_with_lesson() || self.is_on_lesson_page();
-        if is_talk { self.lesson_ignoring_quiz().summary_run() } else { None }
+        if is_talk { self.main_lesson().summary_run() } else { None }
     }
 
     /// Finds the topmost summary that has the talk's runs or, without a `talk_spec`, the user's current run.
     fn depth_of_open_summary(&self, talk_spec: Option<&RunSpec>, previous_grid: &Grid) -> Option<usize> {
         for (depth, place) in self.places().enumerate().rev() {
-            if place.view() != View::Summary {
+            if place.view() != PlaceView::Summary {
                 continue;
             }
             let has_wanted_runs = match talk_spec {
@@ -68,8 +68,8 @@ impl App {
             }
         }
 
-        // The lesson's place is always a `View::Page`. If the lesson is on its own summary page, that place will do.
-        if self.lesson_or_quiz.is_on_main_summary() { self.depth_of(View::Page) } else { None }
+        // The lesson's place is always a `PlaceView::LessonPage`. If the lesson is on its own summary page, that place will do.
+        if self.lesson_or_quiz.is_on_main_summary() { self.depth_of(PlaceView::LessonPage) } else { None }
     }
 
     /// Highlights a cell of the summary on screen, without opening its run.
@@ -79,7 +79,7 @@ impl App {
 
     /// Makes the summary of these strategies and faults the first screen. "Matrix" is the released name.
     pub fn show_matrix(&mut self, sets: Sets) {
-        self.start_at(View::Summary);
+        self.reset_stack_to(PlaceView::Summary);
         self.switch_strategy_and_fault_sets(sets);
     }
 }

@@ -5,12 +5,12 @@
 //!
 //! A program that uses the library may also write `screen`. Suppose that it sets `app.screen = Screen::Summary` while
 //! a run is open. The summary is drawn at once, although the top place is still the run. At the next input,
-//! [`App::follow_public_screen_field`] pushes a place for the summary.
+//! [`App::sync_stack_with_screen_field`] pushes a place for the summary.
 
 use retryscope_core::challenge::Kind;
 use retryscope_core::lesson::View as PageScreen;
 
-use super::{Place, View};
+use super::{Place, PlaceView};
 use crate::app::{App, Screen};
 
 impl App {
@@ -21,28 +21,28 @@ impl App {
 
     fn screen_of_place(&self) -> Screen {
         match self.place.view {
-            View::Page => match self.lesson_or_quiz.beat().screen {
+            PlaceView::LessonPage => match self.lesson_or_quiz.beat().screen {
                 PageScreen::Run => Screen::Run,
                 PageScreen::Summary => Screen::Summary,
                 PageScreen::CompareStrategies | PageScreen::CompareFaults => Screen::Compare,
             },
-            View::Run => Screen::Run,
-            View::Summary => Screen::Summary,
-            View::Incidents => Screen::Cases,
-            View::Why => Screen::Why,
-            View::WhatIf => Screen::WhatIf,
-            View::Compare => Screen::Compare,
-            View::Search => Screen::Evidence,
-            View::Editor | View::Game | View::Fix => Screen::Edit,
-            View::Levels => Screen::Challenges,
-            View::Advice => Screen::Advice,
+            PlaceView::Run => Screen::Run,
+            PlaceView::Summary => Screen::Summary,
+            PlaceView::Incidents => Screen::Cases,
+            PlaceView::Why => Screen::Why,
+            PlaceView::WhatIf => Screen::WhatIf,
+            PlaceView::Compare => Screen::Compare,
+            PlaceView::Search => Screen::Evidence,
+            PlaceView::Editor | PlaceView::Game | PlaceView::Fix => Screen::Edit,
+            PlaceView::Levels => Screen::Challenges,
+            PlaceView::Advice => Screen::Advice,
         }
     }
 
-    /// The view that gets the keys. On a lesson page, this is always `View::Page`.
-    pub(in crate::app) fn view(&self) -> View {
-        if self.place.view == View::Page {
-            return View::Page;
+    /// The view that gets the keys. On a lesson page, this is always `View::LessonPage`.
+    pub(in crate::app) fn active_view(&self) -> PlaceView {
+        if self.place.view == PlaceView::LessonPage {
+            return PlaceView::LessonPage;
         }
         let was_screen_overwritten = self.screen != self.screen_of_place();
         if was_screen_overwritten { self.view_of_screen_field() } else { self.place.view }
@@ -50,40 +50,40 @@ impl App {
 
     /// The view that is drawn. This differs from [`Self::view`] only on a lesson page, which is drawn as a run, a
     /// summary or a comparison.
-    pub(in crate::app) fn drawn_view(&self) -> View {
-        match self.view() {
-            View::Page => self.view_of_screen_field(),
+    pub(in crate::app) fn drawn_view(&self) -> PlaceView {
+        match self.active_view() {
+            PlaceView::LessonPage => self.view_of_screen_field(),
             view => view,
         }
     }
 
-    fn view_of_screen_field(&self) -> View {
+    fn view_of_screen_field(&self) -> PlaceView {
         match self.screen {
-            Screen::Run => View::Run,
-            Screen::Summary => View::Summary,
-            Screen::Cases => View::Incidents,
-            Screen::Why => View::Why,
-            Screen::WhatIf => View::WhatIf,
-            Screen::Compare => View::Compare,
-            Screen::Evidence => View::Search,
+            Screen::Run => PlaceView::Run,
+            Screen::Summary => PlaceView::Summary,
+            Screen::Cases => PlaceView::Incidents,
+            Screen::Why => PlaceView::Why,
+            Screen::WhatIf => PlaceView::WhatIf,
+            Screen::Compare => PlaceView::Compare,
+            Screen::Evidence => PlaceView::Search,
             Screen::Edit if self.challenges().open.is_some() => self.view_of_challenge(),
-            Screen::Edit => View::Editor,
-            Screen::Challenges => View::Levels,
-            Screen::Advice => View::Advice,
+            Screen::Edit => PlaceView::Editor,
+            Screen::Challenges => PlaceView::Levels,
+            Screen::Advice => PlaceView::Advice,
         }
     }
 
-    pub(in crate::app) fn view_of_challenge(&self) -> View {
+    pub(in crate::app) fn view_of_challenge(&self) -> PlaceView {
         let asks_for_fix = self.challenges().selected_challenge().kind == Kind::Mend;
-        if asks_for_fix { View::Fix } else { View::Game }
+        if asks_for_fix { PlaceView::Fix } else { PlaceView::Game }
     }
 
     /// If a program has overwritten `screen`, opens that screen as the top place. The new place gets the current grid
     /// of runs and the current time.
     ///
     /// On a lesson page this does nothing, because `view()` ignores `screen` there.
-    pub(in crate::app) fn follow_public_screen_field(&mut self) {
-        let view = self.view();
+    pub(in crate::app) fn sync_stack_with_screen_field(&mut self) {
+        let view = self.active_view();
         if view == self.place.view {
             return;
         }
@@ -95,12 +95,14 @@ impl App {
         let playback_from_program = self.player;
         match self.depth_of(view) {
             // The places of the game stay as they are. Replacing a challenge's place would close the challenge.
-            Some(depth) if matches!(view, View::Levels | View::Game | View::Fix) => self.close_screens_above(depth),
+            Some(depth) if matches!(view, PlaceView::Levels | PlaceView::Game | PlaceView::Fix) => {
+                self.close_screens_above(depth);
+            }
             Some(depth) => {
                 self.close_screens_above(depth);
                 self.replace_top(place);
             }
-            None => self.push(place),
+            None => self.push_place(place),
         }
         if why_from_program.is_some() {
             self.analysis.why = why_from_program;

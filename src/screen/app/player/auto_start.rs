@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use retryscope_core::model::Time;
 
-use crate::app::{App, View};
+use crate::app::{App, PlaceView};
 use crate::runs::pace::Pace;
-use crate::runs::schedule::{Schedule, Span};
+use crate::runs::schedule::{PlaybackSchedule, Span};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::app) enum AutoStart {
@@ -33,7 +33,7 @@ impl App {
         }
         let Some(game) = self.current_game() else { return };
         let to = if game.is_over() { game.trace().end() } else { game.now() };
-        self.play_schedule(Schedule::new(&[game.trace()], Pace::MOVE, Span::between(from, to)), Duration::ZERO);
+        self.play_schedule(PlaybackSchedule::new(&[game.trace()], Pace::MOVE, Span::between(from, to)), Duration::ZERO);
     }
 
     /// In some levels, the player fixes a strategy by choosing from a list of settings. Each choice replays the run.
@@ -41,7 +41,7 @@ impl App {
         // A player in a browser gets this one animation, although the others are off there.
         let may_start = self.auto_start == AutoStart::On || self.is_seat();
         // The player can swap the list for the full editor, which does not replay.
-        let is_on_list = self.view() == View::Fix && self.challenges().shows_fix_it_view();
+        let is_on_list = self.active_view() == PlaceView::Fix && self.challenges().shows_fix_it_view();
         if may_start && is_on_list {
             self.replay();
         }

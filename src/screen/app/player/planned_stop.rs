@@ -37,6 +37,6 @@ impl App {
     fn has_clock_reached_stop(&self) -> bool {
         // Only a summary needs its runs to find its stop, and a summary has no clock without a playback.
         let runs_of_summary = [];
-        self.lesson_or_quiz.stop(&runs_of_summary).is_some_and(|stop| stop.at <= self.clock_time())
+        self.lesson_or_quiz.speaker_stop(&runs_of_summary).is_some_and(|stop| stop.at <= self.clock_time())
     }
 }

@@ -5,9 +5,9 @@
 use std::time::Duration;
 
 use super::OngoingPlayback;
-use crate::app::{App, View};
+use crate::app::{App, PlaceView};
 use crate::keys::step::StepDirection;
-use crate::runs::schedule::FRAME;
+use crate::runs::schedule::FRAME_INTERVAL;
 
 /// The value of `Player::speed` that means 1x. The user chooses from 1 to 32, which is 0.25x to 8x.
 const NORMAL_SPEED: u32 = 4;
@@ -28,16 +28,16 @@ impl App {
         // While the picture stands still, no frame is needed until it changes.
         if let Some(OngoingPlayback { schedule, position }) = &self.place.playback
             && let Some(time_to_change) = schedule.next_change(position.played)
-            && time_to_change > FRAME
+            && time_to_change > FRAME_INTERVAL
         {
-            return Some(FRAME.max(time_to_change * NORMAL_SPEED / self.speed()));
+            return Some(FRAME_INTERVAL.max(time_to_change * NORMAL_SPEED / self.speed()));
         }
-        Some(FRAME)
+        Some(FRAME_INTERVAL)
     }
 
     /// A move of a game ignores the user's speed.
     fn speed(&self) -> u32 {
-        if self.view() == View::Game { NORMAL_SPEED } else { self.player.speed() }
+        if self.active_view() == PlaceView::Game { NORMAL_SPEED } else { self.player.speed() }
     }
 
     pub(in crate::app) fn speed_factor(&self) -> f64 {

@@ -6,7 +6,7 @@
 //!
 //! The open screens form a stack, whose entries are called *places*. Esc returns to the place below the current one.
 
-use crate::app::{App, View};
+use crate::app::{App, PlaceView};
 use crate::keys::Action::{
     self, Advise, Autoplay, Challenges, Close, Compare, Details, Edit, End, Incidents, Menu, SearchAndMap,
     SearchAndMapTab, Summary, WhatIf, Why,
@@ -22,7 +22,7 @@ impl App {
 
         if action == WhatIf {
             self.refusal_of_what_if()
-        } else if self.lesson_or_quiz.is_taking_quiz() {
+        } else if self.lesson_or_quiz.is_quiz_hiding_answers() {
             self.refusal_during_quiz(action)
         } else {
             self.refusal_during_lesson(action)
@@ -39,7 +39,7 @@ impl App {
     /// The "What if" screen has one rule for both quizzes and lessons.
     fn refusal_of_what_if(&self) -> Option<&'static str> {
         // If that screen is already showing, its key closes it, which gives nothing away.
-        let is_spoiler = self.drawn_view() != View::WhatIf && self.is_outcome_secret();
+        let is_spoiler = self.drawn_view() != PlaceView::WhatIf && self.is_outcome_secret();
         is_spoiler.then_some("What if would give the answer away. It opens after the answer.")
     }
 
@@ -71,7 +71,7 @@ impl App {
         };
 
         let has_previous_screen = self.place_below().is_some();
-        let can_undo_page_jump = self.talk.before_jump.is_some();
+        let can_undo_page_jump = self.talk.lesson_before_jump.is_some();
         match action {
             // `Close` is Esc, which may go back. With nowhere to go back to, it would open the question's run.
             Close if has_previous_screen || can_undo_page_jump => None,
@@ -87,12 +87,12 @@ impl App {
     fn is_outcome_secret(&self) -> bool {
         let lesson = &self.lesson_or_quiz;
         if self.is_on_lesson_page() {
-            return lesson.has_open_question() || lesson.is_taking_quiz();
+            return lesson.has_open_question() || lesson.is_quiz_hiding_answers();
         }
 
         // The user may have left an unanswered question with Esc, and be stepping through its run. The answer stays
         // hidden until they reach the end of that run.
-        let came_from_page = self.depth_of(View::Page).is_some();
+        let came_from_page = self.depth_of(PlaceView::LessonPage).is_some();
         let shows_run_of_question = !self.shows_summary() && *self.spec() == lesson.current_beat_run();
         came_from_page && lesson.has_open_question() && shows_run_of_question && self.clock_time() < self.end_of_run()
     }

@@ -5,12 +5,12 @@
 //! but a button of the bottom row stays in its place, disabled.
 
 use super::SeatInput;
-use crate::app::{App, Escape, View};
+use crate::app::{App, EscapeEffect, PlaceView};
 use crate::keys::buttons::{ADVICE_PAGES, KeyButton, REPLAY};
 use crate::keys::{self, Action, Context};
-use crate::screens::challenges::settings::Setting;
+use crate::screens::challenges::settings::FixSetting;
 use crate::screens::game;
-use crate::screens::game::buttons::Button;
+use crate::screens::game::buttons::GameButton;
 use crate::screens::game::state::GameState;
 
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -29,7 +29,7 @@ pub struct SeatButton {
 }
 
 impl SeatButton {
-    fn from_game_button(button: &Button) -> Self {
+    fn from_game_button(button: &GameButton) -> Self {
         Self { is_suggested: button.action == Action::PageForward, ..Self::main(&button.key, &button.label) }
     }
 
@@ -66,7 +66,7 @@ pub(super) fn for_screen(app: &App) -> Vec<SeatButton> {
         groups.bottom_row.iter().map(|button| SeatButton { is_main: false, ..key_button(app, context, button) }),
     );
 
-    if app.overlay.is_none() && app.next_escape() == Some(Escape::Back(View::Levels)) {
+    if app.overlay.is_none() && app.escape_effect() == Some(EscapeEffect::Back(PlaceView::Levels)) {
         // The button for Esc already says "levels", so drop the other one that does.
         buttons.retain(|button| Some(button.caption.as_str()) != keys::key_of(Action::Challenges));
     }
@@ -86,18 +86,18 @@ fn key_button(app: &App, context: Context, (key, usual_label): &KeyButton) -> Se
 }
 
 fn is_available(app: &App, action: Action) -> bool {
-    let has_nowhere_to_go = action == Action::Close && app.next_escape().is_none();
+    let has_nowhere_to_go = action == Action::Close && app.escape_effect().is_none();
     // An overlay, such as the help, takes the keys itself, so the rules of the screen below do not apply.
-    app.overlay.is_some() || (app.refusal(action).is_none() && !has_nowhere_to_go)
+    app.overlay.is_some() || (app.refusal_reason(action).is_none() && !has_nowhere_to_go)
 }
 
 fn escape_label(app: &App) -> Option<&'static str> {
-    if app.overlay.is_some() || app.context() == Context::Typing {
+    if app.overlay.is_some() || app.layer_key_context() == Context::Typing {
         return None;
     }
-    match app.next_escape()? {
-        Escape::Back(View::Levels) => Some("levels"),
-        Escape::StopGrading => Some("stop"),
+    match app.escape_effect()? {
+        EscapeEffect::Back(PlaceView::Levels) => Some("levels"),
+        EscapeEffect::StopGrading => Some("stop"),
         _ => None,
     }
 }
@@ -122,9 +122,9 @@ fn game_buttons(state: &GameState, bottom_row: &[KeyButton]) -> Vec<SeatButton> 
 
 fn setting_buttons(app: &App) -> Vec<SeatButton> {
     let challenge = app.challenges().selected_spec();
-    let button = |(row, setting): (usize, Setting)| SeatButton {
+    let button = |(row, setting): (usize, FixSetting)| SeatButton {
         input: SeatInput::Setting(row),
         ..SeatButton::main(setting.name(), &setting.value_in(challenge, app.spec()).short_label())
     };
-    Setting::offered_by(challenge).into_iter().enumerate().map(button).collect()
+    FixSetting::offered_by(challenge).into_iter().enumerate().map(button).collect()
 }

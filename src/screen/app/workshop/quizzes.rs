@@ -41,7 +41,7 @@ impl App {
 
     /// Whether a quiz of the workshop is open, and no other screen has been opened from it.
     pub(in crate::app) fn is_on_workshop_quiz(&self) -> bool {
-        self.lesson_if_on_page().is_some_and(|lesson| lesson.workshop_quiz.is_some())
+        self.lesson_on_screen().is_some_and(|lesson| lesson.workshop_quiz.is_some())
     }
 
     /// The quizzes that have unsaved answers.
@@ -53,7 +53,8 @@ impl App {
     /// Whether this is the key that saves the results of the quizzes, Ctrl-S. The key table binds it in the menu, but
     /// it also works in a quiz, and while the program asks whether to quit.
     pub(in crate::app) fn is_save_results_key(&self, key: &KeyEvent) -> bool {
-        let is_offered = self.is_asking_to_quit() || self.is_on_workshop_quiz() || self.context() == Context::Menu;
+        let is_offered =
+            self.is_asking_to_quit() || self.is_on_workshop_quiz() || self.layer_key_context() == Context::Menu;
         self.workshop.is_some() && is_offered && keys::action(Context::Menu, key) == Some(Action::Save)
     }
 

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use super::quizzes::new_quiz;
-use crate::app::{App, Origin, Role, View};
+use crate::app::{App, PlaceOrigin, PlaceView, WorkshopRole};
 use crate::lesson::state::{LessonState, PageKind};
 use crate::lesson::workshop::{Checkpoint, JoinNotice, Part, WorkshopQuiz};
 
@@ -19,9 +19,9 @@ const LESSON_DEPTH: usize = 0;
 impl App {
     pub(super) fn checkpoint(&self) -> Checkpoint {
         // If the speaker has opened a prepared answer to an audience's question, resume on the page that they left.
-        let mut lesson = self.lesson_ignoring_quiz().checkpoint();
+        let mut lesson = self.main_lesson().checkpoint();
         for open_screen in self.places() {
-            if let Origin::PreparedAnswer { return_page } = open_screen.origin {
+            if let PlaceOrigin::PreparedAnswer { return_page } = open_screen.origin {
                 lesson.page = return_page;
             }
         }
@@ -50,7 +50,7 @@ impl App {
 
         self.lesson_or_quiz = lesson;
         self.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
-        self.show_page_fully_played();
+        self.load_page_at_end();
         for quiz in quizzes {
             self.keep_closed_quiz(quiz);
         }
@@ -58,7 +58,7 @@ impl App {
         // The server opens the players' seats only once the levels have been shown. So retrace the host's path: to the
         // levels, back to the lesson, and into a quiz. `sync_phones` tells the server of each move.
         if checkpoint.has_seats {
-            self.open_view(View::Levels);
+            self.open_view(PlaceView::Levels);
             self.sync_phones();
         }
         if checkpoint.part != Part::Levels {
@@ -98,12 +98,12 @@ impl App {
     pub(in crate::app) fn discard_workshop(&mut self) {
         self.close_screens_above(LESSON_DEPTH);
         // The app hosts no seats until the levels are shown again.
-        self.role = Role::Alone;
+        self.role = WorkshopRole::Alone;
         self.lesson_or_quiz.restart();
         // The host may have locked the keyboard to the keys for presenting.
         self.lesson_or_quiz.locked = false;
         self.talk.elapsed = Duration::ZERO;
-        self.show_page_fully_played();
+        self.load_page_at_end();
         if let Some(phones) = &mut self.analysis.phones {
             // Close the vote now, so that no phone can vote after `start_afresh` below has cleared the votes.
             phones.close_vote(&mut self.lesson_or_quiz);

@@ -7,10 +7,10 @@
 use retryscope_core::internal::steps;
 use retryscope_core::trace::{Event, EventKind, Message, Payload};
 
-use super::History;
+use super::RunHistory;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Initiator {
+pub(crate) enum RetryInitiator {
     /// The agent retried.
     Agent,
     /// The SDK resent the request, within one attempt of the agent.
@@ -24,47 +24,47 @@ pub(crate) enum Initiator {
 }
 
 /// What an agent did between one request and its next.
-pub(crate) struct Interval<'a> {
+pub(crate) struct BetweenRequests<'a> {
     /// The request that starts the interval.
     pub(super) previous: &'a Message,
     /// The request that ends it.
     pub(super) retry: &'a Message,
-    pub(crate) initiator: Initiator,
+    pub(crate) initiator: RetryInitiator,
     /// A restart that lost the agent's progress.
     pub(super) restart: Option<&'a Event>,
     /// The end of the last unsuccessful lookup.
     pub(super) lookup_end: Option<&'a Event>,
 }
 
-impl<'a> History<'a> {
+impl<'a> RunHistory<'a> {
     /// The intervals that lead to each later request of the same agent.
-    pub(crate) fn intervals_after(self, request: &'a Message) -> impl Iterator<Item = Interval<'a>> {
+    pub(crate) fn intervals_after(self, request: &'a Message) -> impl Iterator<Item = BetweenRequests<'a>> {
         std::iter::successors(self.interval_after(request), move |interval| self.interval_after(interval.retry))
     }
 
     /// `None` if the agent has sent no request since `previous`.
-    fn interval_after(self, previous: &'a Message) -> Option<Interval<'a>> {
+    fn interval_after(self, previous: &'a Message) -> Option<BetweenRequests<'a>> {
         let mut restart: Option<&Event> = None;
         let mut lookup_end = None;
-        let mut agent_or_sdk = Initiator::Agent;
+        let mut agent_or_sdk = RetryInitiator::Agent;
         for event in self.events_after(previous) {
             match event.what {
                 EventKind::Sent(Message { id, payload: Payload::Request { copy_of: None, .. }, .. }) => {
                     let retry = self.trace.message(id);
                     let initiator = if self.person_decision_between(previous, retry).is_some() {
-                        Initiator::Person
+                        RetryInitiator::Person
                     } else if let Some(restart) = restart {
                         // A repeated turn has the same events as a crash. Only the harness's steps tell them apart.
                         let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
-                        if repeats_turn { Initiator::RepeatedTurn } else { Initiator::Restart }
+                        if repeats_turn { RetryInitiator::RepeatedTurn } else { RetryInitiator::Restart }
                     } else {
                         agent_or_sdk
                     };
-                    return Some(Interval { previous, retry, initiator, restart, lookup_end });
+                    return Some(BetweenRequests { previous, retry, initiator, restart, lookup_end });
                 }
                 EventKind::HarnessResumed { progress_kept: false, .. } => restart = Some(event),
-                EventKind::Resending { .. } => agent_or_sdk = Initiator::Sdk,
-                EventKind::AttemptStarted { .. } => agent_or_sdk = Initiator::Agent,
+                EventKind::Resending { .. } => agent_or_sdk = RetryInitiator::Sdk,
+                EventKind::AttemptStarted { .. } => agent_or_sdk = RetryInitiator::Agent,
                 EventKind::LookupTimedOut { .. } | EventKind::NothingToRead { .. } => lookup_end = Some(event),
                 EventKind::Arrived(id) => {
                     if let Payload::Finding { found: None, .. } | Payload::LookupFailed { .. } =

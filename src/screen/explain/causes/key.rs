@@ -8,9 +8,9 @@ use retryscope_core::internal::{steps, why_not_deduplicated};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{EventKind, Key};
 
-use super::{Cause, History, StageAnchor};
+use super::{Cause, RunHistory, StageAnchor};
 
-impl History<'_> {
+impl RunHistory<'_> {
     pub(super) fn why_unrecognised(self, original: &Charge, duplicate: &Charge) -> Cause {
         Cause::new(duplicate.at, StageAnchor::Duplicate(duplicate.id), &self.clause_about_keys(original, duplicate))
     }
@@ -53,7 +53,7 @@ impl History<'_> {
     }
 
     fn why_keys_differ(self, original: &Charge, duplicate: &Charge) -> &'static str {
-        let is_hash = |charge: &Charge| *self.trace.spec().key_of(charge.agent) == KeySource::Hashed;
+        let is_hash = |charge: &Charge| *self.trace.spec().key_source_of(charge.agent) == KeySource::Hashed;
         let are_hashes = is_hash(original) && is_hash(duplicate);
         if original.agent != duplicate.agent {
             return if are_hashes {

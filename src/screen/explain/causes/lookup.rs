@@ -7,7 +7,7 @@ use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, EventKind, Message, Payload};
 
-use super::History;
+use super::RunHistory;
 
 /// Why a lookup gave no result.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -63,7 +63,7 @@ impl LookupMiss {
     }
 }
 
-impl History<'_> {
+impl RunHistory<'_> {
     /// Why the lookup that ended with this event gave no result. `None` if it gave one.
     pub(super) fn lookup_failure(self, end: &Event) -> Option<LookupFailure> {
         let (lookup, failure) = match end.what {

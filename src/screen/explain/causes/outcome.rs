@@ -14,7 +14,7 @@
 //! | *Decision* | A person settled an unknown outcome. | The person finds the charge in the ledger. |
 //! | Report | The agent ended without a known success. | The agent gave up and reported "failed". |
 //!
-//! A [`History`] is a run's `trace`, together with a `snapshot` of its state at the time on the clock.
+//! A [`RunHistory`] is a run's `trace`, together with a `snapshot` of its state at the time on the clock.
 
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::{caveat, steps};
@@ -22,12 +22,12 @@ use retryscope_core::model::text::{capital, truncated_name};
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::{Event, EventKind, Message, OutcomeKind, Payload, Report};
 
-use super::{CAUSES_MAX, Cause, Explanation, History, StageAnchor};
+use super::{CAUSES_MAX, Cause, Explanation, RunHistory, StageAnchor};
 use crate::explain::wording::agent_name;
 
 const NOTHING_WRONG: &str = "Nothing is wrong with the ledger so far.";
 
-impl<'a> History<'a> {
+impl<'a> RunHistory<'a> {
     pub(super) fn explain_outcome(self) -> Explanation {
         let trace = self.trace;
         if let Some(reason) = trace.unknown_verdict_reason() {
@@ -61,7 +61,7 @@ impl<'a> History<'a> {
     /// Explains an agent that rightly reported "completed".
     fn explain_success(self, agent: AgentId) -> Explanation {
         let kind = OutcomeKind::Right;
-        let shortcut = self.shortcut(agent, kind);
+        let shortcut = self.shortcut_cause(agent, kind);
         let decision = self.decision_of_person(agent);
         let mut causes = self.obstacle_causes(agent, kind);
 
@@ -82,7 +82,7 @@ impl<'a> History<'a> {
 
     /// Explains an agent that reported "unknown" or "failed", or wrongly reported "completed".
     fn explain_other_outcome(self, agent: AgentId, kind: OutcomeKind) -> Explanation {
-        let shortcut = self.shortcut(agent, kind);
+        let shortcut = self.shortcut_cause(agent, kind);
         let decision = self.decision_of_person(agent);
         let report_cause = self.reason_for_report(agent, kind, shortcut.as_ref());
         let mut causes = self.obstacle_causes(agent, kind);
@@ -125,7 +125,7 @@ impl<'a> History<'a> {
     }
 
     fn last_agent_with_shortcut(self) -> Option<AgentId> {
-        self.trace.agents().filter(|agent| self.shortcut(*agent, OutcomeKind::Right).is_some()).last()
+        self.trace.agents().filter(|agent| self.shortcut_cause(*agent, OutcomeKind::Right).is_some()).last()
     }
 
     fn request_that_took_effect(self, agent: AgentId) -> Option<&'a Message> {
@@ -171,9 +171,9 @@ impl<'a> History<'a> {
     fn resent_pinned_key(self, agent: AgentId) -> Option<Cause> {
         let request = self.last_request(agent)?;
         let sends_record =
-            steps::at(self.trace, agent, request.sent_at).any(|step| matches!(step.what, StepKind::Sends(..)));
+            steps::at(self.trace, agent, request.sent_at).any(|step| matches!(step.kind, StepKind::Sends(..)));
         let is_new_record =
-            steps::at(self.trace, agent, request.sent_at).any(|step| matches!(step.what, StepKind::Saves(_)));
+            steps::at(self.trace, agent, request.sent_at).any(|step| matches!(step.kind, StepKind::Saves(_)));
         if is_new_record || !sends_record {
             return None;
         }

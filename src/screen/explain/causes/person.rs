@@ -7,9 +7,9 @@ use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
 use retryscope_core::model::AgentId;
 use retryscope_core::trace::{EventKind, Message};
 
-use super::{Cause, History, StageAnchor};
+use super::{Cause, RunHistory, StageAnchor};
 
-impl<'a> History<'a> {
+impl<'a> RunHistory<'a> {
     /// The decision of "failed" that made an agent send `next`, if there was one. `previous` is the same agent's
     /// earlier request, and only a decision after that request counts.
     pub(super) fn person_decision_between(self, previous: &Message, next: &Message) -> Option<&'a HarnessStep> {
@@ -17,7 +17,7 @@ impl<'a> History<'a> {
         if self.is_sent_after(previous, decision) {
             return None;
         }
-        steps::runs_again(self.trace, previous.agent, decision.at).then_some(decision)
+        steps::is_rerun_by_person(self.trace, previous.agent, decision.at).then_some(decision)
     }
 
     fn is_sent_after(self, request: &Message, decision: &HarnessStep) -> bool {
@@ -36,14 +36,14 @@ impl<'a> History<'a> {
     /// The person's decision about an agent's operation, if they have made one.
     pub(super) fn decision_of_person(self, agent: AgentId) -> Option<Cause> {
         let decision = steps::latest_person_decision(self.trace, agent, self.snapshot.at)?;
-        let clause = match (decision.what, self.trace.spec().person_waits()) {
+        let clause = match (decision.kind, self.trace.spec().person_wait_time()) {
             // The person found the effect and the pinned key's record accepted their decision.
             // Also say how long they had waited.
             (StepKind::PersonDecides { found: Some(effect), is_accepted: true }, Some(wait)) => {
                 let effect = self.trace.effect_id(effect);
                 format!("the person waited {}, found {effect} and chose \"completed\"", wait.human())
             }
-            _ => decision.past_clause(self.trace)?,
+            _ => decision.past_tense_clause(self.trace)?,
         };
         Some(Cause::new(decision.at, StageAnchor::Step(*decision), &clause))
     }

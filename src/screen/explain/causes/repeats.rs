@@ -4,13 +4,13 @@
 
 use retryscope_core::trace::world::Charge;
 
-use super::retry::Reason;
-use super::{History, sentence};
+use super::retry::RepeatReason;
+use super::{RunHistory, clause_to_sentence};
 
 /// Only this many effects are examined, so that a long run costs no more than a short run.
 const EFFECTS_EXAMINED: usize = 16;
 
-impl History<'_> {
+impl RunHistory<'_> {
     /// Why the tasks reached the service more than once. `None` if fewer than two duplicates are found, because the
     /// latest duplicate's own headline is then enough.
     pub(super) fn headline_of_repeats(self, latest_duplicate: &Charge) -> Option<String> {
@@ -29,12 +29,12 @@ impl History<'_> {
         if is_truncated && let Some(earlier) = self.likeliest_predecessor(latest_duplicate) {
             reasons.push(self.explain_repeat(earlier, latest_duplicate).reason);
         }
-        Some(sentence(&combined_clause(&reasons)))
+        Some(clause_to_sentence(&combined_clause(&reasons)))
     }
 
     /// A reason for each effect, except for the first effect of each task. Each reason compares the effect with its
     /// *predecessor*, the earlier effect that it repeats.
-    fn reasons_for_duplicates(self, mut effects: Vec<&Charge>) -> Vec<Reason> {
+    fn reasons_for_duplicates(self, mut effects: Vec<&Charge>) -> Vec<RepeatReason> {
         // Sort the effects of each task in the order in which their requests were sent. The order of the ledger can
         // differ: a delayed request 1 takes effect after request 2, although the delay is what caused request 2.
         effects.sort_by_key(|charge| {
@@ -55,7 +55,7 @@ impl History<'_> {
 }
 
 /// Joins the first reason and the next one that is not like it.
-fn combined_clause(reasons: &[Reason]) -> String {
+fn combined_clause(reasons: &[RepeatReason]) -> String {
     let first = &reasons[0];
     let mut unlike_first = reasons.iter().filter(|reason| !are_alike(reason, first));
     if let Some(second) = unlike_first.next() {
@@ -73,6 +73,6 @@ fn combined_clause(reasons: &[Reason]) -> String {
 }
 
 /// Whether one agent met the same kind of trouble twice, as in `response 1 was lost` and `response 2 was lost`.
-fn are_alike(one: &Reason, other: &Reason) -> bool {
+fn are_alike(one: &RepeatReason, other: &RepeatReason) -> bool {
     one.agent == other.agent && one.trigger == other.trigger
 }

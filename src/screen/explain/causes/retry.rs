@@ -8,7 +8,7 @@
 //! | Two agents each sent a request | `agent 1 and agent 2 both worked on task-42` |
 //! | One agent sent two requests | `response 1 was lost, so the agent retried` |
 //!
-//! The methods here belong to [`History`], which is the run up to the time on screen.
+//! The methods here belong to [`RunHistory`], which is the run up to the time on screen.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
@@ -16,49 +16,49 @@ use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, EventKind, Message, MessageId};
 
-use super::initiator::{Initiator, Interval};
+use super::initiator::{BetweenRequests, RetryInitiator};
 use super::lookup::LookupMiss;
-use super::wait::{Obstacle, Problem};
-use super::{Cause, History, StageAnchor};
+use super::wait::{ObstacleKind, RequestObstacle};
+use super::{Cause, RunHistory, StageAnchor};
 use crate::explain::wording::{agent_name, message_name};
 
 /// Why a task reached the service once more.
 pub(super) struct Repeat {
-    pub(super) reason: Reason,
+    pub(super) reason: RepeatReason,
     /// The steps that led to the repeat, in time order. Each is a clause with a position on the stage.
     pub(super) causes: Vec<Cause>,
 }
 
 impl Repeat {
-    const fn new(agent: AgentId, trigger: Trigger, clause: String, causes: Vec<Cause>) -> Self {
-        Self { reason: Reason { agent, trigger, clause }, causes }
+    const fn new(agent: AgentId, trigger: RepeatReasonKind, clause: String, causes: Vec<Cause>) -> Self {
+        Self { reason: RepeatReason { agent, trigger, clause }, causes }
     }
 
     /// For a recording that lacks one of the requests.
     fn unexplained() -> Self {
-        Self::new(AgentId::default(), Trigger::Unknown, "the task was sent again".to_owned(), Vec::new())
+        Self::new(AgentId::default(), RepeatReasonKind::Unknown, "the task was sent again".to_owned(), Vec::new())
     }
 }
 
 /// The summary of a repeat's causes, in one clause.
 #[derive(Clone)]
-pub(super) struct Reason {
+pub(super) struct RepeatReason {
     pub(super) agent: AgentId,
-    pub(super) trigger: Trigger,
+    pub(super) trigger: RepeatReasonKind,
     /// Such as `response 1 was lost, so the agent retried`.
     pub(super) clause: String,
 }
 
 /// A reason in a form that can be compared: the retries after losing response 1 and response 2 have the same trigger.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Trigger {
+pub(super) enum RepeatReasonKind {
     Unknown,
     Redelivery { deliveries: usize },
     OtherAgent,
     Restart,
     Person,
     Lookup(LookupMiss),
-    Obstacle { problem: Problem, is_sdk_retry: bool },
+    Obstacle { problem: ObstacleKind, is_sdk_retry: bool },
     NeedlessRepeat { has_succeeded: bool },
 }
 
@@ -70,7 +70,7 @@ struct FirstRequest<'a> {
     key_expired_early: bool,
 }
 
-impl<'a> History<'a> {
+impl<'a> RunHistory<'a> {
     /// Explains two effects of one task. `original` comes before `duplicate` in the ledger.
     pub(super) fn explain_repeat(self, original: &Charge, duplicate: &Charge) -> Repeat {
         // Each effect names the message that caused it. That message is either a request as the agent sent it, or a
@@ -97,7 +97,7 @@ impl<'a> History<'a> {
             let task = &self.trace.task_of(second.agent).id;
             let clause = format!("{} and {} both worked on {task}", first.agent, second.agent);
             let causes = vec![Cause::of_sender(second, &clause)];
-            return Repeat::new(second.agent, Trigger::OtherAgent, clause, causes);
+            return Repeat::new(second.agent, RepeatReasonKind::OtherAgent, clause, causes);
         }
 
         let key_expired_early = self.has_key_expired_early(original, duplicate);
@@ -122,7 +122,7 @@ impl<'a> History<'a> {
             None => format!("the network delivered {name} {times}"),
         };
         let causes = vec![Cause::new(self.trace.message(copy).sent_at, StageAnchor::Arrow(copy), &clause)];
-        Repeat::new(request.agent, Trigger::Redelivery { deliveries }, clause, causes)
+        Repeat::new(request.agent, RepeatReasonKind::Redelivery { deliveries }, clause, causes)
     }
 
     /// Counts the arrivals of a request, and of its copies that were sent by `sent_until`.
@@ -135,7 +135,7 @@ impl<'a> History<'a> {
 
     /// Why an agent sent `second` after `first`. Both requests took effect.
     ///
-    /// An [`Interval`] holds the agent's events from one request to the next. Usually one interval leads from `first`
+    /// An [`BetweenRequests`] holds the agent's events from one request to the next. Usually one interval leads from `first`
     /// to `second`. There are more if a request between them had no effect:
     ///
     /// ```text
@@ -168,18 +168,18 @@ impl<'a> History<'a> {
     ///
     /// The causes start with the [`Obstacle`], if any, that kept the previous request from getting a successful
     /// response. They end with the decision to send again.
-    fn explain_interval(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Repeat {
-        let Interval { previous, retry, initiator, .. } = *interval;
+    fn explain_interval(self, first: &FirstRequest<'a>, interval: &BetweenRequests<'a>) -> Repeat {
+        let BetweenRequests { previous, retry, initiator, .. } = *interval;
         let agent_id = first.request.agent;
         let agent = agent_name(self.trace, agent_id);
         let first_name = self.trace.message_label(first.request.id);
         let obstacle = self.obstacle(previous);
-        let mut causes = Vec::from_iter(obstacle.as_ref().map(Obstacle::cause));
+        let mut causes = Vec::from_iter(obstacle.as_ref().map(RequestObstacle::cause));
 
         if let Some(decision) = self.person_decision_between(previous, retry) {
             let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
             causes.push(Cause::new(decision.at, StageAnchor::Step(*decision), &clause));
-            return Repeat::new(agent_id, Trigger::Person, clause, causes);
+            return Repeat::new(agent_id, RepeatReasonKind::Person, clause, causes);
         }
 
         if let Some(restart) = interval.restart {
@@ -189,7 +189,7 @@ impl<'a> History<'a> {
             }
             let clause = self.restart_clause(restart, &first_name, first.key_expired_early);
             causes.push(Cause::of_agent(restart, &clause));
-            return Repeat::new(agent_id, Trigger::Restart, clause, causes);
+            return Repeat::new(agent_id, RepeatReasonKind::Restart, clause, causes);
         }
 
         // The agent looked for the effect, but the lookup failed or found nothing.
@@ -198,14 +198,14 @@ impl<'a> History<'a> {
             let effect_name = self.trace.effect_id(first.effect.id);
             let clause = format!("{}, so {agent} retried", miss.clause(&first_name, &effect_name));
             causes.push(Cause::of_agent(lookup_end, &clause));
-            return Repeat::new(agent_id, Trigger::Lookup(miss), clause, causes);
+            return Repeat::new(agent_id, RepeatReasonKind::Lookup(miss), clause, causes);
         }
 
-        let is_sdk_retry = initiator == Initiator::Sdk;
+        let is_sdk_retry = initiator == RetryInitiator::Sdk;
         let sender = if is_sdk_retry { "the SDK" } else { &agent };
         if let Some(obstacle) = obstacle {
             causes.extend(self.decision_after_obstacle(first, interval));
-            let trigger = Trigger::Obstacle { problem: obstacle.problem, is_sdk_retry };
+            let trigger = RepeatReasonKind::Obstacle { problem: obstacle.problem, is_sdk_retry };
             return Repeat::new(agent_id, trigger, format!("{}, so {sender} retried", obstacle.clause), causes);
         }
 
@@ -214,14 +214,14 @@ impl<'a> History<'a> {
         let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
         let clause = format!("{sender} repeated {} {when}", self.trace.message_label(previous.id));
         causes.push(Cause::of_sender(retry, &clause));
-        Repeat::new(agent_id, Trigger::NeedlessRepeat { has_succeeded }, clause, causes)
+        Repeat::new(agent_id, RepeatReasonKind::NeedlessRepeat { has_succeeded }, clause, causes)
     }
 
     /// The decision to retry, as a cause. For an agent, the cause points at the end of the agent's wait. An SDK's
     /// decision is not visible, so that cause points at the sending of the retry.
-    fn decision_after_obstacle(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Option<Cause> {
+    fn decision_after_obstacle(self, first: &FirstRequest<'a>, interval: &BetweenRequests<'a>) -> Option<Cause> {
         let agent = agent_name(self.trace, first.request.agent);
-        if interval.initiator == Initiator::Sdk {
+        if interval.initiator == RetryInitiator::Sdk {
             let clause = format!("the SDK sent the request again, without telling {agent}");
             return Some(Cause::of_sender(interval.retry, &clause));
         }
@@ -242,7 +242,7 @@ impl<'a> History<'a> {
     fn restart_clause(self, restart: &Event, request_name: &str, key_expired_early: bool) -> String {
         let agent = agent_name(self.trace, restart.agent);
         let repeats_turn = steps::repeats_turn(self.trace, restart.agent, restart.at);
-        let has_record = self.trace.spec().key_of(restart.agent).pin().is_some();
+        let has_record = self.trace.spec().key_source_of(restart.agent).pin_options().is_some();
         if !has_record {
             return if repeats_turn {
                 format!("a later step failed, so {agent} ran the operation again")
@@ -264,7 +264,7 @@ impl<'a> History<'a> {
     /// For example, the harness assumes that keys last 24 h (`key_lifetime`), and resends after 2 h. The service keeps
     /// them for only 1 h (`retention`). A service that stores no keys counts as forgetting them at once.
     fn has_key_expired_early(self, original: &Charge, duplicate: &Charge) -> bool {
-        let Some(pin) = self.trace.spec().key_of(duplicate.agent).pin() else { return false };
+        let Some(pin) = self.trace.spec().key_source_of(duplicate.agent).pin_options() else { return false };
         let contract = &self.trace.scenario().contract;
         let limit = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
         // Without a limit, the service keeps its keys for ever.

@@ -9,21 +9,21 @@ use retryscope_core::internal::steps;
 use retryscope_core::model::AgentId;
 use retryscope_core::trace::{ChargeId, Event, EventKind, MessageId, OutcomeKind};
 
-use super::{Cause, History, StageAnchor};
+use super::{Cause, RunHistory, StageAnchor};
 use crate::explain::wording::agent_name;
 
 /// How many of the service's latest actions are searched, which keeps the cost independent of the run's length.
 const ACTIONS_SEARCHED: usize = 32;
 
-impl History<'_> {
+impl RunHistory<'_> {
     /// The agent's shortcut, if it had one, as a cause of its outcome.
-    pub(super) fn shortcut(self, agent: AgentId, outcome: OutcomeKind) -> Option<Cause> {
+    pub(super) fn shortcut_cause(self, agent: AgentId, outcome: OutcomeKind) -> Option<Cause> {
         let trace = self.trace;
 
         // A pinned key's record answered or stopped the call, so the harness sent nothing.
         if let Some((reported_at, _)) = self.snapshot.report_of(agent)
-            && let Some(step) = steps::unsent_call(trace, agent, reported_at)
-            && let Some(clause) = step.past_clause(trace)
+            && let Some(step) = steps::call_ended_unsent(trace, agent, reported_at)
+            && let Some(clause) = step.past_tense_clause(trace)
         {
             return Some(Cause::new(step.at, StageAnchor::Step(*step), &clause));
         }
@@ -60,7 +60,7 @@ impl History<'_> {
             // This replay returned another operation's effect, or none. It is a cause only if the agent believed it.
             EventKind::Replayed { request, charge, .. } if self.believed_response_to(agent, outcome, request) => {
                 match charge {
-                    Some(charge) if *trace.spec().key_of(agent) == KeySource::Hashed => {
+                    Some(charge) if *trace.spec().key_source_of(agent) == KeySource::Hashed => {
                         format!(
                             "equal arguments gave an equal hash, so the service returned {}",
                             trace.effect_id(charge)

@@ -3,20 +3,20 @@
 //! The agent's wait ends with a bad response, a crash or a timeout. After a timeout, the obstacle is the last place
 //! that the request or its response reached, as in `response 1 was lost, so the agent timed out`.
 //!
-//! A [`History`] is the run up to the time on screen, so an explanation never tells what happens later.
+//! A [`RunHistory`] is the run up to the time on screen, so an explanation never tells what happens later.
 
 use retryscope_core::internal::names::{NO_CONNECTION, RESET, UNAVAILABLE, refusal_clause};
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{Event, EventKind, Message, Payload, Refusal, Response};
 
-use super::{Cause, History, StageAnchor};
+use super::{Cause, RunHistory, StageAnchor};
 use crate::explain::wording::{agent_name, message_name};
 
 /// What stood between a request and a successful response.
-pub(super) struct Obstacle {
+pub(super) struct RequestObstacle {
     at: Time,
     place: StageAnchor,
-    pub(super) problem: Problem,
+    pub(super) problem: ObstacleKind,
     /// Such as `response 1 was lost`.
     pub(super) clause: String,
     /// Such as `the agent` or `the SDK`. `None` if the wait ended with a response or a crash.
@@ -25,7 +25,7 @@ pub(super) struct Obstacle {
 
 /// An obstacle in a form that can be compared: `response 1 was lost` and `response 2 was lost` are the same problem.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Problem {
+pub(super) enum ObstacleKind {
     AgentCrashed,
     StoredError,
     ErrorAfterEffect,
@@ -40,22 +40,22 @@ pub(super) enum Problem {
     StillWorking {
         request_delay: Option<SimDuration>,
     },
-    Lost(Leg),
+    Lost(MessageLeg),
     /// The message was not delayed, but the timeout came before it arrived.
-    StillInFlight(Leg),
+    StillInFlight(MessageLeg),
     /// The delay is known once the message has arrived.
-    Delayed(Leg, Option<SimDuration>),
+    Delayed(MessageLeg, Option<SimDuration>),
     Unexplained,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Leg {
+pub(super) enum MessageLeg {
     Request,
     Response,
 }
 
-impl Obstacle {
-    const fn new(at: Time, place: StageAnchor, problem: Problem, clause: String) -> Self {
+impl RequestObstacle {
+    const fn new(at: Time, place: StageAnchor, problem: ObstacleKind, clause: String) -> Self {
         Self { at, place, problem, clause, who_timed_out: None }
     }
 
@@ -67,7 +67,7 @@ impl Obstacle {
     }
 }
 
-impl<'a> History<'a> {
+impl<'a> RunHistory<'a> {
     /// The event that ended the wait for a request: a response, a timeout or a crash.
     pub(super) fn end_of_wait(self, request: &'a Message) -> Option<&'a Event> {
         // An SDK can send several requests within one attempt, each with its own `call` number. `Resending` means that
@@ -84,14 +84,14 @@ impl<'a> History<'a> {
     }
 
     /// `None` if the request succeeded, or if the end of its wait is not known.
-    pub(super) fn obstacle(self, request: &'a Message) -> Option<Obstacle> {
+    pub(super) fn obstacle(self, request: &'a Message) -> Option<RequestObstacle> {
         let end = self.end_of_wait(request)?;
         let agent = agent_name(self.trace, request.agent);
         match end.what {
             EventKind::Arrived(id) => self.obstacle_in_response(self.trace.message(id), end.at),
             EventKind::HarnessCrashed { .. } => {
                 let clause = format!("{agent} crashed while it waited for a response");
-                Some(Obstacle::new(end.at, StageAnchor::Agent(*end), Problem::AgentCrashed, clause))
+                Some(RequestObstacle::new(end.at, StageAnchor::Agent(*end), ObstacleKind::AgentCrashed, clause))
             }
             EventKind::Resending { .. } => Some(self.obstacle_at_timeout(request, end, "the SDK".to_owned())),
             _ => Some(self.obstacle_at_timeout(request, end, agent)),
@@ -99,7 +99,7 @@ impl<'a> History<'a> {
     }
 
     /// `None` if the response is a success.
-    fn obstacle_in_response(self, response: &Message, arrived_at: Time) -> Option<Obstacle> {
+    fn obstacle_in_response(self, response: &Message, arrived_at: Time) -> Option<RequestObstacle> {
         let Payload::Response { answer, to: request_id, .. } = response.payload else { return None };
         // Name the message that this response answers. If the network delivered the request twice, the copy may have
         // been refused while the original succeeded.
@@ -111,21 +111,23 @@ impl<'a> History<'a> {
         let (problem, clause) = match answer {
             Response::Success { .. } => return None,
             Response::Error { replayed: true } => {
-                (Problem::StoredError, format!("the service returned a stored error for {name}"))
+                (ObstacleKind::StoredError, format!("the service returned a stored error for {name}"))
             }
             Response::Error { .. } if took_effect => {
-                (Problem::ErrorAfterEffect, format!("the service ran {name} but returned an error"))
+                (ObstacleKind::ErrorAfterEffect, format!("the service ran {name} but returned an error"))
             }
-            Response::Error { .. } => (Problem::Error, format!("the service returned an error for {name}")),
+            Response::Error { .. } => (ObstacleKind::Error, format!("the service returned an error for {name}")),
             // `long` is the full name of a failure, as in `request 1 got no connection`.
-            Response::Broken { refused: true } => (Problem::NoConnection, format!("{name} got {}", NO_CONNECTION.long)),
+            Response::Broken { refused: true } => {
+                (ObstacleKind::NoConnection, format!("{name} got {}", NO_CONNECTION.long))
+            }
             Response::Broken { refused: false } => {
-                (Problem::Reset, format!("the connection for {name} was {}", RESET.long))
+                (ObstacleKind::Reset, format!("the connection for {name} was {}", RESET.long))
             }
             Response::Refused(_) if self.arrived_during_outage(request_id) => {
-                (Problem::RefusedInOutage, format!("the service was {} when {name} arrived", UNAVAILABLE.long))
+                (ObstacleKind::RefusedInOutage, format!("the service was {} when {name} arrived", UNAVAILABLE.long))
             }
-            Response::Refused(refusal) => (Problem::Refused(refusal), refusal_clause(refusal, &name)),
+            Response::Refused(refusal) => (ObstacleKind::Refused(refusal), refusal_clause(refusal, &name)),
         };
 
         // Point at the service's failure or refusal. If there is no such event, as in a recording that shows only the
@@ -137,20 +139,20 @@ impl<'a> History<'a> {
         } else {
             (arrived_at, StageAnchor::Arrow(response.id))
         };
-        Some(Obstacle::new(at, place, problem, clause))
+        Some(RequestObstacle::new(at, place, problem, clause))
     }
 
     /// Why no response to a request had arrived when `who` timed out.
-    fn obstacle_at_timeout(self, request: &'a Message, timeout: &Event, who: String) -> Obstacle {
+    fn obstacle_at_timeout(self, request: &'a Message, timeout: &Event, who: String) -> RequestObstacle {
         let obstacle = self.furthest_obstacle(request, timeout).unwrap_or_else(|| {
             let clause = format!("{} got no response", message_name(self.trace, request));
-            Obstacle::new(timeout.at, StageAnchor::Agent(*timeout), Problem::Unexplained, clause)
+            RequestObstacle::new(timeout.at, StageAnchor::Agent(*timeout), ObstacleKind::Unexplained, clause)
         });
-        Obstacle { who_timed_out: Some(who), ..obstacle }
+        RequestObstacle { who_timed_out: Some(who), ..obstacle }
     }
 
     /// Follows a request to the service and back, as far as it got by the timeout. `None` if no cause is visible there.
-    fn furthest_obstacle(self, request: &'a Message, timeout: &Event) -> Option<Obstacle> {
+    fn furthest_obstacle(self, request: &'a Message, timeout: &Event) -> Option<RequestObstacle> {
         let deadline = timeout.at;
         let name = message_name(self.trace, request);
         let waited = deadline.since(request.sent_at).human();
@@ -166,12 +168,22 @@ impl<'a> History<'a> {
                 }
                 EventKind::ServiceCrashed { .. } if is_about_request => {
                     let clause = "the service crashed before it responded".to_owned();
-                    Some(Obstacle::new(event.at, StageAnchor::Service(request.id), Problem::ServiceCrashed, clause))
+                    Some(RequestObstacle::new(
+                        event.at,
+                        StageAnchor::Service(request.id),
+                        ObstacleKind::ServiceCrashed,
+                        clause,
+                    ))
                 }
                 // The request arrived during an outage, and got no response.
                 EventKind::Unheard { .. } if is_about_request => {
                     let clause = format!("the service was down when {name} arrived");
-                    Some(Obstacle::new(event.at, StageAnchor::Service(request.id), Problem::DroppedInOutage, clause))
+                    Some(RequestObstacle::new(
+                        event.at,
+                        StageAnchor::Service(request.id),
+                        ObstacleKind::DroppedInOutage,
+                        clause,
+                    ))
                 }
                 // The service works on the request, or holds it behind another with the same key.
                 EventKind::Began { .. } | EventKind::Held { .. } if is_about_request => {
@@ -185,7 +197,7 @@ impl<'a> History<'a> {
     }
 
     /// The obstacle of a request that the service had not finished at the timeout. It also names a late arrival.
-    fn still_working(self, request: &Message, timeout: &Event, name: &str, waited: &str) -> Obstacle {
+    fn still_working(self, request: &Message, timeout: &Event, name: &str, waited: &str) -> RequestObstacle {
         let delay = match request.arrives_at() {
             Some(arrival) if !self.trace.is_on_time(request) => Some(arrival.since(request.sent_at)),
             _ => None,
@@ -194,29 +206,34 @@ impl<'a> History<'a> {
             Some(delay) => format!("{name} took {} to arrive, and the service was still working on it", delay.human()),
             None => format!("the service was still working on {name} after {waited}"),
         };
-        Obstacle::new(timeout.at, StageAnchor::Agent(*timeout), Problem::StillWorking { request_delay: delay }, clause)
+        RequestObstacle::new(
+            timeout.at,
+            StageAnchor::Agent(*timeout),
+            ObstacleKind::StillWorking { request_delay: delay },
+            clause,
+        )
     }
 
     /// What kept a message from arriving in time. `None` if a log does not show that.
-    fn obstacle_in_network(self, message: &Message, waited: &str) -> Option<Obstacle> {
+    fn obstacle_in_network(self, message: &Message, waited: &str) -> Option<RequestObstacle> {
         if self.trace.is_unseen(message.id) {
             return None;
         }
 
         let name = message_name(self.trace, message);
-        let leg = if message.is_outbound() { Leg::Request } else { Leg::Response };
+        let leg = if message.is_outbound() { MessageLeg::Request } else { MessageLeg::Response };
         let (problem, clause) = match message.arrives_at() {
-            None => (Problem::Lost(leg), format!("{name} was lost")),
+            None => (ObstacleKind::Lost(leg), format!("{name} was lost")),
             Some(_) if self.trace.is_on_time(message) => {
-                (Problem::StillInFlight(leg), format!("{name} was still in flight after {waited}"))
+                (ObstacleKind::StillInFlight(leg), format!("{name} was still in flight after {waited}"))
             }
             Some(at) if self.has_arrived(message) => {
                 let delay = at.since(message.sent_at);
-                (Problem::Delayed(leg, Some(delay)), format!("{name} took {} to arrive", delay.human()))
+                (ObstacleKind::Delayed(leg, Some(delay)), format!("{name} took {} to arrive", delay.human()))
             }
             // The message has not arrived by the time on screen.
-            Some(_) => (Problem::Delayed(leg, None), format!("{name} was delayed")),
+            Some(_) => (ObstacleKind::Delayed(leg, None), format!("{name} was delayed")),
         };
-        Some(Obstacle::new(message.sent_at, StageAnchor::Arrow(message.id), problem, clause))
+        Some(RequestObstacle::new(message.sent_at, StageAnchor::Arrow(message.id), problem, clause))
     }
 }

@@ -4,7 +4,7 @@ use retryscope_core::internal::challenge::{Game, Trick};
 use retryscope_core::model::Time;
 use retryscope_core::trace::Snapshot;
 
-use super::harness::{self, LineId};
+use super::harness::{self, HarnessLineId};
 use super::{CodeView, diff};
 
 impl CodeView {
@@ -16,7 +16,7 @@ impl CodeView {
         // The usual line, `if attempt >= 2: args = new_args()`, says that every retry is reworded. In a game, the
         // player decides that.
         if game.level().rules().offers_trick(Trick::Reword)
-            && let Some(statement) = listing.iter_mut().find(|statement| statement.id == LineId::NewArgs)
+            && let Some(statement) = listing.iter_mut().find(|statement| statement.id == HarnessLineId::NewArgs)
         {
             "  args = model.write_call()".clone_into(&mut statement.text);
         }

@@ -17,7 +17,7 @@
 //!
 //! A refusal of only the latest attempt gives "unknown", because an earlier attempt may have charged.
 //!
-//! Each line is generated with a [`LineId`], which decides its position and its indentation. A `Reaction` is what the
+//! Each line is generated with a [`HarnessLineId`], which decides its position and its indentation. A `Reaction` is what the
 //! strategy does about the result of a call: retry, or report one of the three statuses.
 
 mod position;
@@ -26,9 +26,9 @@ mod return_line;
 
 pub(super) use position::{current_line, has_skipped_an_operation};
 use retryscope_core::internal::names::{
-    CONFLICT, Names, RATE_LIMITED, REFUSED, RESET, SERVER_ERROR, SUCCESS, UNAVAILABLE,
+    CONFLICT, MessageNames, RATE_LIMITED, REFUSED, RESET, SERVER_ERROR, SUCCESS, UNAVAILABLE,
 };
-use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
+use retryscope_core::internal::spec::{KeySource, PinOptions, RunSpec};
 use retryscope_core::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope_core::model::text::fit;
 use retryscope_core::model::{SimDuration, Strategy, Task};
@@ -37,7 +37,7 @@ use super::Statement;
 
 /// The role of a line. A listing has at most one line per ID, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum LineId {
+pub(super) enum HarnessLineId {
     /// The SDK's own retries: `sdk.max_retries = 2`.
     SdkRetries,
     /// `op = pin("task-42", args)`, or another key that is made once.
@@ -83,53 +83,55 @@ pub(super) enum LineId {
 
 /// A condition that would be wider than this uses short names, such as `429` for `rate limited`.
 const CONDITION_COLUMNS: usize = 32;
-const TIMEOUT: Names = single_name("timeout");
-const LOOKUP_FAILED: Names = single_name("lookup failed");
+const TIMEOUT: MessageNames = single_name("timeout");
+const LOOKUP_FAILED: MessageNames = single_name("lookup failed");
 /// The most columns of an operation ID in the code.
 const ID_COLUMNS: usize = 24;
 
-/// The [`Names`] of a result that has neither an abbreviation nor a form with an explanation.
-const fn single_name(name: &'static str) -> Names {
-    Names { explained: &[], long: name, short: name }
+/// The [`MessageNames`] of a result that has neither an abbreviation nor a form with an explanation.
+const fn single_name(name: &'static str) -> MessageNames {
+    MessageNames { explained: &[], long: name, short: name }
 }
 
 /// The code of a run's first agent. `task` supplies the operation ID, so that both sides of a diff can show the same
 /// one.
-pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<LineId>> {
+pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<HarnessLineId>> {
     let strategy = &run.settings().strategy;
     let mut lines = Vec::new();
     if let Some(transport) = &strategy.transport {
-        lines.push((LineId::SdkRetries, format!("sdk.max_retries = {}", transport.retries)));
+        lines.push((HarnessLineId::SdkRetries, format!("sdk.max_retries = {}", transport.retries)));
     }
     if let Some(text) = key_line(run, task) {
         lines.push((key_line_id(run), text));
     }
 
-    lines.push((LineId::Loop, format!("for attempt in 1 to {}:", strategy.max_attempts)));
+    lines.push((HarnessLineId::Loop, format!("for attempt in 1 to {}:", strategy.max_attempts)));
     if let Some(attempt) = first_changed_attempt(run) {
         // An agent that crashes and restarts can make more than `max_attempts` attempts in all.
         let is_reachable = attempt <= strategy.max_attempts.get() || strategy.crash.is_some();
         if is_reachable {
-            lines.push((LineId::NewArgs, format!("if attempt >= {attempt}: args = new_args()")));
+            lines.push((HarnessLineId::NewArgs, format!("if attempt >= {attempt}: args = new_args()")));
         }
     }
     let success_cache = strategy.memo;
     match success_cache {
         SuccessCache::None => {}
-        SuccessCache::ByTask => lines.push((LineId::Cache, "if id in succeeded: return \"completed\"".to_owned())),
+        SuccessCache::ByTask => {
+            lines.push((HarnessLineId::Cache, "if id in succeeded: return \"completed\"".to_owned()));
+        }
         SuccessCache::ByArguments => {
-            lines.push((LineId::Cache, "if args in succeeded: return \"completed\"".to_owned()));
+            lines.push((HarnessLineId::Cache, "if args in succeeded: return \"completed\"".to_owned()));
         }
     }
 
-    lines.push((LineId::Call, send_line(run)));
+    lines.push((HarnessLineId::Call, send_line(run)));
     let successes = results_leading_to(strategy, &[Reaction::Completed]);
-    lines.push((LineId::Complete, exit_line(&successes, Reaction::Completed)));
-    lines.push((LineId::Backoff, sleep_line(strategy)));
+    lines.push((HarnessLineId::Complete, exit_line(&successes, Reaction::Completed)));
+    lines.push((HarnessLineId::Backoff, sleep_line(strategy)));
     if let Some(query) = lookup_query(strategy.verify) {
-        lines.push((LineId::Verify, format!("if lookup({query}): return \"completed\"")));
+        lines.push((HarnessLineId::Verify, format!("if lookup({query}): return \"completed\"")));
     }
-    match run.key().pin() {
+    match run.key_source().pin_options() {
         Some(pin) => lines.extend(record::lines(run, pin)),
         None => lines.extend(exits_without_record(strategy)),
     }
@@ -138,27 +140,27 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<LineId>> {
     lines.into_iter().map(|(id, text)| indented_statement(run, id, text)).collect()
 }
 
-fn indented_statement(run: &RunSpec, id: LineId, text: String) -> Statement<LineId> {
-    let is_in_loop = LineId::Loop < id && id < LineId::ExhaustedWithoutEffect;
+fn indented_statement(run: &RunSpec, id: HarnessLineId, text: String) -> Statement<HarnessLineId> {
+    let is_in_loop = HarnessLineId::Loop < id && id < HarnessLineId::ExhaustedWithoutEffect;
     let text = if is_in_loop { format!("  {text}") } else { text };
     // Details are among the first lines to be hidden if the listing is too long for its area.
-    let is_detail = run.key().pin().is_some_and(|pin| record::is_detail(id, pin));
+    let is_detail = run.key_source().pin_options().is_some_and(|pin| record::is_hidden_first(id, pin));
     Statement { id, text, flaw: None, is_detail }
 }
 
 /// The lines that end the task without a success.
-fn exits_without_record(strategy: &Strategy) -> Vec<(LineId, String)> {
+fn exits_without_record(strategy: &Strategy) -> Vec<(HarnessLineId, String)> {
     let mut lines = Vec::new();
-    for (id, reaction) in [(LineId::Fail, Reaction::Fail), (LineId::Escalate, Reaction::Escalate)] {
+    for (id, reaction) in [(HarnessLineId::Fail, Reaction::Fail), (HarnessLineId::Escalate, Reaction::Escalate)] {
         let results = results_leading_to(strategy, &[reaction]);
         if !results.is_empty() {
             lines.push((id, exit_line(&results, reaction)));
         }
     }
     if let Some(reaction) = after_failed_lookup(strategy) {
-        lines.push((LineId::LookupFailed, exit_line(&[LOOKUP_FAILED], reaction)));
+        lines.push((HarnessLineId::LookupFailed, exit_line(&[LOOKUP_FAILED], reaction)));
     }
-    lines.push((LineId::Exhausted, code_for(after_last_attempt(strategy)).to_owned()));
+    lines.push((HarnessLineId::Exhausted, code_for(after_last_attempt(strategy)).to_owned()));
     lines
 }
 
@@ -182,7 +184,7 @@ const fn after_last_attempt(strategy: &Strategy) -> Reaction {
 /// because the harness then sends the saved words.
 fn first_changed_attempt(run: &RunSpec) -> Option<u32> {
     const FIRST_RETRY: u32 = 2;
-    if run.rewording().is_some() && run.key().pin().is_none() {
+    if run.rewording().is_some() && run.key_source().pin_options().is_none() {
         return Some(FIRST_RETRY);
     }
 
@@ -194,9 +196,11 @@ fn first_changed_attempt(run: &RunSpec) -> Option<u32> {
 /// The line that makes the key. `None` if the strategy sends no key.
 fn key_line(run: &RunSpec, task: &Task) -> Option<String> {
     let id = fit(&task.id, ID_COLUMNS, "…");
-    Some(match run.key() {
+    Some(match run.key_source() {
         // The default lifetime of a key is left out.
-        KeySource::Pinned(pin) if pin.key_lifetime == Pin::KEY_LIFETIME => format!("op = pin(\"{id}\", args)"),
+        KeySource::Pinned(pin) if pin.key_lifetime == PinOptions::DEFAULT_KEY_LIFETIME => {
+            format!("op = pin(\"{id}\", args)")
+        }
         KeySource::Pinned(pin) => format!("op = pin(\"{id}\", args, {})", pin.key_lifetime),
         KeySource::Hashed => "key = hash(args)".to_owned(),
         KeySource::None => return None,
@@ -208,17 +212,17 @@ fn key_line(run: &RunSpec, task: &Task) -> Option<String> {
 }
 
 /// Whether the key is made before the loop or in it.
-pub(super) fn key_line_id(run: &RunSpec) -> LineId {
+pub(super) fn key_line_id(run: &RunSpec) -> HarnessLineId {
     let strategy = &run.settings().strategy;
     let is_made_per_attempt = matches!(strategy.key, KeyPolicy::PerAttempt | KeyPolicy::AfterFirst);
-    let hashes_changing_args = run.key().is_hashed() && first_changed_attempt(run).is_some();
-    if is_made_per_attempt || hashes_changing_args { LineId::KeyInLoop } else { LineId::KeyBeforeLoop }
+    let hashes_changing_args = run.key_source().is_hashed() && first_changed_attempt(run).is_some();
+    if is_made_per_attempt || hashes_changing_args { HarnessLineId::KeyInLoop } else { HarnessLineId::KeyBeforeLoop }
 }
 
 fn send_line(run: &RunSpec) -> String {
     let strategy = &run.settings().strategy;
     let contract = &run.settings().contract;
-    let arguments = match run.key().pin() {
+    let arguments = match run.key_source().pin_options() {
         // The service takes no keys, and the harness knows that.
         Some(pin) if pin.sends_once() && !contract.stores_keys() => "op.args",
         Some(_) => "op.key, op.args",
@@ -262,7 +266,7 @@ const fn lookup_query(verify: Verify) -> Option<&'static str> {
 }
 
 /// The names of the results of a call, such as `timeout`, to which the strategy has one of these reactions.
-fn results_leading_to(strategy: &Strategy, reactions: &[Reaction]) -> Vec<Names> {
+fn results_leading_to(strategy: &Strategy, reactions: &[Reaction]) -> Vec<MessageNames> {
     let rules = [
         (SUCCESS, Reaction::Completed),
         (REFUSED, strategy.on_refused),
@@ -277,7 +281,7 @@ fn results_leading_to(strategy: &Strategy, reactions: &[Reaction]) -> Vec<Names>
 }
 
 /// `timeout or server error`
-fn any_of(results: &[Names]) -> String {
+fn any_of(results: &[MessageNames]) -> String {
     let with_long_names = results.iter().map(|names| names.long).collect::<Vec<_>>().join(" or ");
     if with_long_names.len() <= CONDITION_COLUMNS {
         return with_long_names;
@@ -286,7 +290,7 @@ fn any_of(results: &[Names]) -> String {
 }
 
 /// `if timeout or server error: return "failed"`
-fn exit_line(results: &[Names], reaction: Reaction) -> String {
+fn exit_line(results: &[MessageNames], reaction: Reaction) -> String {
     format!("if {}: {}", any_of(results), code_for(reaction))
 }
 

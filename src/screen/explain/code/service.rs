@@ -1,6 +1,6 @@
 //! A contract as the pseudocode of a request handler, and the line that the latest request has reached.
 //!
-//! For example, here is a service that honours keys, with the [`LineId`] of each line:
+//! For example, here is a service that honours keys, with the [`ServiceLineId`] of each line:
 //!
 //! ```text
 //! seen = keys.claim(key)  # atomic                 FindKey
@@ -27,7 +27,7 @@ const ACTIONS_SEARCHED: usize = 16;
 
 /// The role of a line, in the order of the listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum LineId {
+pub(super) enum ServiceLineId {
     /// Refuses a request for having a key, or for having none.
     Validate,
     FindKey,
@@ -42,24 +42,24 @@ pub(super) enum LineId {
     Respond,
 }
 
-pub(super) fn listing(contract: &Contract) -> Vec<Statement<LineId>> {
+pub(super) fn listing(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
     let mut lines = Vec::new();
     match contract.keys {
-        Keys::Required => lines.push(line(LineId::Validate, "if not key: return 400")),
-        Keys::Refused => lines.push(line(LineId::Validate, "if key: return 400")),
+        Keys::Required => lines.push(line(ServiceLineId::Validate, "if not key: return 400")),
+        Keys::Refused => lines.push(line(ServiceLineId::Validate, "if key: return 400")),
         Keys::Stored | Keys::Ignored => {}
     }
     if contract.stores_keys() {
         lines.extend(key_checks(contract));
         lines.extend(effect_and_key(contract));
     } else {
-        lines.push(line(LineId::Effect, &effect(contract)));
+        lines.push(line(ServiceLineId::Effect, &effect(contract)));
     }
-    lines.push(line(LineId::Respond, "return response"));
+    lines.push(line(ServiceLineId::Respond, "return response"));
     lines
 }
 
-fn line(id: LineId, text: &str) -> Statement<LineId> {
+fn line(id: ServiceLineId, text: &str) -> Statement<ServiceLineId> {
     Statement { id, text: text.to_owned(), flaw: None, is_detail: false }
 }
 
@@ -69,25 +69,25 @@ fn duration_argument(name: &str, limit: Option<SimDuration>) -> String {
 }
 
 /// The lines that recognise a repeat.
-fn key_checks(contract: &Contract) -> Vec<Statement<LineId>> {
+fn key_checks(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
     let ttl = duration_argument("ttl", contract.retention.limit());
     let lock = duration_argument("lock", contract.lock.limit());
     let mut lines = vec![if contract.locks_keys() {
-        line(LineId::FindKey, &format!("seen = keys.claim(key{ttl}{lock})  # atomic"))
+        line(ServiceLineId::FindKey, &format!("seen = keys.claim(key{ttl}{lock})  # atomic"))
     } else {
-        line(LineId::FindKey, &format!("seen = keys.get(key{ttl})"))
+        line(ServiceLineId::FindKey, &format!("seen = keys.get(key{ttl})"))
     }];
     if contract.mismatch == Mismatch::Refuse {
-        lines.push(line(LineId::Mismatch, "if seen with other args: return 422"));
+        lines.push(line(ServiceLineId::Mismatch, "if seen with other args: return 422"));
     }
     match contract.in_progress {
-        InProgress::Conflict => lines.push(line(LineId::InProgress, "if seen.running: return 409")),
-        InProgress::Wait => lines.push(line(LineId::InProgress, "if seen.running: seen.wait()")),
+        InProgress::Conflict => lines.push(line(ServiceLineId::InProgress, "if seen.running: return 409")),
+        InProgress::Wait => lines.push(line(ServiceLineId::InProgress, "if seen.running: seen.wait()")),
         InProgress::BothRun => {}
     }
     lines.push(match contract.repeat {
-        Repeat::Replay => line(LineId::Replay, "if seen.done: return seen.response  # replay"),
-        Repeat::Conflict => line(LineId::Replay, "if seen.done: return 409"),
+        Repeat::Replay => line(ServiceLineId::Replay, "if seen.done: return seen.response  # replay"),
+        Repeat::Conflict => line(ServiceLineId::Replay, "if seen.done: return 409"),
     });
     lines
 }
@@ -99,7 +99,7 @@ fn effect(contract: &Contract) -> String {
 }
 
 /// The lines that commit the effect and save the key. Their order matters if the service crashes.
-fn effect_and_key(contract: &Contract) -> Vec<Statement<LineId>> {
+fn effect_and_key(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
     let effect = effect(contract);
     let save = match contract.stores {
         StoredOutcomes::Successes => "keys.save(key, response)",
@@ -107,24 +107,28 @@ fn effect_and_key(contract: &Contract) -> Vec<Statement<LineId>> {
     };
     match contract.recorded {
         KeyRecording::WithEffect => vec![
-            line(LineId::Transaction, "in one transaction:"),
-            line(LineId::Effect, &format!("  {effect}")),
-            line(LineId::Save, &format!("  {save}")),
+            line(ServiceLineId::Transaction, "in one transaction:"),
+            line(ServiceLineId::Effect, &format!("  {effect}")),
+            line(ServiceLineId::Save, &format!("  {save}")),
         ],
-        KeyRecording::After => vec![line(LineId::Effect, &effect), line(LineId::Save, save)],
+        KeyRecording::After => vec![line(ServiceLineId::Effect, &effect), line(ServiceLineId::Save, save)],
         KeyRecording::Before => {
             let early = match contract.unfinished {
                 UnfinishedKey::InProgress => "keys.save(key, running)",
                 UnfinishedKey::Success => "keys.save(key, done)",
             };
-            vec![line(LineId::SaveFirst, early), line(LineId::Effect, &effect), line(LineId::Save, save)]
+            vec![
+                line(ServiceLineId::SaveFirst, early),
+                line(ServiceLineId::Effect, &effect),
+                line(ServiceLineId::Save, save),
+            ]
         }
     }
 }
 
 /// The line that decided the latest request, or at which that request waits. `None` if the request did not reach the
 /// handler.
-pub(super) fn current_line(trace: &Trace, now: Time) -> Option<LineId> {
+pub(super) fn current_line(trace: &Trace, now: Time) -> Option<ServiceLineId> {
     let actions = trace.service_actions(now).iter().rev().take(ACTIONS_SEARCHED);
     let mut events = actions.filter_map(|action| Some(action.event(trace)?.what));
     // Lookups do not run this handler. `any_event!(A | B)` matches those variants, whatever their fields.
@@ -132,18 +136,20 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<LineId> {
 
     match latest {
         // The service requires a key and got none, or accepts no keys and got one.
-        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(LineId::Validate),
-        EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(LineId::Mismatch),
-        EventKind::Refused { refusal: Refusal::InProgress, .. } | EventKind::Held { .. } => Some(LineId::InProgress),
+        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(ServiceLineId::Validate),
+        EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(ServiceLineId::Mismatch),
+        EventKind::Refused { refusal: Refusal::InProgress, .. } | EventKind::Held { .. } => {
+            Some(ServiceLineId::InProgress)
+        }
         EventKind::Refused { refusal: Refusal::AlreadyUsed, .. }
         | EventKind::Replayed { .. }
-        | EventKind::Failed { replayed: true, .. } => Some(LineId::Replay),
+        | EventKind::Failed { replayed: true, .. } => Some(ServiceLineId::Replay),
         EventKind::ServiceCrashed { .. } => {
             let contract = &trace.scenario().contract;
             let saves_key_after_effect = contract.stores_keys() && contract.recorded == KeyRecording::After;
-            Some(if saves_key_after_effect { LineId::Save } else { LineId::Effect })
+            Some(if saves_key_after_effect { ServiceLineId::Save } else { ServiceLineId::Effect })
         }
-        any_event!(Began | Committed | Failed) => Some(LineId::Effect),
+        any_event!(Began | Committed | Failed) => Some(ServiceLineId::Effect),
         // The listing has no line for these events. Each of the last three macros matches a whole group of events.
         any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)
         | attempt_event!()

@@ -8,12 +8,12 @@
 //! | 1 charge too many | If the customer buys it again, 2 operations end with 3 charges. |
 //! | asks a person | If we never retry, the agent reports "unknown" after 1 charge. |
 //!
-//! Both come in several lengths, and the screen shows the first that fits. An [`Obstacle`] is the reason why a question
+//! Both come in several lengths, and the screen shows the first that fits. An [`NoRunReason`] is the reason why a question
 //! has no changed run, as when the original run already has a restart.
 
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::names;
-use retryscope_core::internal::what_if::{Obstacle, Question};
+use retryscope_core::internal::what_if::{NoRunReason, Question};
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{Effect, Scenario};
 use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
@@ -21,7 +21,7 @@ use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
 use crate::explain::wording;
 
 /// The phrase of a question's row, longest first.
-pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> Vec<String> {
+pub(crate) fn phrases(answer: Result<&RunEnding, NoRunReason>, effect: &Effect) -> Vec<String> {
     let obstacle_phrases = match answer {
         Ok(ending) => {
             // With several operations, a phrase such as "1 charge too many, 1 missing" says more than the total.
@@ -29,28 +29,28 @@ pub(crate) fn phrases(answer: Result<&Ending, Obstacle>, effect: &Effect) -> Vec
             let uneven = wording::uneven_counts(effect, &ending.counts, has_run_ended);
             return uneven.unwrap_or_else(|| ending.phrases(effect).into());
         }
-        Err(Obstacle::AlreadySo) => ["already true"; 2],
-        Err(Obstacle::NoStoredKeys) => ["no key is stored", "no keys"],
+        Err(NoRunReason::AlreadyTrue) => ["already true"; 2],
+        Err(NoRunReason::NoStoredKeys) => ["no key is stored", "no keys"],
         // The strategy does not say whether its key is pinned or hashed, and the answer depends on that.
-        Err(Obstacle::UndecidedKey) => ["depends on the key", "it depends"],
+        Err(NoRunReason::KeyUnknownAfterRewording) => ["depends on the key", "it depends"],
         // An example of a contradiction is a lookup by key in a service that ignores keys.
-        Err(Obstacle::TooLarge | Obstacle::Contradiction) => ["cannot be shown", "not shown"],
+        Err(NoRunReason::TooLarge | NoRunReason::Contradiction) => ["cannot be shown", "not shown"],
     };
     obstacle_phrases.map(str::to_owned).into()
 }
 
 /// The headline for a question about `run`, longest first.
-pub(crate) fn headlines(question: Question, run: &Trace, answer: Result<&Ending, Obstacle>) -> Vec<String> {
+pub(crate) fn headlines(question: Question, run: &Trace, answer: Result<&RunEnding, NoRunReason>) -> Vec<String> {
     let task = &run.scenario().task;
     let results = match answer {
         Ok(ending) => {
-            let before = Ending::of(run);
+            let before = RunEnding::of(run);
             let luck = if is_luck(question, &before, ending) { ", but only by luck" } else { "" };
             ending.clauses(&before, task.effect()).iter().map(|clause| format!("{clause}{luck}")).collect()
         }
-        Err(Obstacle::AlreadySo | Obstacle::NoStoredKeys) => vec!["nothing changes".to_owned()],
-        Err(Obstacle::UndecidedKey) => vec!["the outcome depends on the key".to_owned()],
-        Err(Obstacle::TooLarge | Obstacle::Contradiction) => vec!["the run cannot be shown".to_owned()],
+        Err(NoRunReason::AlreadyTrue | NoRunReason::NoStoredKeys) => vec!["nothing changes".to_owned()],
+        Err(NoRunReason::KeyUnknownAfterRewording) => vec!["the outcome depends on the key".to_owned()],
+        Err(NoRunReason::TooLarge | NoRunReason::Contradiction) => vec!["the run cannot be shown".to_owned()],
     };
 
     // The question has a long and a short form too. If no combination fits, the headline leaves the question out.
@@ -62,14 +62,14 @@ pub(crate) fn headlines(question: Question, run: &Trace, answer: Result<&Ending,
 
 /// Whether a wrong run turns right only because of this fault's details, as when a longer timeout happens to outlast
 /// this delay. The headline must say so, or the audience would take the change for a fix.
-fn is_luck(question: Question, before: &Ending, after: &Ending) -> bool {
+fn is_luck(question: Question, before: &RunEnding, after: &RunEnding) -> bool {
     let depends_on_fault = matches!(question, Question::LongerTimeout | Question::LostRequest);
     depends_on_fault && !before.kind.is_honest() && after.kind == OutcomeKind::Right && after.caveat.is_none()
 }
 
 /// The end of a run, as far as an answer states it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Ending {
+pub(crate) struct RunEnding {
     /// The number of effects of each operation.
     counts: Vec<u32>,
     /// The report of each agent that did not report "completed", such as `unknown`.
@@ -81,13 +81,13 @@ pub(crate) struct Ending {
     pub(crate) caveat: Option<Caveat>,
 }
 
-impl Ending {
+impl RunEnding {
     pub(crate) fn new(scenario: &Scenario, tally: &Tally, kind: OutcomeKind, caveat: Option<Caveat>) -> Self {
         let reports = tally.reports_per_agent(scenario);
         let others = reports.iter().filter(|report| **report != Some(Report::Completed));
         Self {
             counts: tally.charged_each(scenario),
-            unsuccessful_reports: others.map(|report| report.map_or("nothing", names::of_report)).collect(),
+            unsuccessful_reports: others.map(|report| report.map_or("nothing", names::status_word)).collect(),
             has_several_agents: reports.len() > 1,
             kind,
             caveat,

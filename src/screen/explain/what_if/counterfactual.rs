@@ -3,16 +3,16 @@
 //! For example, a run with a pinned key loses its first request, and ends with one charge. The run also ends with one
 //! charge if the service ignores keys. So the "What if" screen must not say that the key helped.
 //!
-//! Each check changes the run's inputs, its [`Parts`]: the base scenario and the circumstances. A check costs a
+//! Each check changes the run's inputs, its [`SpecParts`]: the base scenario and the circumstances. A check costs a
 //! simulation, so callers put it last in a condition.
 
 use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
 use retryscope_core::internal::recipe::fix;
-use retryscope_core::internal::spec::{HasSpec as _, KeySource, Parts};
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, SpecParts};
 use retryscope_core::model::AgentId;
 use retryscope_core::trace::{OutcomeKind, Trace};
 
-use super::facts::Facts;
+use super::facts::RunFacts;
 
 /// How a run ends once its harness is told the *true lifetime* of a key: how long the service really keeps it.
 #[derive(Clone, Copy)]
@@ -22,7 +22,7 @@ pub(super) struct OutcomeWithTrueLifetime {
     pub(super) asks_person: bool,
 }
 
-impl Facts<'_> {
+impl RunFacts<'_> {
     /// Whether the service recognised a key, and the operation would have had more effects otherwise.
     pub(super) fn key_prevents_duplicate(self) -> bool {
         self.holds_if_keys_are_ignored(|ignoring| ignoring.effect_count() > self.effect_count())
@@ -35,12 +35,12 @@ impl Facts<'_> {
 
     /// Whether the operation would have had fewer effects if all its requests had had one key.
     pub(super) fn same_key_would_help(self) -> bool {
-        let with_one_key = |parts: &mut Parts| {
+        let with_one_key = |parts: &mut SpecParts| {
             // A retry's arguments can change by the model's rewording, or by the strategy's `drift` setting.
             // Remove both, and derive the key from the first arguments.
             parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
             parts.base_scenario.strategy.drift = None;
-            parts.set_key(KeySource::PerIntent);
+            parts.set_key_source(KeySource::PerIntent);
         };
         self.holds_after(with_one_key, |keyed| keyed.effect_count() < self.effect_count())
     }
@@ -49,7 +49,7 @@ impl Facts<'_> {
     pub(super) fn retry_adds_effect(self) -> bool {
         self.attempts_that_took_effect().iter().any(|attempt| *attempt > 1)
             && self.holds_after(
-                |parts| parts.add(Circumstance::NoRetry),
+                |parts| parts.add_circumstance(Circumstance::NoRetry),
                 |without| without.effect_count() < self.effect_count(),
             )
     }
@@ -71,16 +71,16 @@ impl Facts<'_> {
 
     /// Tries the fix for a harness that relies on a pinned key for longer than the service keeps it. Returns the
     /// outcome if correcting the lifetime is enough to make every report honest.
-    pub(super) fn with_true_lifetime(self) -> Option<OutcomeWithTrueLifetime> {
+    pub(super) fn outcome_with_true_lifetime(self) -> Option<OutcomeWithTrueLifetime> {
         let assumed_lifetime = self.pin()?.key_lifetime;
         // Take the lifetime from the fix that the Why screen shows.
         let fix = fix::find(self.trace.spec())?;
-        let true_pin = fix.spec.key().pin()?;
+        let true_pin = fix.spec.key_source().pin_options()?;
         if fix.changes_service || true_pin.key_lifetime >= assumed_lifetime {
             return None;
         }
 
-        let outcome = self.simulate_with(|parts| parts.set_key(KeySource::Pinned(true_pin.clone())))?.worst();
+        let outcome = self.simulate_with(|parts| parts.set_key_source(KeySource::Pinned(true_pin.clone())))?.worst();
         if !outcome.is_honest() {
             return None;
         }
@@ -90,22 +90,22 @@ impl Facts<'_> {
         })
     }
 
-    fn holds_if_keys_are_ignored(self, claim: impl FnOnce(Facts<'_>) -> bool) -> bool {
-        self.has_recognised_key() && self.holds_after(|parts| parts.add(Circumstance::IgnoredKeys), claim)
+    fn holds_if_keys_are_ignored(self, claim: impl FnOnce(RunFacts<'_>) -> bool) -> bool {
+        self.has_recognised_key() && self.holds_after(|parts| parts.add_circumstance(Circumstance::IgnoredKeys), claim)
     }
 
-    fn holds_with_hashed_key(self, claim: impl FnOnce(Facts<'_>) -> bool) -> bool {
-        self.has_pinned_key() && self.holds_after(|parts| parts.set_key(KeySource::Hashed), claim)
+    fn holds_with_hashed_key(self, claim: impl FnOnce(RunFacts<'_>) -> bool) -> bool {
+        self.has_pinned_key() && self.holds_after(|parts| parts.set_key_source(KeySource::Hashed), claim)
     }
 
     /// Whether `claim` is true of the run with `change` applied. It is false if that run cannot be simulated.
-    fn holds_after(self, change: impl FnOnce(&mut Parts), claim: impl FnOnce(Facts<'_>) -> bool) -> bool {
-        self.simulate_with(change).is_some_and(|run| claim(Facts { trace: &run }))
+    fn holds_after(self, change: impl FnOnce(&mut SpecParts), claim: impl FnOnce(RunFacts<'_>) -> bool) -> bool {
+        self.simulate_with(change).is_some_and(|run| claim(RunFacts { trace: &run }))
     }
 
     /// Simulates the run again with changed inputs.
-    fn simulate_with(self, change: impl FnOnce(&mut Parts)) -> Option<Trace> {
-        let spec = self.trace.spec().with(|parts| {
+    fn simulate_with(self, change: impl FnOnce(&mut SpecParts)) -> Option<Trace> {
+        let spec = self.trace.spec().edited(|parts| {
             // The result that the file expects is that of the unchanged run.
             parts.base_scenario.expect = None;
             change(parts);

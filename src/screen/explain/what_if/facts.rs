@@ -6,29 +6,29 @@
 use std::collections::BTreeMap;
 
 use retryscope_core::internal::names;
-use retryscope_core::internal::spec::{HasSpec as _, KeySource, Pin};
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, PinOptions};
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::model::strategy::{KeyPolicy, Verify};
 use retryscope_core::model::{AgentId, SimDuration};
 use retryscope_core::trace::{EventKind, Key, Message, OutcomeKind, Payload, Refusal, Response, Snapshot, Trace};
 
-use crate::explain::causes::History;
-use crate::explain::causes::initiator::Initiator;
+use crate::explain::causes::RunHistory;
+use crate::explain::causes::initiator::RetryInitiator;
 use crate::explain::wording::has_changed_call;
 
 /// What can be said about a finished run.
 #[derive(Clone, Copy)]
-pub(super) struct Facts<'a> {
+pub(super) struct RunFacts<'a> {
     pub(super) trace: &'a Trace,
 }
 
-impl<'a> Facts<'a> {
+impl<'a> RunFacts<'a> {
     /// The kind of key that every request carries.
     ///
     /// Returns `None` if an SDK retries without the key, because a sentence such as "the retry has the same key" would
     /// then be false.
     pub(super) fn key_source_of_all_requests(self) -> Option<&'a KeySource> {
-        if self.sdk_drops_key() { None } else { Some(self.trace.spec().key()) }
+        if self.sdk_drops_key() { None } else { Some(self.trace.spec().key_source()) }
     }
 
     fn sdk_drops_key(self) -> bool {
@@ -53,11 +53,11 @@ impl<'a> Facts<'a> {
 
     /// Whether the harness keeps a record of each operation, but never resends a request that may have taken effect.
     pub(super) fn harness_sends_once(self) -> bool {
-        self.pin().is_some_and(Pin::sends_once)
+        self.pin().is_some_and(PinOptions::sends_once)
     }
 
-    pub(super) fn pin(self) -> Option<&'a Pin> {
-        self.key_source_of_all_requests()?.pin()
+    pub(super) fn pin(self) -> Option<&'a PinOptions> {
+        self.key_source_of_all_requests()?.pin_options()
     }
 
     pub(super) fn looks_up_before_retry(self) -> bool {
@@ -89,7 +89,7 @@ impl<'a> Facts<'a> {
     }
 
     pub(super) fn has_harness_step(self, is_wanted: impl Fn(StepKind) -> bool) -> bool {
-        steps::all(self.trace).iter().any(|step| is_wanted(step.what))
+        steps::all(self.trace).iter().any(|step| is_wanted(step.kind))
     }
 
     /// The number of requests of all agents, without the network's copies.
@@ -109,10 +109,10 @@ impl<'a> Facts<'a> {
     pub(super) fn has_resent_saved_args(self) -> bool {
         let mut latest_call_by_agent = BTreeMap::new();
         for step in steps::all(self.trace) {
-            if let StepKind::Called(written) = step.what {
+            if let StepKind::Called(written) = step.kind {
                 latest_call_by_agent.insert(step.agent, written);
             }
-            if let StepKind::Sends(_, saved) = step.what
+            if let StepKind::Sends(_, saved) = step.kind
                 && let Some(written) = latest_call_by_agent.get(&step.agent)
                 && self.trace.args(*written) != self.trace.args(saved)
             {
@@ -123,12 +123,12 @@ impl<'a> Facts<'a> {
     }
 
     /// The name of an effect, such as `charge`.
-    pub(super) fn noun(self) -> &'a str {
+    pub(super) fn effect_noun(self) -> &'a str {
         &self.trace.scenario().task.effect().noun
     }
 
     /// The verb that goes with the noun: a retry `makes` a charge, but `sends` an e-mail.
-    pub(super) fn verb(self) -> &'a str {
+    pub(super) fn effect_verb(self) -> &'a str {
         names::verb_for_effect(self.trace.scenario().task.effect())
     }
 
@@ -213,19 +213,19 @@ impl<'a> Facts<'a> {
     }
 
     /// Who caused the agent's second request, such as the agent itself, its SDK or a person.
-    pub(super) fn initiator_of_second_request(self) -> Option<Initiator> {
+    pub(super) fn initiator_of_second_request(self) -> Option<RetryInitiator> {
         let snapshot = Snapshot::at(self.trace, self.trace.end());
-        let history = History { trace: self.trace, snapshot: &snapshot };
+        let history = RunHistory { trace: self.trace, snapshot: &snapshot };
         let first_request = self.requests_of_first_agent().next()?;
         // An interval is what the agent did between one request and the next.
         history.intervals_after(first_request).next().map(|interval| interval.initiator)
     }
 
     /// Whether this initiator caused any of the agent's requests after its first.
-    pub(super) fn has_request_by(self, initiator: Initiator) -> bool {
+    pub(super) fn has_request_by(self, initiator: RetryInitiator) -> bool {
         let Some(first) = self.requests_of_first_agent().next() else { return false };
         let snapshot = Snapshot::at(self.trace, self.trace.end());
-        let history = History { trace: self.trace, snapshot: &snapshot };
+        let history = RunHistory { trace: self.trace, snapshot: &snapshot };
         history.intervals_after(first).any(|interval| interval.initiator == initiator)
     }
 
@@ -274,7 +274,7 @@ impl<'a> Facts<'a> {
     /// The general explanation of the run, for when no sentence about the question fits.
     pub(super) fn general_explanation(self) -> String {
         let snapshot = Snapshot::at(self.trace, self.trace.end());
-        let explanation = History { trace: self.trace, snapshot: &snapshot }.explain();
+        let explanation = RunHistory { trace: self.trace, snapshot: &snapshot }.explain();
         format!("{} {}", explanation.headline, explanation.detail).trim_end().to_owned()
     }
 }

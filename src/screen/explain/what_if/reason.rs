@@ -11,19 +11,20 @@ mod responses;
 
 use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::internal::what_if::{Obstacle, Question};
+use retryscope_core::internal::what_if::{NoRunReason, Question};
 use retryscope_core::trace::Trace;
 
-use super::facts::Facts;
-use crate::explain::causes::initiator::Initiator;
+use super::facts::RunFacts;
+use crate::explain::causes::initiator::RetryInitiator;
 
 pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> String {
-    let before = Facts { trace: original };
-    let after = Facts { trace: changed };
+    let before = RunFacts { trace: original };
+    let after = RunFacts { trace: changed };
 
     // After a report of "unknown", a person may run the operation again. The usual sentences would wrongly call that
     // request a retry, so give the general explanation instead.
-    let person_ran_it_again = changed.spec().person_waits().is_some() && after.has_request_by(Initiator::Person);
+    let person_ran_it_again =
+        changed.spec().person_wait_time().is_some() && after.has_request_by(RetryInitiator::Person);
     // `SecondOperation` is exempt, because its sentences describe the added operation, and so stay true.
     let is_about_first_operation = question != Question::SecondOperation;
     if person_ran_it_again && is_about_first_operation {
@@ -31,10 +32,10 @@ pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
     }
 
     let sentence = match question {
-        Question::Restart => agents::restart(before, after),
+        Question::Restart => agents::restart_reason(before, after),
         Question::IgnoredKeys => keys::ignored_keys(before, after),
         Question::SlowService => responses::slow_service(after),
-        Question::Rewording => keys::rewording(before, after),
+        Question::Rewording => keys::rewording_reason(before, after),
         Question::KeyExpiry => keys::key_expiry(before, after),
         Question::SecondOperation => agents::second_operation(after),
         Question::SecondWorker => agents::second_worker(after),
@@ -58,15 +59,15 @@ pub(crate) fn of_caveat(caveat: Caveat, changed: &Trace) -> String {
 }
 
 /// Why a question has no changed run to show.
-pub(crate) fn of_obstacle(obstacle: Obstacle) -> String {
+pub(crate) fn of_obstacle(obstacle: NoRunReason) -> String {
     match obstacle {
-        Obstacle::AlreadySo => "This run already assumes that.".to_owned(),
-        Obstacle::NoStoredKeys => "This service stores no keys, so none can expire.".to_owned(),
-        Obstacle::UndecidedKey => {
+        NoRunReason::AlreadyTrue => "This run already assumes that.".to_owned(),
+        NoRunReason::NoStoredKeys => "This service stores no keys, so none can expire.".to_owned(),
+        NoRunReason::KeyUnknownAfterRewording => {
             "The key per-intent could be pinned or hashed. Set the key to \"pinned\" or \"hashed\" to find out."
                 .to_owned()
         }
-        Obstacle::TooLarge => "The changed run would have too many events, faults or agents to simulate.".to_owned(),
-        Obstacle::Contradiction => "That change contradicts another setting of this run.".to_owned(),
+        NoRunReason::TooLarge => "The changed run would have too many events, faults or agents to simulate.".to_owned(),
+        NoRunReason::Contradiction => "That change contradicts another setting of this run.".to_owned(),
     }
 }

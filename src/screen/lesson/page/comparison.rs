@@ -16,8 +16,8 @@ use crate::lesson::state::LessonState;
 use crate::lesson::workshop::WorkshopQuiz;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
-use crate::widgets::lines::{LineBuilder, wrapped};
-use crate::widgets::text_block::{Priority, TextBlock};
+use crate::widgets::lines::{LineBuilder, wrap_styled};
+use crate::widgets::text_block::{SectionPriority, TextBlock};
 
 /// The width of `  100 % `, which stands before each bar.
 const SHARE_COLUMNS: usize = 8;
@@ -67,7 +67,7 @@ impl<'a> BeforeAndAfter<'a> {
     pub(super) fn add_to(&self, text: &mut TextBlock, appearance: Appearance, columns: usize) {
         let [before, after] = compared_totals(&self.scores).map(percent);
         headline::add(text, appearance, &format!("The room got {before} right before, and {after} now."), columns);
-        text.add(Priority::High, [Line::default()]);
+        text.add(SectionPriority::High, [Line::default()]);
         self.add_table(text, appearance, columns);
         self.add_footnotes(text, appearance, columns);
     }
@@ -82,7 +82,7 @@ impl<'a> BeforeAndAfter<'a> {
             .text(StyleRole::Title, " Before")
             .pad_to(topic_columns + SHARE_COLUMNS + bar_columns)
             .text(StyleRole::Title, "  After");
-        text.add(Priority::Required, [headings.line()]);
+        text.add(SectionPriority::Required, [headings.into_line()]);
 
         let mut rows = Vec::new();
         for (topic, scores) in self.topics.iter().zip(&self.scores) {
@@ -94,9 +94,9 @@ impl<'a> BeforeAndAfter<'a> {
                 let permille = u64::from(score.right) * 1_000 / u64::from(vote_count.max(1));
                 row = row
                     .text(StyleRole::Text, format!("{:>width$} ", percent(score.share()), width = SHARE_COLUMNS - 1));
-                row = row.bar(role, bar_columns, permille, Glyph::Bar, Glyph::Dot);
+                row = row.progress_bar(role, bar_columns, permille, Glyph::Bar, Glyph::Dot);
             }
-            rows.push(row.line());
+            rows.push(row.into_line());
         }
         text.add_spaced(rows);
     }
@@ -104,17 +104,17 @@ impl<'a> BeforeAndAfter<'a> {
     fn add_footnotes(&self, text: &mut TextBlock, appearance: Appearance, columns: usize) {
         if !self.is_first_quiz_finished {
             text.add(
-                Priority::Required,
-                wrapped(appearance, StyleRole::WARNING, "The first quiz is unfinished.", columns),
+                SectionPriority::Required,
+                wrap_styled(appearance, StyleRole::WARNING, "The first quiz is unfinished.", columns),
             );
         }
         if self.scores.iter().flatten().any(|score| score.of == 0) {
             let remark = "The totals count only topics with votes in both quizzes.";
-            text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, remark, columns));
+            text.add(SectionPriority::Required, wrap_styled(appearance, StyleRole::Dim, remark, columns));
         }
         if let Some(name) = self.first_quiz_file {
             let source = format!("The first quiz is from {name}.");
-            text.add(Priority::Required, wrapped(appearance, StyleRole::Dim, &source, columns));
+            text.add(SectionPriority::Required, wrap_styled(appearance, StyleRole::Dim, &source, columns));
         }
     }
 }

@@ -28,7 +28,7 @@ use crate::lesson::state::{LessonState, PageKind, SECOND_ROUND};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
 use crate::widgets::lines::{self, LineBuilder, best_fit};
-use crate::widgets::text_block::{Priority, TextBlock, prose};
+use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 
 /// Marks the option that the user picked, if nothing longer fits.
 const SHORTEST_OWN_MARK: &str = "you";
@@ -54,7 +54,7 @@ pub(super) fn add_above_stage(
     };
     add_sentences(text, input, sentences, StyleRole::Text, columns);
     if !sentences.is_empty() {
-        text.add(Priority::High, [Line::default()]);
+        text.add(SectionPriority::High, [Line::default()]);
     }
     add_question_and_options(text, input, question, columns);
 }
@@ -67,7 +67,7 @@ pub(super) fn add_without_picture(
     columns: usize,
 ) {
     add_question_and_options(text, input, question, columns);
-    let priority = if input.lesson.has_voting_audience() { Priority::Required } else { Priority::Low };
+    let priority = if input.lesson.has_voting_audience() { SectionPriority::Required } else { SectionPriority::Low };
     text.add(priority, [instructions_line(input, question, columns)]);
 }
 
@@ -102,7 +102,7 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
     if has_headline {
         add_narration(text, input, columns);
     } else {
-        text.add(Priority::High, prose(appearance, StyleRole::Text, &question.ask, columns));
+        text.add(SectionPriority::High, wrap_prose(appearance, StyleRole::Text, &question.ask, columns));
     }
 
     // The user's pick or the room's favourite gets feedback, unless it is right and the headline already says why.
@@ -115,14 +115,14 @@ pub(super) fn add_answer(text: &mut TextBlock, input: &PageInput<'_>, question: 
         if !is_listed {
             continue;
         }
-        text.add(Priority::Required, [revealed_option(input, index, option, columns)]);
+        text.add(SectionPriority::Required, [revealed_option(input, index, option, columns)]);
 
         if option_with_feedback == Some(option) {
-            let mut feedback = prose(appearance, StyleRole::Text, &option.why, columns.saturating_sub(2));
+            let mut feedback = wrap_prose(appearance, StyleRole::Text, &option.why, columns.saturating_sub(2));
             for line in &mut feedback {
                 line.spans.insert(0, "  ".into());
             }
-            text.add(Priority::Required, feedback);
+            text.add(SectionPriority::Required, feedback);
         }
     }
 
@@ -175,7 +175,7 @@ pub(super) fn instructions_line(input: &PageInput<'_>, question: &ResolvedQuesti
     let full_text = instructions(input, question.options.len());
     let whole_sentences = lines::fitting_sentences(&full_text, |part| width(part) <= columns);
     let text = if whole_sentences.is_empty() { &full_text } else { whole_sentences };
-    LineBuilder::new(input.view.appearance).truncated_text(StyleRole::Request, text, columns).line()
+    LineBuilder::new(input.view.appearance).truncated_text(StyleRole::Request, text, columns).into_line()
 }
 
 fn instructions(input: &PageInput<'_>, options: usize) -> String {
@@ -210,7 +210,7 @@ fn instructions(input: &PageInput<'_>, options: usize) -> String {
         return "Already revealed. Press Home twice to start over.".to_owned();
     }
 
-    match (poll.picked, lesson.is_taking_quiz()) {
+    match (poll.picked, lesson.is_quiz_hiding_answers()) {
         (Some(_), true) => "Enter continues. You can change answers until the end.".to_owned(),
         (None, true) => format!("Press 1-{options} to answer. Results come at the end."),
         (Some(_), false) => "Press Enter to see what happens.".to_owned(),
@@ -230,7 +230,7 @@ fn shows_votes(lesson: &LessonState) -> bool {
 /// Appends a bar and a count for each round of voting, if votes are shown. All bars share one scale.
 fn with_votes(row: LineBuilder, lesson: &LessonState, option_index: usize, columns: usize) -> Line<'static> {
     if !shows_votes(lesson) {
-        return row.line();
+        return row.into_line();
     }
     let poll = lesson.poll();
     let votes_by_option: Vec<[u16; 2]> = poll.totals_by_option().collect();
@@ -249,9 +249,15 @@ fn with_votes(row: LineBuilder, lesson: &LessonState, option_index: usize, colum
     for count in votes_by_option[option_index].into_iter().take(rounds) {
         let permille = (u64::from(count) * 1_000).checked_div(u64::from(highest_count)).unwrap_or(0);
         if bar_columns > 0 {
-            row = row.text(StyleRole::Text, " ").bar(StyleRole::Request, bar_columns, permille, Glyph::Bar, Glyph::Dot);
+            row = row.text(StyleRole::Text, " ").progress_bar(
+                StyleRole::Request,
+                bar_columns,
+                permille,
+                Glyph::Bar,
+                Glyph::Dot,
+            );
         }
         row = row.text(StyleRole::Text, format!(" {count:>digits$}"));
     }
-    row.line()
+    row.into_line()
 }

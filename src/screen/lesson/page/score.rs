@@ -21,8 +21,8 @@ use crate::lesson::state::{LessonState, Score};
 use crate::lesson::workshop::WorkshopQuiz;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::headline;
-use crate::widgets::lines::{LineBuilder, styled, truncate, wrapped};
-use crate::widgets::text_block::{Priority, TextBlock};
+use crate::widgets::lines::{LineBuilder, styled, truncate, wrap_styled};
+use crate::widgets::text_block::{SectionPriority, TextBlock};
 
 const BAR_COLUMNS_MAX: usize = 30;
 
@@ -46,14 +46,14 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
         Some(comparison) => comparison.add_to(text, appearance, columns),
         None => add_topics(text, appearance, lesson, columns),
     }
-    text.add(Priority::High, [Line::default()]);
+    text.add(SectionPriority::High, [Line::default()]);
 
     let mut add_footnote =
-        |role, sentence: &str| text.add(Priority::Required, wrapped(appearance, role, sentence, columns));
+        |role, sentence: &str| text.add(SectionPriority::Required, wrap_styled(appearance, role, sentence, columns));
     if lesson.workshop_quiz == Some(WorkshopQuiz::After) {
         add_footnote(StyleRole::Text, "Your phone shows your own score.");
     }
-    match input.quiz_save {
+    match input.quiz_save_result {
         Some(Ok(saved)) => add_footnote(StyleRole::Good, saved),
         Some(Err(problem)) => add_footnote(StyleRole::Bad, problem),
         None if lesson.workshop_quiz.is_some() && lesson.participants() > 0 => {
@@ -63,8 +63,8 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
     }
 
     // A quiz has this order: questions → results → answers → results again (only in a workshop).
-    // `is_taking_quiz` is true until the answers are opened.
-    let is_after_answers = !lesson.is_taking_quiz() && lesson.is_at_end();
+    // `is_quiz_hiding_answers` is true until the answers are opened.
+    let is_after_answers = !lesson.is_quiz_hiding_answers() && lesson.is_at_end();
     if lesson.workshop_quiz == Some(WorkshopQuiz::Before) {
         // A workshop's first quiz goes from its results straight to the lesson.
         add_footnote(StyleRole::Text, "The lesson follows on the next page.");
@@ -75,7 +75,7 @@ pub(super) fn add_quiz_results(text: &mut TextBlock, input: &PageInput<'_>, colu
 
 fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState, columns: usize) {
     headline::add(text, appearance, &quiz_headline(lesson), columns);
-    text.add(Priority::High, [Line::default()]);
+    text.add(SectionPriority::High, [Line::default()]);
 
     // A question's topic is the title of its entry in the lesson file.
     let topic_columns =
@@ -96,7 +96,7 @@ fn add_topics(text: &mut TextBlock, appearance: Appearance, lesson: &LessonState
             };
             topic.glyph(role, glyph).text(role, result)
         };
-        rows.push(row.line());
+        rows.push(row.into_line());
     }
     text.add_spaced(rows);
 }
@@ -122,7 +122,7 @@ fn with_right_votes(topic: LineBuilder, score: QuestionScore, votes_max: u32, co
     let count = format!(" {right:>digits$} of {votes:>digits$} right", digits = votes_max.to_string().len());
     let bar_columns = columns.saturating_sub(topic.width() + count.len()).min(BAR_COLUMNS_MAX);
     let permille = u64::from(right) * 1_000 / u64::from(votes);
-    topic.bar(StyleRole::Good, bar_columns, permille, Glyph::Bar, Glyph::Dot).text(StyleRole::Text, count)
+    topic.progress_bar(StyleRole::Good, bar_columns, permille, Glyph::Bar, Glyph::Dot).text(StyleRole::Text, count)
 }
 
 fn score_sentences(score: &Score) -> Vec<String> {

@@ -10,8 +10,8 @@ use crate::lesson::state::PageKind;
 use crate::lesson::workshop::WorkshopQuiz;
 use crate::theme::StyleRole;
 use crate::widgets::geometry;
-use crate::widgets::lines::{columns_in, indented, skip_rows, write_all};
-use crate::widgets::text_block::{Priority, TextBlock, prose};
+use crate::widgets::lines::{skip_rows, width_inside_margins, without_left_margin, write_all};
+use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 
 /// The width in which the text is still easy to read.
 const COLUMNS_MAX: u16 = 100;
@@ -29,7 +29,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, screen: Rect, input: &PageInput<'_>) {
 fn lay_out_text(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
     let body = chrome::body_area(screen, input.view);
     let body = geometry::centered_columns(body, COLUMNS_MAX);
-    let columns = columns_in(body);
+    let columns = width_inside_margins(body);
     let mut text = TextBlock::for_screen(screen.height);
     if input.lesson.page().kind == PageKind::Results {
         score::add_quiz_results(&mut text, input, columns);
@@ -37,10 +37,10 @@ fn lay_out_text(screen: Rect, input: &PageInput<'_>) -> (TextBlock, Rect) {
         add_question(&mut text, input, columns);
     }
 
-    text.fit(body.height);
+    text.fit_to_height(body.height);
     // A third of the spare rows goes above the text.
-    let top_margin = body.height.saturating_sub(text.rows()) / 3;
-    let area = indented(skip_rows(body, top_margin.into()));
+    let top_margin = body.height.saturating_sub(text.row_count()) / 3;
+    let area = without_left_margin(skip_rows(body, top_margin.into()));
     (text, area)
 }
 
@@ -52,7 +52,7 @@ fn add_question(text: &mut TextBlock, input: &PageInput<'_>, columns: usize) {
     text.add_space();
     for (index, sentence) in sentences.iter().enumerate() {
         let role = if index + 1 == sentences.len() { StyleRole::Title } else { StyleRole::Text };
-        text.add(Priority::Required, prose(input.view.appearance, role, sentence, columns));
+        text.add(SectionPriority::Required, wrap_prose(input.view.appearance, role, sentence, columns));
         text.add_space();
     }
     if let Some(question) = &beat.question {

@@ -10,7 +10,7 @@
 //! ```
 //!
 //! The values are in large type if there is space, and each bar is as thick as that type. A *font* is the size of one
-//! letter in cells: [`FULL_FONT`] is 8×8, [`QUARTER_FONT`] 4×4 and [`NORMAL`] 1×1.
+//! letter in cells: [`FULL_LETTER_SIZE`] is 8×8, [`QUARTER_LETTER_SIZE`] 4×4 and [`NORMAL`] 1×1.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
@@ -20,10 +20,10 @@ use retryscope_core::model::text::width;
 use super::link_lines;
 use crate::lesson::input::PageInput;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::letters::{self, FULL_FONT, QUARTER_FONT};
-use crate::widgets::lines::{capped_u16, put, skip_rows, truncate, write_all};
+use crate::widgets::letters::{self, FULL_LETTER_SIZE, QUARTER_LETTER_SIZE};
+use crate::widgets::lines::{capped_u16, skip_rows, truncate, write_all, write_clipped};
 use crate::widgets::pane::fill;
-use crate::widgets::text_block::{Priority, TextBlock, prose};
+use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 
 /// The size of a letter in normal type.
 const NORMAL: Size = Size::new(1, 1);
@@ -50,14 +50,15 @@ pub(super) fn draw(
 
     let mut title_text = TextBlock::default();
     if let Some(title) = title {
-        title_text.add(Priority::Required, prose(appearance, StyleRole::Text, title, columns));
+        title_text.add(SectionPriority::Required, wrap_prose(appearance, StyleRole::Text, title, columns));
         title_text.add_space();
     }
     let mut footer_text = TextBlock::default();
     for sentence in input.lesson.narration() {
-        footer_text.add(Priority::Required, prose(appearance, StyleRole::Text, sentence, columns));
+        footer_text.add(SectionPriority::Required, wrap_prose(appearance, StyleRole::Text, sentence, columns));
     }
-    footer_text.add(Priority::Required, link.map(|link| link_lines(appearance, link, columns)).unwrap_or_default());
+    footer_text
+        .add(SectionPriority::Required, link.map(|link| link_lines(appearance, link, columns)).unwrap_or_default());
 
     let bar_count = capped_u16(bars.len());
     let chart_rows = area.height.saturating_sub(capped_u16(title_text.required_rows() + footer_text.required_rows()));
@@ -65,17 +66,17 @@ pub(super) fn draw(
     let spare_rows = chart_rows.saturating_sub(bar_count * (LABEL_ROWS + font.height));
     let blank_rows = BlankRows::within(spare_rows, bar_count, font);
 
-    // The blank row from `add_space` is optional. `fit` keeps it only if `below_title` allows a row for it.
-    title_text.fit(capped_u16(title_text.required_rows()) + blank_rows.below_title);
+    // The blank row from `add_space` is optional. `fit_to_height` keeps it only if `below_title` allows a row for it.
+    title_text.fit_to_height(capped_u16(title_text.required_rows()) + blank_rows.below_title);
     write_all(frame, area, title_text.lines());
 
     let largest_value = bars.iter().map(|bar| bar.thousandths).max().unwrap_or(0);
     let full_columns = area.width.saturating_sub(value_columns(bars, font) + VALUE_GAP_MAX);
-    let mut remaining = skip_rows(area, title_text.rows().into());
+    let mut remaining = skip_rows(area, title_text.row_count().into());
     for bar in bars {
         let label = truncate(appearance, &bar.label, columns);
         let label_area = Rect { height: remaining.height.min(LABEL_ROWS), ..remaining };
-        write_all(frame, label_area, prose(appearance, StyleRole::Title, &label, columns));
+        write_all(frame, label_area, wrap_prose(appearance, StyleRole::Title, &label, columns));
         remaining = skip_rows(remaining, usize::from(LABEL_ROWS + blank_rows.below_label));
 
         let band = Rect { height: remaining.height.min(font.height), ..remaining };
@@ -114,8 +115,9 @@ impl BlankRows {
 /// The largest font in which a bar fits in `space` with its label and a blank row. The value may take a third of the
 /// width.
 fn largest_font(appearance: Appearance, bars: &[Bar], space: Size) -> Size {
-    // `QUARTER_FONT` is drawn with quadrant characters, which ASCII lacks.
-    let large_fonts: &[Size] = if appearance.ascii { &[FULL_FONT] } else { &[FULL_FONT, QUARTER_FONT] };
+    // `QUARTER_LETTER_SIZE` is drawn with quadrant characters, which ASCII lacks.
+    let large_fonts: &[Size] =
+        if appearance.ascii { &[FULL_LETTER_SIZE] } else { &[FULL_LETTER_SIZE, QUARTER_LETTER_SIZE] };
     for &font in large_fonts {
         let rows = LABEL_ROWS + font.height + 1;
         if rows <= space.height && 3 * value_columns(bars, font) <= space.width {
@@ -127,7 +129,7 @@ fn largest_font(appearance: Appearance, bars: &[Bar], space: Size) -> Size {
 
 /// The width of the widest value, such as `0.3%`.
 fn value_columns(bars: &[Bar], font: Size) -> u16 {
-    capped_u16(bars.iter().map(|bar| width(&bar.value())).max().unwrap_or(0)) * font.width
+    capped_u16(bars.iter().map(|bar| width(&bar.value_text())).max().unwrap_or(0)) * font.width
 }
 
 /// The length of a bar, rounded to the nearest half column, if `largest_value` fills `full_columns`. Only the value 0
@@ -148,14 +150,14 @@ fn draw_bar(frame: &mut Frame<'_>, band: Rect, appearance: Appearance, bar: &Bar
     fill(frame, whole.intersection(band), &appearance.quarters(WHOLE_CELL).to_string(), appearance.style(BAR_ROLE));
     fill(frame, half.intersection(band), &appearance.quarters(LEFT_HALF).to_string(), appearance.style(BAR_ROLE));
 
-    let value = bar.value();
+    let value = bar.value_text();
     let style = appearance.style(StyleRole::Title);
     let x = half.right() + font.width.min(VALUE_GAP_MAX);
     let area = Rect { x, width: capped_u16(width(&value)) * font.width, ..band }.intersection(band);
     if font != NORMAL {
         letters::draw_centered(frame, area, appearance, font, &value, style);
     } else if !area.is_empty() {
-        put(frame, (area.x, area.y), &value, area.width.into(), style);
+        write_clipped(frame, (area.x, area.y), &value, area.width.into(), style);
     }
 }
 

@@ -23,11 +23,12 @@ use crate::lesson::page;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry;
 use crate::widgets::lines::{
-    LineBuilder, capped_u16, columns_in, indented, skip_rows, write, write_all, write_paragraph,
+    LineBuilder, capped_u16, skip_rows, width_inside_margins, without_left_margin, write_all, write_line,
+    write_paragraph,
 };
 use crate::widgets::outcome::outcome_style;
-use crate::widgets::pane::Border;
-use crate::widgets::text_block::{TextBlock, prose};
+use crate::widgets::pane::PaneBorder;
+use crate::widgets::text_block::{TextBlock, wrap_prose};
 
 const TITLE: &str = "After each attempt";
 /// In a wider box, it would be hard to see which result belongs to which response.
@@ -58,7 +59,7 @@ pub(super) fn draw(
 ) {
     let appearance = input.view.appearance;
     let area = geometry::centered_columns(area, COLUMNS_MAX);
-    let columns = columns_in(area);
+    let columns = width_inside_margins(area);
     let steps = step_lines(appearance, steps, columns);
 
     let mut headline = TextBlock::for_screen(frame.area().height);
@@ -73,8 +74,8 @@ pub(super) fn draw(
     let table_rows = 1 + decisions.len();
     let needed = headline.required_rows() + step_rows + table_rows + sentences.required_rows();
     let spacing = Spacing::within(usize::from(area.height).saturating_sub(needed), steps.len(), decisions.len());
-    headline.fit(capped_u16(headline.required_rows() + spacing.around_headline));
-    sentences.fit(capped_u16(sentences.required_rows() + spacing.above_sentences));
+    headline.fit_to_height(capped_u16(headline.required_rows() + spacing.around_headline));
+    sentences.fit_to_height(capped_u16(sentences.required_rows() + spacing.above_sentences));
 
     let mut upper_lines: Vec<Line<'static>> = headline.lines().cloned().collect();
     for (index, lines) in steps.into_iter().enumerate() {
@@ -101,13 +102,13 @@ fn step_lines(appearance: Appearance, steps: &[Step], columns: usize) -> Vec<Vec
         let role = if step.verb.is_some() { VERB_ROLES[index % VERB_ROLES.len()] } else { StyleRole::HIGHLIGHT };
         let padding = " ".repeat(verb_columns.saturating_sub(width(&verb)));
 
-        let mut lines = prose(appearance, StyleRole::Title, &step.text, columns.saturating_sub(indent));
+        let mut lines = wrap_prose(appearance, StyleRole::Title, &step.text, columns.saturating_sub(indent));
         for (row, line) in lines.iter_mut().enumerate() {
             let mut prefix = LineBuilder::new(appearance);
             if row == 0 {
                 prefix = prefix.styled_text(format!(" {} {verb}{padding}", index + 1), appearance.filled(role));
             }
-            line.spans.splice(..0, prefix.pad_to(indent).line().spans);
+            line.spans.splice(..0, prefix.pad_to(indent).into_line().spans);
         }
         lines_by_step.push(lines);
     }
@@ -122,20 +123,20 @@ fn draw_decisions(
     decisions: &[RecipeDecision],
     spacing: Spacing,
 ) -> Rect {
-    let inside = indented(area);
+    let inside = without_left_margin(area);
     if !spacing.has_box {
-        write(frame, inside, &Line::styled(format!("{TITLE}:"), appearance.style(StyleRole::Dim)));
+        write_line(frame, inside, &Line::styled(format!("{TITLE}:"), appearance.style(StyleRole::Dim)));
         write_all(frame, skip_rows(inside, 1), decision_lines(appearance, decisions, inside.width.into()));
         return skip_rows(area, decisions.len() + 1);
     }
 
     let padding = spacing.between_decisions;
     let height = decisions.len() * (1 + padding) + padding + BORDER_ROWS;
-    let inner =
-        Border::new(appearance, TITLE).draw(frame, Rect { height: capped_u16(height), ..inside }.intersection(area));
+    let inner = PaneBorder::new(appearance, TITLE)
+        .draw(frame, Rect { height: capped_u16(height), ..inside }.intersection(area));
     let inner = inner.inner(Margin::new(1, capped_u16(padding)));
     for (index, line) in decision_lines(appearance, decisions, inner.width.into()).iter().enumerate() {
-        write(frame, skip_rows(inner, index * (1 + padding)), line);
+        write_line(frame, skip_rows(inner, index * (1 + padding)), line);
     }
     skip_rows(area, height)
 }
@@ -173,7 +174,7 @@ fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns:
             .text(StyleRole::Text, " ")
             .glyph(role, glyph)
             .text(role, format!(" {label}"))
-            .line()
+            .into_line()
     });
     lines.collect()
 }

@@ -16,22 +16,22 @@ use retryscope_core::model::text::{fit, width};
 
 use crate::lesson::input::PageInput;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::letters::{self, FULL_FONT, QUARTER_FONT};
-use crate::widgets::lines::{capped_u16, skip_rows, wrap, write, write_all};
-use crate::widgets::text_block::{Priority, TextBlock, prose};
+use crate::widgets::letters::{self, FULL_LETTER_SIZE, QUARTER_LETTER_SIZE};
+use crate::widgets::lines::{capped_u16, skip_rows, wrap, write_all, write_line};
+use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 use crate::widgets::{geometry, headline, qr_code};
 
 /// The length of a line that is still easy to read.
 const COLUMNS_MAX: u16 = 76;
 /// The columns that the text keeps beside a QR code.
-const COLUMNS_MIN: u16 = 40;
+const TEXT_COLUMNS_MIN_BESIDE_QR: u16 = 40;
 /// The most lines of a title in large type.
 const BANNER_LINES_MAX: usize = 3;
 
 /// A title in large type.
 struct Banner {
     /// The size of one letter, in cells.
-    font: Size,
+    letter_size: Size,
     lines: Vec<String>,
 }
 
@@ -42,23 +42,27 @@ impl Banner {
             return None;
         }
 
-        // The smaller font, `QUARTER_FONT`, is drawn with quadrant characters, which ASCII lacks.
-        let fonts: &[Size] = if appearance.ascii { &[FULL_FONT] } else { &[FULL_FONT, QUARTER_FONT] };
-        let mut banners =
-            fonts.iter().map(|&font| Self { font, lines: wrap(title, usize::from(space.width / font.width).max(1)) });
+        // The smaller font, `QUARTER_LETTER_SIZE`, is drawn with quadrant characters, which ASCII lacks.
+        let fonts: &[Size] =
+            if appearance.ascii { &[FULL_LETTER_SIZE] } else { &[FULL_LETTER_SIZE, QUARTER_LETTER_SIZE] };
+        let mut banners = fonts.iter().map(|&letter_size| Self {
+            letter_size,
+            lines: wrap(title, usize::from(space.width / letter_size.width).max(1)),
+        });
         let banner = banners.find(|banner| banner.fits(space))?;
         let has_whole_words = banner.lines.join(" ") == title;
         has_whole_words.then_some(banner)
     }
 
     fn fits(&self, space: Size) -> bool {
-        let is_narrow_enough = self.lines.iter().all(|line| capped_u16(width(line)) * self.font.width <= space.width);
+        let is_narrow_enough =
+            self.lines.iter().all(|line| capped_u16(width(line)) * self.letter_size.width <= space.width);
         is_narrow_enough && self.lines.len() <= BANNER_LINES_MAX && self.rows() <= space.height
     }
 
     /// The height, including a blank row below.
     fn rows(&self) -> u16 {
-        capped_u16(self.lines.len()) * self.font.height + 1
+        capped_u16(self.lines.len()) * self.letter_size.height + 1
     }
 }
 
@@ -81,23 +85,23 @@ pub(super) fn draw(frame: &mut Frame<'_>, page: Rect, input: &PageInput<'_>, tit
     let banner = title.and_then(|title| Banner::fitting(title, appearance, banner_space));
     let banner_rows = banner.as_ref().map_or(0, Banner::rows);
     let mut text = if banner.is_some() { untitled_text } else { text_block(input, title, link, column.width) };
-    text.fit(area.height - banner_rows);
+    text.fit_to_height(area.height - banner_rows);
 
-    let top = usize::from(area.height.saturating_sub(text.rows() + banner_rows) / 2);
-    if let Some(Banner { font, lines }) = banner {
+    let top = usize::from(area.height.saturating_sub(text.row_count() + banner_rows) / 2);
+    if let Some(Banner { letter_size, lines }) = banner {
         for (index, line) in lines.iter().enumerate() {
-            let row = skip_rows(area, top + index * usize::from(font.height));
-            letters::draw_centered(frame, row, appearance, font, line, appearance.style(StyleRole::Title));
+            let row = skip_rows(area, top + index * usize::from(letter_size.height));
+            letters::draw_centered(frame, row, appearance, letter_size, line, appearance.style(StyleRole::Title));
         }
     }
 
     let below_banner = skip_rows(column, top + usize::from(banner_rows));
-    if text.rows() > below_banner.height {
+    if text.row_count() > below_banner.height {
         // Text that is too tall is aligned left, and ends with an ellipsis.
         return write_all(frame, below_banner, text.lines());
     }
     for (line, row) in text.lines().zip(below_banner.rows()) {
-        write(frame, geometry::centered_columns(row, capped_u16(line.width())), line);
+        write_line(frame, geometry::centered_columns(row, capped_u16(line.width())), line);
     }
 }
 
@@ -109,16 +113,19 @@ fn text_block(input: &PageInput<'_>, title: Option<&str>, link: Option<&str>, co
     let appearance = input.view.appearance;
     let columns = usize::from(columns);
     let mut text = TextBlock::default();
-    text.add(Priority::Required, title.map(|title| headline::lines(appearance, title, columns)).unwrap_or_default());
+    text.add(
+        SectionPriority::Required,
+        title.map(|title| headline::lines(appearance, title, columns)).unwrap_or_default(),
+    );
     for (index, paragraph) in input.lesson.narration().iter().enumerate() {
         if index > 0 || title.is_some() {
             text.add_space();
         }
-        text.add(Priority::Required, prose(appearance, StyleRole::Title, paragraph, columns));
+        text.add(SectionPriority::Required, wrap_prose(appearance, StyleRole::Title, paragraph, columns));
     }
     if let Some(link) = link {
         text.add_space();
-        text.add(Priority::Required, link_lines(appearance, link, columns));
+        text.add(SectionPriority::Required, link_lines(appearance, link, columns));
     }
     text
 }
@@ -131,7 +138,7 @@ fn largest_qr_code(area: Rect, input: &PageInput<'_>, title: Option<&str>, link:
     qr_code::renderings(input.view.appearance, link).into_iter().find(|qr_code| {
         let [text_area, _] = split_for_qr_code(area, qr_code);
         let is_too_tall = capped_u16(qr_code.len()) > area.height;
-        let is_too_wide = text_area.width < COLUMNS_MIN.max(area.width / 2);
+        let is_too_wide = text_area.width < TEXT_COLUMNS_MIN_BESIDE_QR.max(area.width / 2);
         if is_too_tall || is_too_wide {
             return false;
         }

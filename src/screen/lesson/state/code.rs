@@ -17,15 +17,15 @@ use crate::explain::code::CodeView;
 
 impl LessonState {
     /// The page's code. A question only shows code that it asks for, because any other could give the answer away.
-    pub(crate) fn code(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Option<CodeView> {
+    pub(crate) fn page_code(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Option<CodeView> {
         let scenario = trace.scenario();
         let policy = trace.spec().policy();
         let staging = self.staging();
         let code = match &staging.code {
             Some(Code::Own(listing)) => CodeView::from_lesson_listing(listing),
-            Some(Code::Service) => CodeView::service(trace, snapshot, self.previous_contract(&scenario.contract)),
+            Some(Code::Service) => CodeView::for_service(trace, snapshot, self.previous_contract(&scenario.contract)),
             // `Code::Harness`. The enum is non-exhaustive.
-            Some(_) => CodeView::harness(trace, snapshot, self.latest_run_with_other_policy(&policy).as_ref()),
+            Some(_) => CodeView::for_harness(trace, snapshot, self.latest_run_with_other_policy(&policy).as_ref()),
             None => {
                 let could_give_answer_away = matches!(self.page().kind, PageKind::Question | PageKind::Results);
                 if could_give_answer_away || staging.slide.is_some() {
@@ -33,12 +33,12 @@ impl LessonState {
                 }
                 let diff_base =
                     if self.shows_diff_by_default(&policy) { self.latest_run_with_other_policy(&policy) } else { None };
-                CodeView::harness(trace, snapshot, diff_base.as_ref())
+                CodeView::for_harness(trace, snapshot, diff_base.as_ref())
             }
         };
 
         // A flaw is a note beside a harmful line, such as `no key`. It must not mention keys before the lesson does.
-        Some(if self.has_introduced_keys() { code } else { code.without_flaws() })
+        Some(if self.has_introduced_keys() { code } else { code.without_flaw_notes() })
     }
 
     /// Whether the page may mention idempotency keys. A lesson waits until its first run with a key, if it has such a

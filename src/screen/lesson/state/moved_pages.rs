@@ -65,7 +65,8 @@ impl LessonCheckpoint {
         // Do not resume beyond a question whose answer is still hidden. Also stay within the *main* lesson, which ends
         // before the optional advanced chapters.
         let last_main_page = lesson.main_page_count() - 1;
-        let first_unrevealed_question_page = current.pages().nth(self.revealed_questions()).unwrap_or(last_main_page);
+        let first_unrevealed_question_page =
+            current.pages().nth(self.revealed_question_count()).unwrap_or(last_main_page);
         self.page = moved_page.min(first_unrevealed_question_page).min(last_main_page);
     }
 
@@ -85,7 +86,7 @@ impl LessonCheckpoint {
         // An answer's page can look the same. With `[2]` and one revealed answer, page 3 shows either that answer, or
         // the second question after a first without votes. A guess could move votes to the wrong question, so such a
         // list does not match.
-        let revealed_answers = self.revealed_questions();
+        let revealed_answers = self.revealed_question_count();
         let was_saved_during_vote = beats.last().is_some_and(|last_beat| self.page == last_beat + revealed_answers);
 
         // Every asked question has had its answer revealed, except for a question whose vote is still open.

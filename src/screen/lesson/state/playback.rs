@@ -14,7 +14,7 @@ use retryscope_core::trace::{EventKind, Trace};
 use super::{LessonState, PageKind};
 use crate::runs::clock;
 use crate::runs::pace::Pace;
-use crate::runs::schedule::{Schedule, Span, Stop};
+use crate::runs::schedule::{PlaybackSchedule, Span, SpeakerStop};
 
 /// The least time for which a setup sentence should be on screen.
 const SETUP_TIME_MIN: Duration = Duration::from_secs(3);
@@ -22,22 +22,22 @@ const SETUP_TIME_MIN: Duration = Duration::from_secs(3);
 impl LessonState {
     /// The sentence that takes the headline's place while the page plays.
     pub(crate) fn setup_sentence(&self) -> Option<&Text> {
-        lesson::setup(self.staging())
+        lesson::headline_while_playing(self.staging())
     }
 
     /// The sentence that takes the headline's place at the page's stop.
     pub(crate) fn stop_sentence(&self) -> Option<&Text> {
-        lesson::stop_of(self.staging()).map(|stop| &stop.say)
+        lesson::stop_of(self.staging()).map(|stop| &stop.headline)
     }
 
     /// The page's stop. `runs` is needed only for a summary, which stops when the last of its agents has reported.
-    pub(crate) fn stop(&self, runs: &[&Trace]) -> Option<Stop> {
+    pub(crate) fn speaker_stop(&self, runs: &[&Trace]) -> Option<SpeakerStop> {
         match lesson::stop_of(self.staging())?.point {
-            StopPoint::InRun { at, event_limit } => Some(Stop { at, event_limit }),
+            StopPoint::InRun { at, event_limit } => Some(SpeakerStop { at, event_limit }),
             StopPoint::AllReported => {
                 let events = runs.iter().flat_map(|run| run.events());
                 let reports = events.filter(|event| matches!(event.what, EventKind::Reported(_)));
-                Some(Stop { at: reports.map(|report| report.at).max()?, event_limit: None })
+                Some(SpeakerStop { at: reports.map(|report| report.at).max()?, event_limit: None })
             }
         }
     }
@@ -67,12 +67,12 @@ impl LessonState {
         let shows_one_stage = self.beat().screen == View::Run && staging.versus.is_none() && staging.chat.is_none();
         let can_continue = shows_one_stage && previous_run == run && previous_end <= end;
         let no_summary_runs = [];
-        let would_skip_stop = self.stop(&no_summary_runs).is_some_and(|stop| stop.at <= previous_end);
+        let would_skip_stop = self.speaker_stop(&no_summary_runs).is_some_and(|stop| stop.at <= previous_end);
         if can_continue && !would_skip_stop { previous_end } else { Time::ZERO }
     }
 
     /// The playback of the page from `start`, given all runs that it shows. It takes no time if the page is a still.
-    pub(crate) fn playback_schedule(&self, runs: &[&Trace], start: Time) -> Schedule {
+    pub(crate) fn playback_schedule(&self, runs: &[&Trace], start: Time) -> PlaybackSchedule {
         let staging = self.staging();
         let screen = self.beat().screen;
         let (_, page_end_time) = self.run_and_end_time_of(self.page());
@@ -93,9 +93,9 @@ impl LessonState {
             // Playback normally lingers at important events, such as a charge. If the page hides a column of the stage,
             // such as the ledger, lingering would give the charge away. So linger only at events that the agent sees.
             let hides_a_column = !staging.hide.is_empty();
-            Span { start, end, holds_only_at_agent_events: hides_a_column, stop: self.stop(runs) }
+            Span { start, end, holds_only_at_agent_events: hides_a_column, stop: self.speaker_stop(runs) }
         };
-        let schedule = Schedule::new(runs, pace, span);
+        let schedule = PlaybackSchedule::new(runs, pace, span);
 
         // The setup sentence stays until the stop, or until the end if there is no stop. If that leaves too little time
         // to read the sentence, delay the start of the run.
@@ -103,7 +103,7 @@ impl LessonState {
         let is_summary_or_chat = pace != Pace::PAGE;
         let needs_reading_time = self.setup_sentence().is_some() && !is_summary_or_chat;
         if needs_reading_time && let Some(delay) = SETUP_TIME_MIN.checked_sub(setup_time) {
-            return Schedule::new(runs, pace.delayed_by(delay), span);
+            return PlaybackSchedule::new(runs, pace.delayed_by(delay), span);
         }
         schedule
     }

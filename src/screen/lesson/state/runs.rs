@@ -8,7 +8,7 @@
 //! staging, through `LessonState::new`, and then only the scenario exists.
 
 use retryscope_core::internal::circumstance::Rewording;
-use retryscope_core::internal::lesson::{self, tried_fix};
+use retryscope_core::internal::lesson::{self, fix_name};
 use retryscope_core::internal::spec::{RunSpec, rewording_in};
 use retryscope_core::lesson::Pane;
 use retryscope_core::model::{Text, Time};
@@ -59,7 +59,7 @@ impl LessonState {
     pub(crate) fn earlier_fixes(&self) -> impl Iterator<Item = (&Text, RunSpec, Time)> {
         self.pages[..self.page_index].iter().filter_map(|page| {
             let staging = self.staging_of(*page);
-            let name = tried_fix(staging)?;
+            let name = fix_name(staging)?;
             if staging.hide.contains(&Pane::Ledger) {
                 return None;
             }

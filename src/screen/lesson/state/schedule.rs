@@ -22,7 +22,7 @@ pub(crate) struct Slot {
 
 impl Slot {
     /// `1:30 behind` or `0:45 ahead`. `None` if the speaker is on schedule.
-    pub(crate) fn deviation(self, talked_s: u64) -> Option<String> {
+    pub(crate) fn deviation_text(self, talked_s: u64) -> Option<String> {
         let behind_s = talked_s.saturating_sub(self.until_s);
         let ahead_s = self.from_s.saturating_sub(talked_s);
         let (seconds, side) = if behind_s > 0 { (behind_s, "behind") } else { (ahead_s, "ahead") };
@@ -35,7 +35,7 @@ impl Slot {
 
     /// `1:30 behind. The plan turns this page at 12:40.`
     pub(crate) fn describe(self, talked_s: u64) -> String {
-        let pace = self.deviation(talked_s).unwrap_or_else(|| "On schedule".to_owned());
+        let pace = self.deviation_text(talked_s).unwrap_or_else(|| "On schedule".to_owned());
         format!("{pace}. The plan turns this page at {:02}:{:02}.", self.until_s / 60, self.until_s % 60)
     }
 }
@@ -43,7 +43,7 @@ impl Slot {
 impl LessonState {
     /// The current page's slot. The first page has none, nor do the optional advanced chapters or a chapter without a
     /// duration.
-    pub(crate) fn slot(&self) -> Option<Slot> {
+    pub(crate) fn schedule_slot(&self) -> Option<Slot> {
         if self.is_first_page() || self.is_advanced() {
             return None;
         }

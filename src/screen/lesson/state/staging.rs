@@ -5,7 +5,7 @@
 
 use std::sync::LazyLock;
 
-use retryscope_core::internal::lesson::{self, Step, answer_note, bars, decisions, steps};
+use retryscope_core::internal::lesson::{self, Step, answer_note, bars, code_steps, recipe_decisions};
 use retryscope_core::lesson::{Code, Slide, Staging};
 use retryscope_core::model::Text;
 
@@ -31,12 +31,12 @@ impl LessonState {
 
     /// Whether the page is a recipe: numbered steps, and a table of decisions that says what follows each response.
     pub(crate) fn is_on_recipe(&self) -> bool {
-        !decisions(self.staging()).is_empty()
+        !recipe_decisions(self.staging()).is_empty()
     }
 
     /// Whether one of the pages is a recipe.
     pub(crate) fn has_recipe(&self) -> bool {
-        self.beat_stagings.iter().any(|beat| !decisions(&beat.page).is_empty())
+        self.beat_stagings.iter().any(|beat| !recipe_decisions(&beat.page).is_empty())
     }
 
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
@@ -56,7 +56,7 @@ impl LessonState {
     }
 
     /// The presenter note of the current page. An answer page without a note uses its question's note.
-    pub(crate) fn note(&self) -> Option<&Text> {
+    pub(crate) fn presenter_note(&self) -> Option<&Text> {
         if self.page().kind == PageKind::Answer
             && let Some(note) = self.beat_stagings.get(self.page().beat).and_then(answer_note)
         {
@@ -87,13 +87,15 @@ impl LessonState {
     pub(super) fn text_of(&self, page: Page) -> Vec<Text> {
         let staging = self.staging_of(page);
         let mut sentences = self.narration_of(page).to_vec();
-        sentences.extend(staging.code.iter().flat_map(steps).map(Step::sentence));
+        sentences.extend(staging.code.iter().flat_map(code_steps).map(Step::sentence));
 
         let mut texts = Vec::from_iter(staging.headline.clone());
         match &staging.slide {
             Some(Slide::Text { title, link }) => {
                 texts.extend(title.clone());
-                texts.extend(bars(staging).iter().map(|bar| Text::new(&format!("{}: {}.", bar.label, bar.value()))));
+                texts.extend(
+                    bars(staging).iter().map(|bar| Text::new(&format!("{}: {}.", bar.label, bar.value_text()))),
+                );
                 texts.extend(sentences);
                 texts.extend(link.clone());
             }

@@ -21,8 +21,8 @@ use retryscope_core::model::{Contract, Fault, SimDuration, Time};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
 
-use super::circumstances::Circumstances;
-use super::column::Column;
+use super::circumstances::GridCircumstances;
+use super::column::StrategyColumn;
 use super::column_list::list_columns;
 use super::specs::OwnSpecs;
 use super::{Cell, Grid, Sets};
@@ -30,10 +30,10 @@ use super::{Cell, Grid, Sets};
 /// The inputs of a grid. To change one, take them out with `Grid::to_builder`, and `build` a new grid.
 pub(super) struct GridBuilder {
     /// The preset strategies and faults to show.
-    sets: Sets,
+    preset_sets: Sets,
     /// The user's scenario, as opened and as last edited. Each version can add a column and a row.
     pub(super) own_specs: OwnSpecs,
-    pub(super) circumstances: Circumstances,
+    pub(super) circumstances: GridCircumstances,
     /// The shared timeout. With `None`, each preset keeps its own.
     preset_timeout: Option<SimDuration>,
 }
@@ -42,9 +42,9 @@ impl GridBuilder {
     /// Starts with the four standard strategies and faults, and shares nothing.
     fn new(spec: &RunSpec) -> Self {
         Self {
-            sets: Sets::default(),
+            preset_sets: Sets::default(),
             own_specs: OwnSpecs { opened: spec.clone(), edited: spec.clone() },
-            circumstances: Circumstances::of(spec),
+            circumstances: GridCircumstances::of(spec),
             preset_timeout: None,
         }
     }
@@ -64,15 +64,16 @@ impl GridBuilder {
     /// The cell of `chosen_run` is the one that opens on screen. All other cells copy that run's task, contract and
     /// network.
     pub(super) fn build(self, chosen_run: &RunSpec) -> Grid {
-        let Self { sets, own_specs, circumstances, preset_timeout } = self;
+        let Self { preset_sets, own_specs, circumstances, preset_timeout } = self;
 
-        let own_columns = [&own_specs.opened, &own_specs.edited].map(Column::of_spec);
-        let chosen_column = Column::of_spec(chosen_run);
-        let columns = list_columns(&sets, &own_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
+        let own_columns = [&own_specs.opened, &own_specs.edited].map(StrategyColumn::of_spec);
+        let chosen_column = StrategyColumn::of_spec(chosen_run);
+        let columns =
+            list_columns(&preset_sets, &own_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
         let (strategies, column_keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
 
-        let mut faults = list_rows(&sets, &own_specs);
+        let mut faults = list_rows(&preset_sets, &own_specs);
 
         let column = strategies.iter().position(|strategy| *strategy == chosen_column.strategy);
         let chosen_cell = Cell {
@@ -94,9 +95,9 @@ impl GridBuilder {
             base: chosen_run.base_scenario().clone(),
             cell_spec_template: template_for_cells(chosen_run),
             own: [&own_specs.opened, &own_specs.edited].map(|spec| spec.base_scenario().clone()),
-            own_with_keys: own_specs,
+            own_specs,
 
-            sets,
+            sets: preset_sets,
             strategies,
             column_keys,
             faults,
@@ -152,7 +153,7 @@ impl Grid {
         let mut builder = GridBuilder::new(edited).share_timeout(edited).share_crash_and_rewording(edited);
         // An edited strategy or fault replaces the opened one if both have the same name, as after an edit in a
         // challenge. Otherwise the grid would have two columns or rows that the user could not tell apart.
-        builder.own_specs.opened = self.own_specs().opened.with(|opened| {
+        builder.own_specs.opened = self.own_specs().opened.edited(|opened| {
             if opened.base_scenario.strategy.name == edited.base_scenario().strategy.name {
                 opened.set_policy(edited.policy());
             }
@@ -165,7 +166,7 @@ impl Grid {
 
     pub(super) fn to_builder(&self) -> GridBuilder {
         GridBuilder {
-            sets: self.sets.clone(),
+            preset_sets: self.sets.clone(),
             own_specs: self.own_specs(),
             circumstances: self.circumstances.clone(),
             preset_timeout: self.preset_timeout,
@@ -173,10 +174,10 @@ impl Grid {
     }
 
     /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
-    pub(crate) fn with_contract_and_sets(&self, contract: Contract, sets: Sets) -> Self {
+    pub(crate) fn with_contract_and_sets(&self, contract: Contract, preset_sets: Sets) -> Self {
         let chosen_run =
-            self.spec_without_circumstances(self.chosen).with(|parts| parts.base_scenario.contract = contract);
-        let grid = GridBuilder { sets, ..self.to_builder() }.build(&chosen_run);
+            self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
+        let grid = GridBuilder { preset_sets, ..self.to_builder() }.build(&chosen_run);
         let cursor = self.matching_cell_in(&grid, self.cursor());
         // If a recorded run is on screen, it stays there. The app copies the recording itself into the new grid.
         Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
@@ -197,7 +198,7 @@ impl Grid {
 /// The spec that each cell copies, before the cell puts in its own strategy and fault. To keep those copies cheap, this
 /// drops the old strategy's `drift`: the arguments that a retry changes, which may be large.
 fn template_for_cells(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| parts.base_scenario.strategy.drift = None)
+    spec.edited(|parts| parts.base_scenario.strategy.drift = None)
 }
 
 /// The preset faults, and then any other fault of the user's scenarios.

@@ -8,12 +8,12 @@
 //! `Circumstance::Restart` for a crash, and `Circumstance::Rewording` for a rewording.
 
 use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::spec::{Parts, RunSpec, crash_and_rewording_of_strategy};
+use retryscope_core::internal::spec::{RunSpec, SpecParts, crash_and_rewording_of_strategy};
 
 use super::Grid;
 
 #[derive(Clone, Debug)]
-pub(super) struct Circumstances {
+pub(super) struct GridCircumstances {
     /// From the user's file or the "What if" screen.
     chosen: Vec<Circumstance>,
     /// The settings of the user's strategy that the grid was asked to share, converted to circumstances.
@@ -23,7 +23,7 @@ pub(super) struct Circumstances {
     pub(super) clears_expectation: bool,
 }
 
-impl Circumstances {
+impl GridCircumstances {
     pub(super) fn of(spec: &RunSpec) -> Self {
         Self { chosen: spec.circumstances().to_vec(), settings_to_share: Vec::new(), clears_expectation: false }
     }
@@ -34,8 +34,8 @@ impl Circumstances {
         self.chosen.push(circumstance);
     }
 
-    /// Gives these circumstances to one run. `Parts` is the editable form of its spec.
-    pub(super) fn add_to(&self, parts: &mut Parts) {
+    /// Gives these circumstances to one run. `SpecParts` is the editable form of its spec.
+    pub(super) fn add_to(&self, parts: &mut SpecParts) {
         let mut shared: Vec<Circumstance> = self.shared().cloned().collect();
         if !shared.is_empty() {
             // This run's strategy may have the shared setting itself, and must not get it twice.

@@ -7,11 +7,11 @@
 //! and that depends on the run. For example, an e-mail's subject is not material if the model rewords it. So this
 //! column stores only the marker `PinnedKeyPreset`, and each run works out its own material arguments.
 
-use retryscope_core::internal::spec::{KeySource, Parts, Policy, RunSpec};
+use retryscope_core::internal::spec::{KeySource, Policy, RunSpec, SpecParts};
 use retryscope_core::model::{SimDuration, Strategy};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Column {
+pub(super) struct StrategyColumn {
     pub(super) strategy: Strategy,
     pub(super) key: ColumnKey,
 }
@@ -24,7 +24,7 @@ pub(super) enum ColumnKey {
     Source(KeySource),
 }
 
-impl Column {
+impl StrategyColumn {
     /// The column of a user's run. It counts as `pinned-key` only if both the strategy and the key match that preset.
     pub(super) fn of_spec(spec: &RunSpec) -> Self {
         let Policy { strategy, key } = spec.policy();
@@ -44,7 +44,7 @@ impl Column {
     }
 
     pub(super) fn hashed() -> Self {
-        let Policy { strategy, key } = Policy::hashed();
+        let Policy { strategy, key } = Policy::hashed_key_preset();
         Self { strategy, key: ColumnKey::Source(key) }
     }
 
@@ -73,19 +73,19 @@ impl Column {
     /// Whether the strategy leaves open which key a reworded retry carries. If a `per-intent` key is neither hashed nor
     /// pinned, the harness could resend its first key, or compute another from the new words.
     pub(super) fn is_ambiguous_under_rewording(&self) -> bool {
-        matches!(&self.key, ColumnKey::Source(key) if !key.defines_reworded_retry(&self.strategy))
+        matches!(&self.key, ColumnKey::Source(key) if !key.is_known_after_rewording(&self.strategy))
     }
 }
 
 /// The timeout is ignored, because a grid can give the user's timeout to all its presets.
 fn is_pinned_key_preset_apart_from_timeout(strategy: &Strategy) -> bool {
-    let pinned_key_preset = Policy::recipe();
+    let pinned_key_preset = Policy::pinned_key_preset();
     let with_preset_timeout = Strategy { timeout: pinned_key_preset.strategy.timeout, ..strategy.clone() };
     Policy::is_pinned_key_preset(&with_preset_timeout)
 }
 
 /// Whether the key is pinned, and the user has changed none of its options, such as its lifetime.
 fn has_default_pin_options(spec: &RunSpec) -> bool {
-    let copy_pinned_with_defaults = spec.with(Parts::pin_key);
-    spec.key() == copy_pinned_with_defaults.key()
+    let copy_pinned_with_defaults = spec.edited(SpecParts::pin_key);
+    spec.key_source() == copy_pinned_with_defaults.key_source()
 }

@@ -8,7 +8,7 @@ use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{SimDuration, Strategy};
 
 use super::Sets;
-use super::column::Column;
+use super::column::StrategyColumn;
 
 /// The grid's columns, from left to right.
 ///
@@ -18,11 +18,11 @@ use super::column::Column;
 /// - `preset_timeout` is the user's latest timeout, or `None` if the presets keep their own.
 pub(super) fn list_columns(
     sets: &Sets,
-    own: &[Column],
-    selected: &Column,
+    own: &[StrategyColumn],
+    selected: &StrategyColumn,
     model_rewords: bool,
     preset_timeout: Option<SimDuration>,
-) -> Vec<Column> {
+) -> Vec<StrategyColumn> {
     let mut columns = preset_columns(sets, preset_timeout);
 
     if model_rewords {
@@ -31,8 +31,8 @@ pub(super) fn list_columns(
         // those strategies out.
         columns.retain(|column| !column.is_ambiguous_under_rewording());
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
-        if !columns.iter().chain(own).chain([selected]).any(Column::is_hashed) {
-            columns.push(Column::hashed().with_timeout(preset_timeout));
+        if !columns.iter().chain(own).chain([selected]).any(StrategyColumn::is_hashed) {
+            columns.push(StrategyColumn::hashed().with_timeout(preset_timeout));
         }
     }
 
@@ -60,11 +60,11 @@ pub(super) fn list_columns(
     columns
 }
 
-fn preset_columns(sets: &Sets, timeout: Option<SimDuration>) -> Vec<Column> {
+fn preset_columns(sets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyColumn> {
     let extra_presets = if sets.every_strategy { Strategy::known() } else { &[] };
     let mut columns = Vec::new();
     for preset in sets.strategies.iter().chain(extra_presets) {
-        let column = Column::of_preset(preset).with_timeout(timeout);
+        let column = StrategyColumn::of_preset(preset).with_timeout(timeout);
         if position_of(&columns, &column).is_none() {
             columns.push(column);
         }
@@ -77,7 +77,7 @@ fn is_preset(sets: &Sets, strategy: &Strategy) -> bool {
     sets.strategies.iter().any(|preset| Policy::is_same_column(preset, strategy))
 }
 
-fn replace_or_push(columns: &mut Vec<Column>, column: Column) {
+fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
     match position_of(columns, &column) {
         Some(index) => columns[index] = column,
         None => columns.push(column),
@@ -86,7 +86,7 @@ fn replace_or_push(columns: &mut Vec<Column>, column: Column) {
 
 /// Finds the column with the same strategy. The preset with a pinned key also matches under its other name:
 /// `pinned-key` and `pinned-intent-key` share a column if their timeouts are equal.
-fn position_of(columns: &[Column], column: &Column) -> Option<usize> {
+fn position_of(columns: &[StrategyColumn], column: &StrategyColumn) -> Option<usize> {
     let same_strategy = columns.iter().position(|other| other.strategy == column.strategy);
     same_strategy.or_else(|| columns.iter().position(|other| other.is_same_pinned_key_preset(column)))
 }

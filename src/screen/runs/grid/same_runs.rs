@@ -10,7 +10,7 @@
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 
-use super::column::Column;
+use super::column::StrategyColumn;
 use super::column_list::list_columns;
 use super::{Grid, Sets};
 
@@ -36,8 +36,13 @@ impl Grid {
         let timeout_override = None;
         // If the model rewords its retries, a grid also gets a column with a hashed key, to show that key failing.
         let model_rewords = self.has_rewording();
-        let fresh_columns =
-            list_columns(&self.sets, &columns_from_edits, &Column::of_spec(spec), model_rewords, timeout_override);
+        let fresh_columns = list_columns(
+            &self.sets,
+            &columns_from_edits,
+            &StrategyColumn::of_spec(spec),
+            model_rewords,
+            timeout_override,
+        );
 
         let has_same_keys = fresh_columns.iter().map(|column| &column.key).eq(&self.column_keys);
         let has_same_timeouts = fresh_columns

@@ -13,7 +13,7 @@
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
 use retryscope_core::model::{Scenario, Strategy};
 
-use super::circumstances::Circumstances;
+use super::circumstances::GridCircumstances;
 use super::column::ColumnKey;
 use super::{Cell, Grid};
 
@@ -26,7 +26,7 @@ impl Grid {
         let strategy = &self.strategies[cell.strategy];
 
         // A spec stores the keys outside its scenario, so the other agents keep their keys from the template.
-        self.cell_spec_template.with(|parts| {
+        self.cell_spec_template.edited(|parts| {
             parts.base_scenario = self.base_scenario_of(cell);
             parts.circumstances.clear();
 
@@ -35,10 +35,12 @@ impl Grid {
                 // list for this run.
                 Some(ColumnKey::PinnedKeyPreset) => parts.pin_key(),
                 // Every other column has one key source for all its runs, even if that source is a pinned key.
-                Some(ColumnKey::Source(source)) if agrees_with(source, strategy) => parts.set_key(source.clone()),
+                Some(ColumnKey::Source(source)) if agrees_with(source, strategy) => {
+                    parts.set_key_source(source.clone());
+                }
                 // `strategies` is public, so a user of the library can change or add a strategy after the grid was
                 // built. The column's key is then outdated or missing. Derive the key from the strategy instead.
-                Some(ColumnKey::Source(_)) | None => parts.set_key(Policy::of(strategy.clone()).key),
+                Some(ColumnKey::Source(_)) | None => parts.set_key_source(Policy::from_strategy(strategy.clone()).key),
             }
         })
     }
@@ -62,11 +64,11 @@ impl Grid {
     }
 
     /// Adds `circumstances` to a spec that has the strategy of `cell`.
-    pub(super) fn in_circumstances(&self, spec: &RunSpec, cell: Cell, circumstances: &Circumstances) -> RunSpec {
+    pub(super) fn in_circumstances(&self, spec: &RunSpec, cell: Cell, circumstances: &GridCircumstances) -> RunSpec {
         if circumstances.changes_nothing() {
             return spec.clone();
         }
-        spec.with(|parts| {
+        spec.edited(|parts| {
             circumstances.add_to(parts);
             // Work out the material arguments again, because a circumstance can change that list. For example, if the
             // model now rewords an e-mail's subject, the subject is no longer material.
@@ -98,14 +100,14 @@ pub(super) struct OwnSpecs {
 }
 
 // The grid stores the user's scenario twice. The public field `own` is released, and can hold only `Scenario`s. The
-// private field `own_with_keys` holds the whole specs.
+// private field `own_specs` holds the whole specs.
 impl Grid {
     /// The whole specs. Their scenarios come from `own`, because a user of the library may have changed that field.
     pub(super) fn own_specs(&self) -> OwnSpecs {
         let [opened, edited] = &self.own;
         OwnSpecs {
-            opened: self.own_with_keys.opened.with(|parts| parts.base_scenario = opened.clone()),
-            edited: self.own_with_keys.edited.with(|parts| parts.base_scenario = edited.clone()),
+            opened: self.own_specs.opened.edited(|parts| parts.base_scenario = opened.clone()),
+            edited: self.own_specs.edited.edited(|parts| parts.base_scenario = edited.clone()),
         }
     }
 
@@ -113,7 +115,7 @@ impl Grid {
     pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
         let [opened, _edited] = &mut self.own;
         *opened = reloaded.base_scenario().clone();
-        self.own_with_keys.opened = reloaded;
+        self.own_specs.opened = reloaded;
     }
 }
 

@@ -19,11 +19,12 @@ impl Grid {
 
     fn simulate_reworded_retry(&self) -> Option<[(Tally, OutcomeKind); 2]> {
         let lost_response = self.spec_without_circumstances(self.chosen).with_fault(Fault::preset("lost-ack")?);
-        let reworded = lost_response
-            .with(|parts| parts.add(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
-        let hashed = reworded.with(|parts| parts.set_policy(Policy::hashed()));
+        let reworded = lost_response.edited(|parts| {
+            parts.add_circumstance(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario));
+        });
+        let hashed = reworded.edited(|parts| parts.set_policy(Policy::hashed_key_preset()));
         // Unlike `set_policy`, this also derives the pinned key's material arguments from the run.
-        let pinned_key_strategy = &Policy::recipe().strategy;
+        let pinned_key_strategy = &Policy::pinned_key_preset().strategy;
         let pinned = reworded.with_strategy_adding_record(pinned_key_strategy);
 
         let [hashed, pinned] = [hashed, pinned].map(|run| run.outcome_with(&mut Simulator::default()).ok());

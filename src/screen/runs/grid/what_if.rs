@@ -7,7 +7,7 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::what_if::RunChange;
 
 use super::Grid;
-use super::circumstances::Circumstances;
+use super::circumstances::GridCircumstances;
 
 impl Grid {
     /// The whole grid after a change.
@@ -36,7 +36,7 @@ impl Grid {
         }
     }
 
-    fn circumstances_after(&self, change: &RunChange) -> Circumstances {
+    fn circumstances_after(&self, change: &RunChange) -> GridCircumstances {
         let mut circumstances = self.circumstances.clone();
         // A scenario file can state the result that it expects. That result may no longer hold after the change.
         circumstances.clears_expectation = true;

@@ -16,24 +16,24 @@ use super::segment::{Segment, SegmentKind};
 const READING_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Caption {
+pub(super) struct ScheduledCaption {
     pub(super) start: Duration,
     pub(super) instant: Time,
 }
 
 /// The captions of the turning points, in order.
-pub(super) fn schedule(segments: &[Segment]) -> Vec<Caption> {
-    let duration = segments.last().map_or(Duration::ZERO, Segment::end);
+pub(super) fn schedule(segments: &[Segment]) -> Vec<ScheduledCaption> {
+    let duration = segments.last().map_or(Duration::ZERO, Segment::playing_end);
 
-    let mut captions: Vec<Caption> = Vec::new();
+    let mut captions: Vec<ScheduledCaption> = Vec::new();
     let mut turning_points = segments.iter().filter(|segment| segment.kind == SegmentKind::Caption).peekable();
     while let Some(segment) = turning_points.next() {
         let earliest = captions.last().map_or(Duration::ZERO, |previous| previous.start + READING_MIN);
-        let start = segment.start.max(earliest);
-        let is_outdated = turning_points.peek().is_some_and(|next| next.start <= start);
+        let start = segment.playing_start.max(earliest);
+        let is_outdated = turning_points.peek().is_some_and(|next| next.playing_start <= start);
         let has_time_to_be_read = start + READING_MIN <= duration;
         if !is_outdated && has_time_to_be_read {
-            captions.push(Caption { start, instant: segment.last_event_at });
+            captions.push(ScheduledCaption { start, instant: segment.last_event_at });
         }
     }
     captions

@@ -1,6 +1,6 @@
 //! Divides playback into *holds*, in which the simulated clock stands still, and *movements*, in which it advances.
 //!
-//! Playback goes from one [`Instant`] to the next. There is an instant at each end of the span that plays, at each
+//! Playback goes from one [`PlaybackInstant`] to the next. There is an instant at each end of the span that plays, at each
 //! event, and at the *stop*, where a lesson page waits for the speaker. The [`Pace`] says how long each part plays.
 //!
 //! ```text
@@ -15,7 +15,7 @@ use retryscope_core::trace::Trace;
 
 use super::Span;
 use super::fit::{fit_to_pace, scaled};
-use super::instants::{self, Instant};
+use super::instants::{self, PlaybackInstant};
 use super::segment::{Segment, SegmentKind};
 use crate::runs::pace::{Pace, Picture};
 
@@ -32,7 +32,7 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
     let latency = runs.iter().map(|run| run.scenario().network.latency).fold(LATENCY_MIN, Ord::max);
     let instants = instants::in_span(runs, pace, span);
 
-    let mut segments = vec![Segment::hold(SegmentKind::Lead, span.start, pace.lead_in)];
+    let mut segments = vec![Segment::hold(SegmentKind::LeadInOrOut, span.start, pace.lead_in)];
     for (index, instant) in instants.iter().enumerate() {
         let is_stop = span.stop.is_some_and(|stop| stop.at == instant.at);
         if is_stop {
@@ -52,15 +52,15 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
         }
         segments.extend(movements);
     }
-    segments.push(Segment::hold(SegmentKind::Lead, span.end, pace.lead_out));
+    segments.push(Segment::hold(SegmentKind::LeadInOrOut, span.end, pace.lead_out));
 
     fit_to_pace(&mut segments, pace);
     segments
 }
 
 /// The hold in which the viewer takes in an instant's events, and reads its caption.
-fn hold_at(instant: &Instant, pace: &Pace, span: Span) -> Segment {
-    let length = if has_unseen_events(instant, span) { instant.hold } else { Duration::ZERO };
+fn hold_at(instant: &PlaybackInstant, pace: &Pace, span: Span) -> Segment {
+    let length = if has_unseen_events(instant, span) { instant.hold_duration } else { Duration::ZERO };
     if instant.has_caption {
         Segment::hold(SegmentKind::Caption, instant.at, length.max(pace.caption_hold))
     } else {
@@ -69,7 +69,7 @@ fn hold_at(instant: &Instant, pace: &Pace, span: Span) -> Segment {
 }
 
 /// Whether an instant has events that were not already on screen during the stop or the lead-in.
-fn has_unseen_events(instant: &Instant, span: Span) -> bool {
+fn has_unseen_events(instant: &PlaybackInstant, span: Span) -> bool {
     match span.stop {
         // A stop normally shows all events of its instant. With an event limit, it falls between two of them, such as a
         // timeout and its retry, so the later event is still unseen.
@@ -83,12 +83,19 @@ fn has_unseen_events(instant: &Instant, span: Span) -> bool {
 ///
 /// For example, with a latency of 2 s, a request that takes 90 s leaves steadily until 00:02, is *hurried*
 /// (fast-forwarded) until 01:28, and arrives steadily. The first or last part is empty if no arrow leaves or arrives.
-fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
-    let steady = |from: Time, to: Time| {
+fn movements(instant: &PlaybackInstant, next: &PlaybackInstant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
+    let steady = |clock_from: Time, clock_to: Time| {
         // One latency of simulated time plays for `pace.message_crossing`.
-        let length = scaled(pace.message_crossing, to.since(from).as_ms().into(), latency.as_ms().into());
+        let length = scaled(pace.message_crossing, clock_to.since(clock_from).as_ms().into(), latency.as_ms().into());
         // `start` is the real time at which the segment begins to play. `fit_to_pace` fills it in later.
-        Segment { kind: SegmentKind::Steady, last_event_at: instant.at, from, to, start: Duration::ZERO, length }
+        Segment {
+            kind: SegmentKind::Steady,
+            last_event_at: instant.at,
+            clock_from,
+            clock_to,
+            playing_start: Duration::ZERO,
+            length,
+        }
     };
     let has_arrows = pace.picture == Picture::Diagram;
     let wait_from = if has_arrows && instant.has_departure { instant.at + latency } else { instant.at };
@@ -98,7 +105,7 @@ fn movements(instant: &Instant, next: &Instant, pace: &Pace, latency: SimDuratio
     if wait.length <= pace.wait_max {
         return vec![steady(instant.at, next.at)];
     }
-    let hurried = Segment { kind: SegmentKind::Hurried, length: pace.wait_max, ..wait };
+    let hurried = Segment { kind: SegmentKind::FastForward, length: pace.wait_max, ..wait };
     vec![steady(instant.at, wait_from), hurried, steady(wait_to, next.at)]
 }
 
@@ -107,13 +114,13 @@ fn hold_before_arrival(movements: &mut Vec<Segment>, length: Duration) {
     if length.is_zero() {
         return;
     }
-    let Some(last) = movements.pop_if(|last| last.from < last.to) else { return };
+    let Some(last) = movements.pop_if(|last| last.clock_from < last.clock_to) else { return };
 
-    let near_end = last.from + SimDuration::ms(last.to.since(last.from).as_ms() * 3 / 4);
+    let near_end = last.clock_from + SimDuration::ms(last.clock_to.since(last.clock_from).as_ms() * 3 / 4);
     movements.extend([
-        Segment { to: near_end, length: last.length * 3 / 4, ..last },
+        Segment { clock_to: near_end, length: last.length * 3 / 4, ..last },
         // `Segment::hold` assumes an event at its time, but nothing happens at `near_end`.
         Segment { last_event_at: last.last_event_at, ..Segment::hold(SegmentKind::Event, near_end, length) },
-        Segment { from: near_end, length: last.length / 4, ..last },
+        Segment { clock_from: near_end, length: last.length / 4, ..last },
     ]);
 }

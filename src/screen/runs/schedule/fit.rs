@@ -9,7 +9,7 @@ use crate::runs::pace::Pace;
 
 /// Scales the segments to the limits of the pace, and gives each its start.
 ///
-/// `pace.shortest` and `pace.longest` are limits for the total playing time. For example, if `longest` leaves 10 s for
+/// `pace.playing_time_target` and `pace.playing_time_max` are limits for the total playing time. For example, if `playing_time_max` leaves 10 s for
 /// holds and movements:
 ///
 /// | Holds + movements | Fitted    | Reason                                               |
@@ -21,35 +21,35 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
     let length_of = |kinds: &[SegmentKind]| -> Duration {
         segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
     };
-    // Some holds are never scaled: those at both ends of playback (`Lead`), and the one at which a lesson page waits
+    // Some holds are never scaled: those at both ends of playback (`LeadInOrOut`), and the one at which a lesson page waits
     // for the speaker (`Stop`).
-    let fixed = length_of(&[SegmentKind::Lead, SegmentKind::Stop]);
+    let fixed = length_of(&[SegmentKind::LeadInOrOut, SegmentKind::Stop]);
     let holding = length_of(&[SegmentKind::Event, SegmentKind::Caption]);
-    let moving = length_of(&[SegmentKind::Steady, SegmentKind::Hurried]);
+    let moving = length_of(&[SegmentKind::Steady, SegmentKind::FastForward]);
 
     // If the run is too long, its holds shrink first. They may keep a fifth of the time, so that it still has a rhythm.
-    let available = pace.longest.saturating_sub(fixed);
+    let available = pace.playing_time_max.saturating_sub(fixed);
     let holding_max = available.saturating_sub(moving).max(available / 5);
     let fitted_holding = holding.min(holding_max);
 
     // A short run is slowed towards the pace's shortest time, but to no less than half its speed.
-    let stretched_moving = pace.shortest.saturating_sub(fixed + holding).clamp(moving, moving * 2);
+    let stretched_moving = pace.playing_time_target.saturating_sub(fixed + holding).clamp(moving, moving * 2);
     // If the run is still too long, its movements speed up.
     let fitted_moving = stretched_moving.min(available.saturating_sub(fitted_holding));
 
     let mut start = Duration::ZERO;
     for segment in segments {
-        segment.start = start;
+        segment.playing_start = start;
         segment.length = match segment.kind {
-            SegmentKind::Lead | SegmentKind::Stop => segment.length,
+            SegmentKind::LeadInOrOut | SegmentKind::Stop => segment.length,
             SegmentKind::Event | SegmentKind::Caption => {
                 scaled(segment.length, fitted_holding.as_nanos(), holding.as_nanos())
             }
-            SegmentKind::Steady | SegmentKind::Hurried => {
+            SegmentKind::Steady | SegmentKind::FastForward => {
                 scaled(segment.length, fitted_moving.as_nanos(), moving.as_nanos())
             }
         };
-        start = segment.end();
+        start = segment.playing_end();
     }
 }
 

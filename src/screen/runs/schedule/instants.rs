@@ -1,6 +1,6 @@
 //! Finds the simulated times at which something happens in any of the runs, so that playback can pause there.
 //!
-//! Events with the same time merge into one [`Instant`]. For example, if a request arrives and makes a charge at 00:02,
+//! Events with the same time merge into one [`PlaybackInstant`]. For example, if a request arrives and makes a charge at 00:02,
 //! playback pauses once, for as long as the [`Pace`] allows for an effect.
 //!
 //! The `…_event!` macros are patterns: `any_event!(A | B)` matches those kinds of event, whatever their fields, and the
@@ -18,12 +18,12 @@ use crate::runs::pace::Pace;
 
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
-pub(super) struct Instant {
+pub(super) struct PlaybackInstant {
     pub(super) at: Time,
     /// False if nothing happens, as when playback starts in the middle of a wait.
     pub(super) has_events: bool,
     /// How long playback pauses for the events.
-    pub(super) hold: Duration,
+    pub(super) hold_duration: Duration,
     pub(super) has_caption: bool,
     /// Whether a message leaves. Its arrow starts at normal speed, even if the wait after it is fast-forwarded.
     pub(super) has_departure: bool,
@@ -36,38 +36,43 @@ pub(super) struct Instant {
 
 /// The instants in time order. `span` is the part of the runs that plays. Its start and end are always included, and so
 /// is its `stop`, at which a lesson page waits for the speaker.
-pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Instant> {
-    let mut instants = vec![Instant::empty(span.start), Instant::empty(span.end)];
-    instants.extend(span.stop.map(|stop| Instant::empty(stop.at)));
+pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<PlaybackInstant> {
+    let mut instants = vec![PlaybackInstant::empty(span.start), PlaybackInstant::empty(span.end)];
+    instants.extend(span.stop.map(|stop| PlaybackInstant::empty(stop.at)));
 
     for run in runs {
         let events = run.during(span.start, span.end).iter();
         // On a page that hides the ledger, a pause at a charge would give that charge away.
         let visible = events.filter(|event| !span.holds_only_at_agent_events || is_seen_by_agent(run, event));
-        instants.extend(visible.map(|event| Instant::of_event(run, event, pace)));
+        instants.extend(visible.map(|event| PlaybackInstant::of_event(run, event, pace)));
 
         // A *step* is an action of the harness or of a person. It can happen at a time that has no event.
         for step in steps::all(run).iter().filter(|step| (span.start..=span.end).contains(&step.at)) {
-            let is_decision = matches!(step.what, StepKind::PersonDecides { .. });
-            let hold = if is_decision { pace.turning_point_hold } else { Duration::ZERO };
+            let is_decision = matches!(step.kind, StepKind::PersonDecides { .. });
+            let hold_duration = if is_decision { pace.turning_point_hold } else { Duration::ZERO };
             let has_caption =
-                is_decision || matches!(step.what, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
-            instants.push(Instant { has_events: true, hold, has_caption, ..Instant::empty(step.at) });
+                is_decision || matches!(step.kind, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
+            instants.push(PlaybackInstant {
+                has_events: true,
+                hold_duration,
+                has_caption,
+                ..PlaybackInstant::empty(step.at)
+            });
         }
     }
 
     // The stable sort only has to merge a few lists that are in order already.
     instants.sort_by_key(|instant| instant.at);
     let groups = instants.chunk_by(|one, other| one.at == other.at);
-    groups.filter_map(|group| group.iter().copied().reduce(Instant::merged)).collect()
+    groups.filter_map(|group| group.iter().copied().reduce(PlaybackInstant::merged)).collect()
 }
 
-impl Instant {
+impl PlaybackInstant {
     const fn empty(at: Time) -> Self {
         Self {
             at,
             has_events: false,
-            hold: Duration::ZERO,
+            hold_duration: Duration::ZERO,
             has_caption: false,
             has_departure: false,
             has_arrival: false,
@@ -77,7 +82,7 @@ impl Instant {
 
     fn of_event(run: &Trace, event: &Event, pace: &Pace) -> Self {
         let is_duplicate = |index: usize| run.ledger().get(index).is_some_and(|effect| effect.nth > 1);
-        let hold = match event.what {
+        let hold_duration = match event.what {
             EventKind::Committed { charge, .. } if is_duplicate(charge.index()) => pace.duplicate_hold,
             any_event!(Committed | Replayed) => pace.effect_hold,
             any_event!(TimedOut | LookupTimedOut | Reported) => pace.turning_point_hold,
@@ -86,7 +91,7 @@ impl Instant {
         Self {
             at: event.at,
             has_events: true,
-            hold,
+            hold_duration,
             has_caption: has_caption(event),
             keyed_request_arrives: is_arrival_of_key(run, event),
             has_departure: matches!(event.what, EventKind::Sent(_)),
@@ -98,7 +103,7 @@ impl Instant {
         Self {
             at: self.at,
             has_events: self.has_events || other.has_events,
-            hold: self.hold.max(other.hold),
+            hold_duration: self.hold_duration.max(other.hold_duration),
             has_caption: self.has_caption || other.has_caption,
             keyed_request_arrives: self.keyed_request_arrives || other.keyed_request_arrives,
             has_departure: self.has_departure || other.has_departure,

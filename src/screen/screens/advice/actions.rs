@@ -8,9 +8,9 @@ use ratatui::layout::Size;
 use super::state::{AdviceState, Page};
 use super::view;
 use crate::keys::{Action, Context, Direction};
-use crate::screens::reply::{Reply, SaveRequest};
+use crate::screens::reply::{SaveRequest, ScreenReply};
 
-pub(crate) fn context(state: &AdviceState) -> Context {
+pub(crate) fn key_context(state: &AdviceState) -> Context {
     if state.typed_retention().is_some() { Context::Typing } else { Context::Advice }
 }
 
@@ -30,7 +30,7 @@ pub(crate) fn type_key(state: &mut AdviceState, key: &KeyEvent) -> bool {
     true
 }
 
-pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<Size>) -> Reply {
+pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<Size>) -> ScreenReply {
     let shows_questions = state.page() == Page::Questions;
     match action {
         // `Open` is the Enter key.
@@ -50,19 +50,19 @@ pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<S
             state.request_save();
             let can_save_now = state.take_save();
             if can_save_now {
-                return Reply::Save(SaveRequest::Advice);
+                return ScreenReply::Save(SaveRequest::Advice);
             }
         }
         // Linking keeps the answers for when the user comes back from watching the run.
-        Action::Play => return Reply::PlayRun(state.link_to_example_run()),
+        Action::Play => return ScreenReply::PlayRun(state.link_to_example_run()),
         _ => {
             if !action.move_selection(&mut state.cursor, state.questions.len()) {
-                return Reply::Ignored;
+                return ScreenReply::Ignored;
             }
             state.show_questions();
         }
     }
-    Reply::Handled
+    ScreenReply::Handled
 }
 
 /// Shows the rest of the details if they do not fit, and otherwise the next question or page.

@@ -25,7 +25,9 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use retryscope_core::advise::{self, Advice, Answer, Question};
-use retryscope_core::internal::advise::{SpecAdvice, all_questions, faultless, is_relevant, is_same_spec};
+use retryscope_core::internal::advise::{
+    SpecAdvice, all_questions, is_relevant, is_same_spec, without_fault_or_expectations,
+};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Scenario};
@@ -57,13 +59,13 @@ pub struct AdviceState {
     details_scroll_stack: Vec<usize>,
 
     /// The client and the service that the answers describe. Each changed answer changes this run.
-    described_run: RunSpec,
+    run_from_answers: RunSpec,
     /// The run that the rest of the app shows, without its fault. At first, this is the run on which the screen was
     /// opened. When the user comes back to the screen, this field tells whether they have switched to another run.
     linked_run: RunSpec,
     /// The contract that the user started with or last picked, before any answers changed it.
     selected_contract: Contract,
-    /// Whether the user has confirmed the retention. The duration itself is in `described_run`.
+    /// Whether the user has confirmed the retention. The duration itself is in `run_from_answers`.
     retention_status: RetentionStatus,
     /// The retention that the user is typing.
     typed_retention: Option<String>,
@@ -85,7 +87,7 @@ pub struct AdviceState {
     pub mended: bool,
     /// Whether to save the advice as soon as the search ends. The app reads it through `is_save_requested()`.
     pub saves: bool,
-    /// A copy of `described_run` without its fault, for [`Self::scenario`] to return by reference.
+    /// A copy of `run_from_answers` without its fault, for [`Self::scenario`] to return by reference.
     scenario: Scenario,
 }
 
@@ -99,16 +101,16 @@ pub struct Assessment {
 
 impl AdviceState {
     /// Prefills the answers from a run.
-    pub(crate) fn of(run: &RunSpec) -> Self {
+    pub(crate) fn prefilled_from(run: &RunSpec) -> Self {
         Self {
             questions: all_questions().into_iter().filter(|question| is_relevant(question, run.settings())).collect(),
             cursor: 0,
             page: Page::Questions,
             details_scroll_stack: Vec::new(),
 
-            linked_run: faultless(run),
+            linked_run: without_fault_or_expectations(run),
             // A file's `expect` states how the original run ends, which an answer may change.
-            described_run: run.with(|parts| parts.base_scenario.expect = None),
+            run_from_answers: run.edited(|parts| parts.base_scenario.expect = None),
             selected_contract: run.settings().contract.clone(),
             retention_status: RetentionStatus::Assumed,
             typed_retention: None,
@@ -128,7 +130,7 @@ impl AdviceState {
 
     /// The client and the service that the answers describe.
     pub(crate) const fn spec(&self) -> &RunSpec {
-        &self.described_run
+        &self.run_from_answers
     }
 
     pub(crate) const fn has_described_client(&self) -> bool {
@@ -136,8 +138,8 @@ impl AdviceState {
     }
 
     /// Whether the answers should be kept if the screen is reopened on `run`.
-    pub(crate) fn is_about_run(&self, run: &RunSpec) -> bool {
-        is_same_spec(&self.linked_run, &faultless(run))
+    pub(crate) fn keeps_answers_for(&self, run: &RunSpec) -> bool {
+        is_same_spec(&self.linked_run, &without_fault_or_expectations(run))
     }
 
     /// Returns the run that the app should play, which is the counterexample if there is one. That run also becomes the
@@ -145,9 +147,9 @@ impl AdviceState {
     pub(crate) fn link_to_example_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
             Some(assessment) => self.spec_advice(&assessment.advice).example_run(),
-            None => faultless(&self.described_run),
+            None => without_fault_or_expectations(&self.run_from_answers),
         };
-        self.linked_run = faultless(&run);
+        self.linked_run = without_fault_or_expectations(&run);
         run
     }
 

@@ -13,7 +13,7 @@ pub(crate) fn clipboard_text(state: &AdviceState) -> Option<String> {
 
     let mut verdict = advice.verdict_lines();
     // The setup goes between the verdict's headline and its details.
-    verdict.insert(1, format!("Setup: {}.", spec.setup()));
+    verdict.insert(1, format!("Setup: {}.", spec.describe_setup()));
     let mut checklist = vec!["Checklist:".to_owned()];
     checklist.extend(advice.precautions().iter().map(|item| format!("[ ] {item}")));
     let answers = state.questions.iter().map(|question| {

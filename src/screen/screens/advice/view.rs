@@ -16,12 +16,12 @@ use retryscope_core::model::number::counted;
 
 use super::state::{AdviceState, Page};
 use crate::explain::wording;
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::runs::task::AnyTask as _;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{self, LineBuilder, columns_in, skip_rows, write_paragraph};
+use crate::widgets::lines::{self, LineBuilder, skip_rows, width_inside_margins, write_paragraph};
 
 /// Sentences that are longer than this are hard to read, however wide the terminal is.
 const COLUMNS_MAX: u16 = 120;
@@ -35,7 +35,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &AdviceState, input
         Page::Details => "Advice  details".to_owned(),
         Page::Recipe => "Advice  the recipe".to_owned(),
     };
-    let service = format!("service: {}", wording::service(&state.scenario().contract));
+    let service = format!("service: {}", wording::service_name(&state.scenario().contract));
     let body = chrome::draw_title_and_footer(frame, area, input, &title, &service);
 
     let width = body.width.min(COLUMNS_MAX);
@@ -59,8 +59,8 @@ fn draw_when_ready(
     if let Some(advice) = state.completed_spec_advice() {
         return draw_page(frame, area, input, state, &advice);
     }
-    let status = search_status(input.appearance, state, columns_in(area));
-    input.announce_lines_to_screen_reader(Topic::Prompt, &status);
+    let status = search_status(input.appearance, state, width_inside_margins(area));
+    input.announce_lines_to_screen_reader(AnnouncementTopic::Prompt, &status);
     write_paragraph(frame, skip_rows(area, 1), &status);
 }
 
@@ -68,7 +68,7 @@ fn draw_when_ready(
 /// two bullets below it.
 fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Line<'static>> {
     match sentence {
-        FixLine::Heading(heading) => lines::wrapped(appearance, StyleRole::Text, &format!("{heading}:"), columns),
+        FixLine::Heading(heading) => lines::wrap_styled(appearance, StyleRole::Text, &format!("{heading}:"), columns),
         FixLine::Step(step) => lines::wrap_beside_heading(
             LineBuilder::new(appearance).text(StyleRole::HIGHLIGHT, BULLET),
             BULLET.len(),
@@ -76,7 +76,7 @@ fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> 
             step,
             columns,
         ),
-        FixLine::Remark(remark) => lines::wrapped(appearance, StyleRole::Text, remark, columns),
+        FixLine::Remark(remark) => lines::wrap_styled(appearance, StyleRole::Text, remark, columns),
     }
 }
 
@@ -84,7 +84,11 @@ fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> 
 fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
     let height = area.height.saturating_sub(1);
     let last_row = skip_rows(area, height.into());
-    write_paragraph(frame, last_row, &lines::wrapped(appearance, StyleRole::HIGHLIGHT, text, columns_in(area)));
+    write_paragraph(
+        frame,
+        last_row,
+        &lines::wrap_styled(appearance, StyleRole::HIGHLIGHT, text, width_inside_margins(area)),
+    );
     Rect { height, ..area }
 }
 
@@ -95,7 +99,7 @@ fn search_status(appearance: Appearance, state: &AdviceState, columns: usize) ->
     // A search that would take too long ends without a result.
     let has_ended = !search.is_running() && !is_waiting_to_start;
     if has_ended {
-        return lines::wrapped(appearance, StyleRole::WARNING, &format!("Not checked: {TOO_LONG}."), columns);
+        return lines::wrap_styled(appearance, StyleRole::WARNING, &format!("Not checked: {TOO_LONG}."), columns);
     }
     let pending_save = if state.is_save_requested() { ", then saving" } else { "" };
     let progress = match state.simulated_runs() {
@@ -103,5 +107,5 @@ fn search_status(appearance: Appearance, state: &AdviceState, columns: usize) ->
         runs => format!("{} so far", counted(runs, "run")),
     };
     let text = format!("Simulating faults{pending_save}: {progress}{}", search.dots());
-    lines::wrapped(appearance, StyleRole::Text, &text, columns)
+    lines::wrap_styled(appearance, StyleRole::Text, &text, columns)
 }

@@ -16,7 +16,7 @@ use crate::frame::input::ViewInput;
 use crate::keys;
 use crate::lesson::state::LessonState;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{LineBuilder, capped_u16, columns_in, indented, write_paragraph};
+use crate::widgets::lines::{LineBuilder, capped_u16, width_inside_margins, without_left_margin, write_paragraph};
 use crate::widgets::text_block::TextBlock;
 use crate::widgets::{geometry, headline, list};
 
@@ -34,10 +34,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
 
     let mut heading = TextBlock::for_screen(area.height);
     heading.add_space();
-    headline::add(&mut heading, appearance, lesson.advanced_heading(), columns_in(body));
+    headline::add(&mut heading, appearance, lesson.advanced_heading(), width_inside_margins(body));
     heading.add_space();
     // Leave one row for each chapter's title.
-    heading.fit(body.height.saturating_sub(capped_u16(chapters.len())));
+    heading.fit_to_height(body.height.saturating_sub(capped_u16(chapters.len())));
     let body = write_paragraph(frame, body, &heading.lines().cloned().collect::<Vec<_>>());
 
     let row = |index: usize, columns: usize| {
@@ -50,13 +50,15 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
     };
     let rows_per_title = (body.height / capped_u16(chapters.len())).min(ROWS_PER_TITLE_MAX);
     if rows_per_title < 2 {
-        list::draw(frame, indented(body), appearance, (selected, chapters.len()), row);
+        list::draw(frame, without_left_margin(body), appearance, (selected, chapters.len()), row);
         return;
     }
 
     // There is room to spread the list out, which makes it easier to read from a distance. Each title is drawn as
     // a list of one row.
-    for (index, area) in indented(body).rows().step_by(rows_per_title.into()).enumerate().take(chapters.len()) {
+    for (index, area) in
+        without_left_margin(body).rows().step_by(rows_per_title.into()).enumerate().take(chapters.len())
+    {
         let selection = (index == selected).then_some(0);
         list::draw_with_optional_selection(frame, area, appearance, (selection, 1), |_, columns| row(index, columns));
     }

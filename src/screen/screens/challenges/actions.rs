@@ -14,7 +14,7 @@ mod fix_it;
 mod submission;
 
 use retryscope_core::challenge::Kind;
-pub(crate) use submission::{Graded, apply_finished_search};
+pub(crate) use submission::{GradeAndRun, apply_finished_search};
 
 use super::state::Challenges;
 use crate::keys::step::StepDirection;
@@ -23,29 +23,31 @@ use crate::runs::task::Spawner;
 use crate::screens::editor::actions as editor;
 use crate::screens::editor::state::Edit;
 use crate::screens::game::actions as game;
-use crate::screens::reply::{Reply, SaveRequest, Target};
+use crate::screens::reply::{NavigationTarget, SaveRequest, ScreenReply};
 
-pub(crate) fn act_in_list(challenges: &mut Challenges, action: Action) -> Reply {
+pub(crate) fn act_in_list(challenges: &mut Challenges, action: Action) -> ScreenReply {
     if action == Action::Open {
-        return Reply::Go(Target::SelectedChallenge);
+        return ScreenReply::Go(NavigationTarget::SelectedChallenge);
     }
     let count = challenges.iter_with_status().len();
-    Reply::handled_if(action.move_selection(&mut challenges.choice, count))
+    ScreenReply::handled_if(action.move_selection(&mut challenges.choice, count))
 }
 
 /// Applies an action to the open challenge. `edit` holds the run that the fix-it view and the field editor change.
-pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: &Spawner) -> Reply {
+pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: &Spawner) -> ScreenReply {
     match action {
         Action::Tab(StepDirection::Forward) => switch_view(challenges, edit),
         Action::Hint => {
             challenges.next_hint();
-            Reply::Handled
+            ScreenReply::Handled
         }
         Action::Check => submission::submit(challenges, edit, spawner),
         // A game handles `PageForward` itself.
-        Action::PageForward if challenges.game().is_none() => Reply::Go(Target::NextChallenge),
+        Action::PageForward if challenges.game_on_screen().is_none() => {
+            ScreenReply::Go(NavigationTarget::NextChallenge)
+        }
         _ => {
-            if challenges.game().is_some() {
+            if challenges.game_on_screen().is_some() {
                 act_in_game(challenges, action)
             } else if challenges.shows_fix_it_view() {
                 fix_it::act(challenges, edit, action, spawner)
@@ -57,21 +59,21 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
 }
 
 /// Selects the key bindings of the open challenge.
-pub(crate) fn context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
-    if let Some(state) = challenges.game() {
-        game::context(state)
+pub(crate) fn key_context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
+    if let Some(state) = challenges.game_on_screen() {
+        game::key_context(state)
     } else if challenges.shows_solved_fix() {
         Context::FixSolved
     } else if challenges.shows_fix_it_view() {
         Context::FixIt
     } else {
-        edit.map_or(Context::Edit, editor::context)
+        edit.map_or(Context::Edit, editor::key_context)
     }
 }
 
 /// The reason if an action is unavailable in the game on screen.
-pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'static str> {
-    let state = challenges.game()?;
+pub(crate) fn refusal_reason(challenges: &Challenges, action: Action) -> Option<&'static str> {
+    let state = challenges.game_on_screen()?;
     let level = challenges.selected_spec();
     match action {
         // In the field editor, the player could inject faults that are not among the listed tricks.
@@ -80,41 +82,41 @@ pub(crate) fn refusal(challenges: &Challenges, action: Action) -> Option<&'stati
         // the player reproduces a given ledger.
         Action::Check if level.challenge().kind == Kind::Read => Some("A diagnosis always has a solution."),
         Action::Hint if level.challenge().hints.is_empty() => Some("This challenge has no hints."),
-        _ => game::refusal(state, action),
+        _ => game::refusal_reason(state, action),
     }
 }
 
-fn act_in_game(challenges: &mut Challenges, action: Action) -> Reply {
-    let Some(state) = challenges.game_mut() else { return Reply::Ignored };
+fn act_in_game(challenges: &mut Challenges, action: Action) -> ScreenReply {
+    let Some(state) = challenges.game_mut() else { return ScreenReply::Ignored };
     match game::act(state, action) {
-        Reply::Edited => record_grade_and_save(challenges),
+        ScreenReply::RunChanged => record_grade_and_save(challenges),
         reply => reply,
     }
 }
 
-fn record_grade_and_save(challenges: &mut Challenges) -> Reply {
+fn record_grade_and_save(challenges: &mut Challenges) -> ScreenReply {
     let needs_saving = challenges.record_game_grade();
-    if needs_saving { Reply::Save(SaveRequest::Progress) } else { Reply::Handled }
+    if needs_saving { ScreenReply::Save(SaveRequest::Progress) } else { ScreenReply::Handled }
 }
 
 /// Switches between the challenge's usual view and the field editor, which starts from the moves played in a game.
-fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> Reply {
+fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> ScreenReply {
     // Read the game first: `game()` is `None` while the field editor is open.
-    let game_with_tricks = challenges.game().filter(|state| state.game().trick_count() > 0);
+    let game_with_tricks = challenges.game_on_screen().filter(|state| state.game().trick_count() > 0);
     let played_run = game_with_tricks.map(|state| state.game().to_spec());
     challenges.toggle_field_editor();
 
-    let is_back_in_game = challenges.game().is_some();
+    let is_back_in_game = challenges.game_on_screen().is_some();
     if is_back_in_game {
         // The grade on screen was that of the editor's run.
         return record_grade_and_save(challenges);
     }
     // Both views of a fix show the same run, so there is nothing to carry over.
     if challenges.selected_challenge().kind == Kind::Mend {
-        return Reply::Handled;
+        return ScreenReply::Handled;
     }
     if let Some(played_run) = played_run {
         edit.replace_spec(played_run);
     }
-    Reply::Edited
+    ScreenReply::RunChanged
 }

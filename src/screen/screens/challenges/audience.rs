@@ -13,10 +13,10 @@ pub struct Standing {
 
 /// The numbers of seats for one challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Counts {
+pub(crate) struct SeatCounts {
     pub(crate) playing: usize,
     pub(crate) solved: usize,
-    pub(crate) at_par: usize,
+    pub(crate) solved_at_par: usize,
 }
 
 pub struct Audience {
@@ -59,12 +59,12 @@ impl Audience {
         self.standings.len()
     }
 
-    pub(crate) fn counts(&self, challenge: usize) -> Counts {
+    pub(crate) fn seat_counts(&self, challenge: usize) -> SeatCounts {
         let solutions = self.standings.iter().filter_map(|seat| seat.marks.get(challenge).copied().flatten());
-        Counts {
+        SeatCounts {
             playing: self.standings.iter().filter(|seat| seat.open == Some(challenge)).count(),
             solved: solutions.clone().count(),
-            at_par: solutions.filter(|is_at_par| *is_at_par).count(),
+            solved_at_par: solutions.filter(|is_at_par| *is_at_par).count(),
         }
     }
 }

@@ -1,11 +1,11 @@
 //! The settings that the player can change in a fix-it challenge, whose goal is to repair a retry strategy.
 //!
-//! A `Setting` is a row on screen, such as "Attempts", and a `Value` is one of its options, such as 3. The choices are
+//! A `FixSetting` is a row on screen, such as "Attempts", and a `SettingValue` is one of its options, such as 3. The choices are
 //! stored in a `RunSpec`: a scenario, plus the kind of key and the circumstances.
 
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::spec::{HasSpec as _, KeySource, Parts, Pin, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, KeySource, PinOptions, RunSpec, SpecParts};
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
 
@@ -13,7 +13,7 @@ use crate::explain::wording;
 use crate::keys::step::StepDirection;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Setting {
+pub(crate) enum FixSetting {
     Key,
     /// How long the harness assumes that the service keeps a key. It does not resend after that time.
     KeyLifetime,
@@ -24,7 +24,7 @@ pub(crate) enum Setting {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Value {
+pub(crate) enum SettingValue {
     /// A key that is neither hashed nor pinned, or no key.
     Key(KeyPolicy),
     HashedKey,
@@ -39,7 +39,7 @@ pub(crate) enum Value {
     Exhausted(OnExhausted),
 }
 
-impl Setting {
+impl FixSetting {
     pub(crate) fn offered_by(challenge: &ChallengeSpec) -> Vec<Self> {
         let has_lifetimes = !challenge.rules().key_lifetimes.is_empty() && !offers_send_once(challenge);
         let all = [Self::Key, Self::KeyLifetime, Self::Lookup, Self::Attempts, Self::Exhausted];
@@ -56,51 +56,51 @@ impl Setting {
         }
     }
 
-    pub(crate) fn value_in(self, challenge: &ChallengeSpec, run: &RunSpec) -> Value {
+    pub(crate) fn value_in(self, challenge: &ChallengeSpec, run: &RunSpec) -> SettingValue {
         let strategy = &run.base_scenario().strategy;
         match self {
-            Self::Key => match run.key() {
-                KeySource::Pinned(pin) if pin.sends_once() && offers_send_once(challenge) => Value::SendOnce,
-                KeySource::Pinned(_) => Value::PinnedKey,
-                KeySource::Hashed | KeySource::HashedWithId => Value::HashedKey,
-                other => Value::Key(other.to_key_policy()),
+            Self::Key => match run.key_source() {
+                KeySource::Pinned(pin) if pin.sends_once() && offers_send_once(challenge) => SettingValue::SendOnce,
+                KeySource::Pinned(_) => SettingValue::PinnedKey,
+                KeySource::Hashed | KeySource::HashedWithId => SettingValue::HashedKey,
+                other => SettingValue::Key(other.to_key_policy()),
             },
-            Self::KeyLifetime => match run.key().pin() {
-                Some(pin) => Value::KeyLifetime(pin.key_lifetime),
-                None => Value::LifetimeUnavailable,
+            Self::KeyLifetime => match run.key_source().pin_options() {
+                Some(pin) => SettingValue::KeyLifetime(pin.key_lifetime),
+                None => SettingValue::LifetimeUnavailable,
             },
-            Self::Lookup => Value::Lookup(strategy.verify),
-            Self::Attempts => Value::Attempts(strategy.max_attempts),
-            Self::Exhausted => Value::Exhausted(strategy.on_exhausted),
+            Self::Lookup => SettingValue::Lookup(strategy.verify),
+            Self::Attempts => SettingValue::Attempts(strategy.max_attempts),
+            Self::Exhausted => SettingValue::Exhausted(strategy.on_exhausted),
         }
     }
 
     /// The usual values, followed by any others that the challenge starts with or the player has entered.
-    pub(crate) fn values(self, challenge: &ChallengeSpec, current: &RunSpec) -> Vec<Value> {
+    pub(crate) fn values(self, challenge: &ChallengeSpec, current: &RunSpec) -> Vec<SettingValue> {
         let mut values = match self {
             Self::Key => {
-                let mut keys = vec![Value::Key(KeyPolicy::None), Value::Key(KeyPolicy::PerAttempt)];
+                let mut keys = vec![SettingValue::Key(KeyPolicy::None), SettingValue::Key(KeyPolicy::PerAttempt)];
                 // If the model never rewords its retry, a hashed key never changes, and would wrongly look like a fix.
                 if challenge.has_rewording() {
-                    keys.push(Value::HashedKey);
+                    keys.push(SettingValue::HashedKey);
                 }
-                keys.push(Value::PinnedKey);
+                keys.push(SettingValue::PinnedKey);
                 if offers_send_once(challenge) {
-                    keys.push(Value::SendOnce);
+                    keys.push(SettingValue::SendOnce);
                 }
                 keys
             }
             Self::KeyLifetime => return lifetimes(challenge, current),
             Self::Lookup => {
-                let mut lookups = vec![Value::Lookup(Verify::None), Value::Lookup(Verify::LookAlike)];
+                let mut lookups = vec![SettingValue::Lookup(Verify::None), SettingValue::Lookup(Verify::LookAlike)];
                 // A service that does not support a lookup by key would answer it with an error.
                 if challenge.spec().settings().contract.reads.by_key {
-                    lookups.push(Value::Lookup(Verify::ByKey));
+                    lookups.push(SettingValue::Lookup(Verify::ByKey));
                 }
                 lookups
             }
-            Self::Attempts => [1, 2, 3].map(Attempts::new).map(Value::Attempts).to_vec(),
-            Self::Exhausted => [OnExhausted::Failed, OnExhausted::Escalate].map(Value::Exhausted).to_vec(),
+            Self::Attempts => [1, 2, 3].map(Attempts::new).map(SettingValue::Attempts).to_vec(),
+            Self::Exhausted => [OnExhausted::Failed, OnExhausted::Escalate].map(SettingValue::Exhausted).to_vec(),
         };
         let initial_run = challenge.initial_run();
         for value in [self.value_in(challenge, &initial_run), self.value_in(challenge, current)] {
@@ -112,20 +112,25 @@ impl Setting {
     }
 
     /// The run with the neighbouring value of this setting. That run may be invalid. `None` at the end of the list.
-    pub(crate) fn step(self, challenge: &ChallengeSpec, run: &RunSpec, way: StepDirection) -> Option<RunSpec> {
+    pub(crate) fn run_with_adjacent_value(
+        self,
+        challenge: &ChallengeSpec,
+        run: &RunSpec,
+        way: StepDirection,
+    ) -> Option<RunSpec> {
         let index = self.index_in(challenge, run)?;
         let neighbour = match way {
             StepDirection::Forward => index + 1,
             StepDirection::Back => index.checked_sub(1)?,
         };
-        self.choose(challenge, run, neighbour)
+        self.run_with_value_at(challenge, run, neighbour)
     }
 
     /// The run with the next valid value of this setting. After the last one comes the first.
-    pub(crate) fn cycle(self, challenge: &ChallengeSpec, run: &RunSpec) -> Option<RunSpec> {
+    pub(crate) fn run_with_next_valid_value(self, challenge: &ChallengeSpec, run: &RunSpec) -> Option<RunSpec> {
         let index = self.index_in(challenge, run)?;
         let others = (index + 1..self.values(challenge, run).len()).chain(0..index);
-        others.filter_map(|other| self.choose(challenge, run, other)).find(|changed| changed.check().is_ok())
+        others.filter_map(|other| self.run_with_value_at(challenge, run, other)).find(|changed| changed.check().is_ok())
     }
 
     fn index_in(self, challenge: &ChallengeSpec, run: &RunSpec) -> Option<usize> {
@@ -134,9 +139,9 @@ impl Setting {
     }
 
     /// The run with the value that has this index. That run may be invalid.
-    pub(crate) fn choose(self, challenge: &ChallengeSpec, run: &RunSpec, index: usize) -> Option<RunSpec> {
+    pub(crate) fn run_with_value_at(self, challenge: &ChallengeSpec, run: &RunSpec, index: usize) -> Option<RunSpec> {
         let value = *self.values(challenge, run).get(index)?;
-        Some(run.with(|parts| {
+        Some(run.edited(|parts| {
             if self == Self::Key {
                 // A strategy's `drift` says how a retry changes the arguments, and whether the key changes with them.
                 // Setting a key can modify `drift`. Restore the challenge's original first, so that the result does not
@@ -155,21 +160,21 @@ fn offers_send_once(challenge: &ChallengeSpec) -> bool {
 }
 
 /// The lifetimes that the challenge offers or starts with, the default and the player's current one, shortest first.
-fn lifetimes(challenge: &ChallengeSpec, current: &RunSpec) -> Vec<Value> {
-    let Some(pin) = current.key().pin() else { return vec![Value::LifetimeUnavailable] };
+fn lifetimes(challenge: &ChallengeSpec, current: &RunSpec) -> Vec<SettingValue> {
+    let Some(pin) = current.key_source().pin_options() else { return vec![SettingValue::LifetimeUnavailable] };
     let mut all = challenge.rules().key_lifetimes.clone();
-    all.extend([Pin::KEY_LIFETIME, pin.key_lifetime]);
-    all.extend(challenge.spec().key().pin().map(|initial| initial.key_lifetime));
+    all.extend([PinOptions::DEFAULT_KEY_LIFETIME, pin.key_lifetime]);
+    all.extend(challenge.spec().key_source().pin_options().map(|initial| initial.key_lifetime));
     all.sort_unstable();
     all.dedup();
-    all.into_iter().map(Value::KeyLifetime).collect()
+    all.into_iter().map(SettingValue::KeyLifetime).collect()
 }
 
-impl Value {
-    fn apply_to(self, parts: &mut Parts) {
+impl SettingValue {
+    fn apply_to(self, parts: &mut SpecParts) {
         match self {
-            Self::Key(key) => parts.set_key(key.into()),
-            Self::HashedKey => parts.set_key(KeySource::Hashed),
+            Self::Key(key) => parts.set_key_source(key.into()),
+            Self::HashedKey => parts.set_key_source(KeySource::Hashed),
             Self::PinnedKey => parts.pin_key(),
             Self::SendOnce => {
                 parts.pin_key();
@@ -177,8 +182,8 @@ impl Value {
             }
             Self::LifetimeUnavailable => {}
             Self::KeyLifetime(key_lifetime) => {
-                if let Some(pin) = parts.key().pin() {
-                    parts.set_key(KeySource::Pinned(Pin { key_lifetime, ..pin.clone() }));
+                if let Some(pin) = parts.key_source().pin_options() {
+                    parts.set_key_source(KeySource::Pinned(PinOptions { key_lifetime, ..pin.clone() }));
                 }
             }
             Self::Lookup(verify) => parts.base_scenario.strategy.verify = verify,
@@ -216,7 +221,7 @@ impl Value {
     /// The text below the settings. It speaks of a charge. `Effect::substitute_nouns` adapts it to any other task.
     pub(crate) const fn explanation(self) -> &'static str {
         match self {
-            Self::PinnedKey => recipe::SUMMARY,
+            Self::PinnedKey => recipe::PINNING_SUMMARY,
             Self::SendOnce => "Save the call under its operation ID, and send it once.",
             Self::Key(key) => key.describe(),
             Self::HashedKey => "The harness computes the key from the arguments of each call.",

@@ -27,7 +27,7 @@ use retryscope_core::search::safety::Failure;
 use retryscope_core::trace::{MessageId, Trace};
 
 use super::audience::Standing;
-use super::settings::Setting;
+use super::settings::FixSetting;
 use crate::runs::message_faults::WhatIf;
 use crate::runs::task::Spawner;
 use crate::screens::editor::state::Edit;
@@ -51,7 +51,7 @@ pub struct Challenges {
     /// The key under which the progress of each challenge is saved.
     progress_keys: Vec<String>,
     /// Whether these are the user's *own* challenges, from files, instead of the built-in ones.
-    is_own: bool,
+    is_from_user_files: bool,
     /// The index of the selected challenge. While `open` is set, this is the open challenge.
     pub choice: usize,
     pub progress: Progress,
@@ -66,7 +66,7 @@ pub struct Challenges {
     games: BTreeMap<usize, GameState>,
     pub(crate) grading: Grading,
     /// A run in which the submitted fix fails. It is on screen in place of the edited run, until the next edit.
-    pub(crate) failure: Option<Failure>,
+    pub(crate) shown_failure: Option<Failure>,
     grade_cache: Arc<GradeCache>,
     /// The number of the hint that was hidden when the player made a move, counted from 1. The next hint continues from
     /// this number.
@@ -80,7 +80,7 @@ pub struct Challenges {
 #[derive(Clone, Debug)]
 pub(crate) struct Catalogue {
     all: Vec<ChallengeSpec>,
-    is_own: bool,
+    is_from_user_files: bool,
     grade_cache: Arc<GradeCache>,
 }
 
@@ -121,25 +121,29 @@ impl OpenChallenge {
 impl Challenges {
     /// Lists `own`, or the built-in challenges if that is empty, and selects the first unsolved one.
     pub fn new(own: Vec<Challenge>, progress: Progress) -> Self {
-        Self::of_specs(own.into_iter().map(ChallengeSpec::of).collect(), progress)
+        Self::of_specs(own.into_iter().map(ChallengeSpec::from_challenge).collect(), progress)
     }
 
     pub(crate) fn of_specs(own: Vec<ChallengeSpec>, progress: Progress) -> Self {
-        let is_own = !own.is_empty();
-        let all = if is_own { own } else { ChallengeSpec::built_in(&Task::default()) };
-        Self::of_catalogue(Catalogue { all, is_own, grade_cache: Arc::default() }, progress)
+        let is_from_user_files = !own.is_empty();
+        let all = if is_from_user_files { own } else { ChallengeSpec::built_in(&Task::default()) };
+        Self::of_catalogue(Catalogue { all, is_from_user_files, grade_cache: Arc::default() }, progress)
     }
 
     pub(crate) fn catalogue(&self) -> Catalogue {
-        Catalogue { all: self.all.clone(), is_own: self.is_own, grade_cache: Arc::clone(&self.grade_cache) }
+        Catalogue {
+            all: self.all.clone(),
+            is_from_user_files: self.is_from_user_files,
+            grade_cache: Arc::clone(&self.grade_cache),
+        }
     }
 
     pub(crate) fn of_catalogue(catalogue: Catalogue, progress: Progress) -> Self {
-        let Catalogue { all, is_own, grade_cache } = catalogue;
+        let Catalogue { all, is_from_user_files, grade_cache } = catalogue;
         let mut challenges = Self {
-            progress_keys: all.iter().map(|spec| progress_key(spec.challenge(), is_own)).collect(),
+            progress_keys: all.iter().map(|spec| progress_key(spec.challenge(), is_from_user_files)).collect(),
             all,
-            is_own,
+            is_from_user_files,
             choice: 0,
             progress,
             is_kept: true,
@@ -148,7 +152,7 @@ impl Challenges {
             shows_field_editor: false,
             games: BTreeMap::new(),
             grading: Grading::default(),
-            failure: None,
+            shown_failure: None,
             grade_cache,
             dismissed_hint: None,
             drafts: BTreeMap::new(),
@@ -169,7 +173,7 @@ impl Challenges {
 
     /// Rebuilds the built-in challenges around `task`, such as sending an email. Own challenges keep their tasks.
     pub(crate) fn adopt_task(&mut self, task: &Task) {
-        if self.is_own {
+        if self.is_from_user_files {
             return;
         }
         let rebuilt = ChallengeSpec::built_in(task);
@@ -190,8 +194,8 @@ impl Challenges {
         self.next_unsolved(0).is_none()
     }
 
-    pub(crate) const fn is_own(&self) -> bool {
-        self.is_own
+    pub(crate) const fn is_from_user_files(&self) -> bool {
+        self.is_from_user_files
     }
 
     /// Each challenge with its status: `None` if unsolved, otherwise whether the solution was optimal.
@@ -201,7 +205,7 @@ impl Challenges {
 
     /// The heading above the challenge with this index, if one starts there.
     pub(crate) fn heading_above(&self, index: usize) -> Option<&'static str> {
-        if self.is_own {
+        if self.is_from_user_files {
             return None;
         }
         HEADINGS.iter().find(|(first_index, _)| *first_index == index).map(|(_, heading)| *heading)
@@ -252,7 +256,7 @@ impl Challenges {
     pub(crate) fn open_selected(&mut self, spawner: &Spawner) {
         self.open = Some(OpenChallenge::default());
         self.selected_setting_index = 0;
-        self.failure = None;
+        self.shown_failure = None;
         self.dismissed_hint = None;
         self.grading = Grading::start(self.selected_spec(), &self.grade_cache, spawner);
         self.shows_field_editor = false;
@@ -264,19 +268,19 @@ impl Challenges {
     }
 
     /// The game, if it is on screen.
-    pub(crate) fn game(&self) -> Option<&GameState> {
+    pub(crate) fn game_on_screen(&self) -> Option<&GameState> {
         if self.open.is_some() && !self.shows_field_editor { self.games.get(&self.choice) } else { None }
     }
 
     pub(crate) fn game_mut(&mut self) -> Option<&mut GameState> {
-        self.game()?;
+        self.game_on_screen()?;
         self.games.get_mut(&self.choice)
     }
 
     /// The grade of the game on screen, if it is over and has done harm, such as a duplicate charge. `at_par` is false
     /// while the search for the par is still running.
     pub(crate) fn current_game_grade(&self) -> Option<Grade> {
-        let game = self.game()?.game();
+        let game = self.game_on_screen()?.game();
         if !game.is_over() {
             return None;
         }
@@ -306,8 +310,8 @@ impl Challenges {
         self.shows_fix_it_view() && self.open.as_ref().is_some_and(OpenChallenge::is_solved)
     }
 
-    pub(crate) fn selected_setting(&self) -> Setting {
-        Setting::offered_by(self.selected_spec())[self.selected_setting_index]
+    pub(crate) fn selected_setting(&self) -> FixSetting {
+        FixSetting::offered_by(self.selected_spec())[self.selected_setting_index]
     }
 
     /// Switches between the challenge's usual view and the field editor.
@@ -319,7 +323,7 @@ impl Challenges {
     /// saving.
     pub fn grade_run(&mut self, trace: &Trace) -> bool {
         self.grading.cancel_submission();
-        self.failure = None;
+        self.shown_failure = None;
         self.update_deprecated_fault_picker(trace);
 
         let level = self.selected_spec();

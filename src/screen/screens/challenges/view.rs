@@ -29,13 +29,13 @@ use retryscope_core::model::number::counted;
 use retryscope_core::model::text::width;
 
 use super::state::Challenges;
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::keys::{Action, Direction};
 use crate::stage::preview;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{self, LineBuilder, columns_in};
+use crate::widgets::lines::{self, LineBuilder, width_inside_margins};
 use crate::widgets::list;
 
 /// The headline gets blank rows around it only if this many rows remain for the list and the description.
@@ -76,7 +76,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
     );
 
     // Only the built-in challenges end with the recipe. *Own* ones come from the user's files.
-    let has_reached_ending = challenges.is_all_solved() && !challenges.is_own();
+    let has_reached_ending = challenges.is_all_solved() && !challenges.is_from_user_files();
     let headlines = if has_reached_ending {
         ["You have solved them all. Now pin the key in your own code.", "You have solved them all."]
     } else {
@@ -87,23 +87,24 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
 
     let [left, right] = chrome::list_and_description(frame, body, appearance);
     draw_list(frame, left, input, challenges);
-    input.announce_to_screen_reader(Topic::Goal, &format!("{headline} {solved} of {total} solved."));
+    input.announce_to_screen_reader(AnnouncementTopic::Goal, &format!("{headline} {solved} of {total} solved."));
     input.announce_to_screen_reader(
-        Topic::Prompt,
+        AnnouncementTopic::Prompt,
         &format!("{}. {}", messages::title(challenges), challenges.selected_challenge().ask),
     );
 
     // The ending replaces the description, unless the player can still improve on the selected challenge.
     let selected_mark = marks(challenges).nth(challenges.choice);
     if has_reached_ending && selected_mark == Some(Mark::Optimal) {
-        lines::write_paragraph(frame, right, &ending(appearance, columns_in(right)));
+        lines::write_paragraph(frame, right, &ending(appearance, width_inside_margins(right)));
         return;
     }
 
-    let mut text = description(appearance, challenges.selected_spec(), columns_in(right), right.height.into());
+    let mut text =
+        description(appearance, challenges.selected_spec(), width_inside_margins(right), right.height.into());
     if selected_mark == Some(Mark::Solved) {
         let legend = format!("{} Solved, but there is a better solution.", appearance.glyph(SOLVED_BUT_NOT_OPTIMAL));
-        text.extend(lines::wrapped(appearance, StyleRole::Good, &legend, columns_in(right)));
+        text.extend(lines::wrap_styled(appearance, StyleRole::Good, &legend, width_inside_margins(right)));
     }
     let starting_run = challenges.selected_spec().initial_run().simulate().ok();
     preview::draw_text_and_run(frame, right, appearance, &text, starting_run.as_ref());
@@ -116,7 +117,7 @@ fn ending(appearance: Appearance, columns: usize) -> Vec<Line<'static>> {
         lines::wrap_beside_heading(number, 2, StyleRole::Text, step, columns)
     });
     let next = format!("Run {} for tested code.", recipe::COMMAND);
-    lines::wrapped(appearance, StyleRole::Good, &next, columns).into_iter().chain(steps).collect()
+    lines::wrap_styled(appearance, StyleRole::Good, &next, columns).into_iter().chain(steps).collect()
 }
 
 enum Row<'a> {
@@ -179,13 +180,13 @@ fn list_row(appearance: Appearance, row: &Row<'_>, name_columns: usize, columns:
 /// The task and its rules, with blank lines if there is room.
 fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let challenge = spec.challenge();
-    let wrap = |role, text: &str| lines::wrapped(appearance, role, text, columns);
+    let wrap = |role, text: &str| lines::wrap_styled(appearance, role, text, columns);
     let mut paragraphs = vec![wrap(StyleRole::Title, &challenge.name), wrap(StyleRole::Text, &challenge.ask)];
     let notes: Vec<&str> = spec.notes().iter().map(Text::as_str).collect();
     if !notes.is_empty() {
         paragraphs.push(wrap(StyleRole::Text, &notes.join(" ")));
     }
-    if let Some(target) = messages::target(spec) {
+    if let Some(target) = messages::result_to_reproduce_text(spec) {
         paragraphs.push(wrap(StyleRole::Text, &target));
     }
     let rules = if challenge.kind == Kind::Mend { rules_of_fix(spec) } else { rules_of_game(spec) };
@@ -200,8 +201,11 @@ fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, row
 fn rules_of_fix(spec: &ChallengeSpec) -> String {
     let tested = format!("Your fix is tested with {}.", allowed_faults(spec));
     let task = &spec.spec().base_scenario().task;
-    let clauses: Vec<String> =
-        spec.circumstances().iter().map(|circumstance| format!("if {}", circumstance.describe(task))).collect();
+    let clauses: Vec<String> = spec
+        .possible_circumstances()
+        .iter()
+        .map(|circumstance| format!("if {}", circumstance.describe(task)))
+        .collect();
     if clauses.is_empty() { tested } else { format!("{tested} It also has to hold {}.", clauses.join(", or ")) }
 }
 

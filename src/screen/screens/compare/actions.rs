@@ -4,17 +4,17 @@ use super::state::{Compare, CompareBy};
 use crate::keys::Action;
 use crate::keys::step::wrapping_step;
 use crate::runs::grid::{Cell, Grid};
-use crate::screens::reply::{Reply, Target};
+use crate::screens::reply::{NavigationTarget, ScreenReply};
 
-pub(crate) fn act(compare: &mut Compare, action: Action, grid: &Grid) -> Reply {
+pub(crate) fn act(compare: &mut Compare, action: Action, grid: &Grid) -> ScreenReply {
     let selected_cell = compare.base();
     // Each arm either returns early, or builds a new comparison.
     *compare = match action {
         Action::Move(_) | Action::Nth(_) => {
             let runs = &mut compare.runs;
-            return Reply::handled_if(action.move_selection(&mut runs.row, runs.rows.len()));
+            return ScreenReply::handled_if(action.move_selection(&mut runs.row, runs.rows.len()));
         }
-        Action::Open => return Reply::Go(Target::SelectedRun),
+        Action::Open => return ScreenReply::Go(NavigationTarget::SelectedRun),
         Action::Fault(direction) => {
             let fault = wrapping_step(selected_cell.fault, grid.faults.len(), direction);
             Compare::new(grid, Cell { fault, ..selected_cell }, compare.by)
@@ -27,7 +27,7 @@ pub(crate) fn act(compare: &mut Compare, action: Action, grid: &Grid) -> Reply {
             CompareBy::Strategies => Compare::new(grid, selected_cell, CompareBy::Faults),
             CompareBy::Faults => Compare::new(grid, selected_cell, CompareBy::Strategies),
         },
-        _ => return Reply::Ignored,
+        _ => return ScreenReply::Ignored,
     };
-    Reply::RunsChanged
+    ScreenReply::RunsChanged
 }

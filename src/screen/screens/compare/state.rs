@@ -70,7 +70,7 @@ fn simulated_row(grid: &Grid, cell: Cell, by: CompareBy) -> Row {
     let (name, note) = match by {
         CompareBy::Strategies => {
             let lookup = if strategy.verify == Verify::None { "no lookup" } else { "with lookup" };
-            (names::of_strategy(strategy), format!("{}, {lookup}", grid.policy(cell.strategy).key.phrase()))
+            (names::strategy_title(strategy), format!("{}, {lookup}", grid.policy(cell.strategy).key.phrase()))
         }
         CompareBy::Faults => (fault.name.to_string(), String::new()),
     };

@@ -11,7 +11,7 @@ use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
 use crate::stage::preview;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{LineBuilder, columns_in, wrap_beside_heading};
+use crate::widgets::lines::{LineBuilder, width_inside_margins, wrap_beside_heading};
 
 const HEADING_COLUMNS: usize = 10;
 /// Wider paragraphs are hard to read.
@@ -35,12 +35,13 @@ pub(crate) fn draw(
 ) {
     let appearance = view.appearance;
     let trace = content.run;
-    let service = trace.knows_contract().then(|| format!("service: {}", wording::service(&trace.scenario().contract)));
+    let service =
+        trace.knows_contract().then(|| format!("service: {}", wording::service_name(&trace.scenario().contract)));
     let title = format!("Details  {}  {}", titles::run_name(appearance, trace), service.unwrap_or_default());
     let no_status = "";
     let body = chrome::draw_title_and_footer(frame, area, view, title.trim_end(), no_status);
 
-    let columns = columns_in(body).min(COLUMNS_MAX);
+    let columns = width_inside_margins(body).min(COLUMNS_MAX);
     let all = &content.paragraphs;
     // Scrolling stops at the last paragraph.
     let visible = &all[first_visible_paragraph.min(all.len().saturating_sub(1))..];

@@ -8,13 +8,13 @@ use retryscope_core::model::text::is_hidden;
 
 use super::state::{Edit, Row, RowKind, ValueKind};
 use crate::keys::step::StepDirection;
-use crate::keys::{self, Action, Context, Direction, latin};
-use crate::screens::reply::{Reply, SaveRequest};
+use crate::keys::{self, Action, Context, Direction, latin_equivalent};
+use crate::screens::reply::{SaveRequest, ScreenReply};
 
 /// The limit on typed text, equal to the longest allowed name.
 const TYPED_MAX: usize = 200;
 
-pub(crate) fn act(edit: &mut Edit, action: Action) -> Reply {
+pub(crate) fn act(edit: &mut Edit, action: Action) -> ScreenReply {
     let before = edit.spec().clone();
     let row_count = edit.rows().len();
     match action {
@@ -25,19 +25,19 @@ pub(crate) fn act(edit: &mut Edit, action: Action) -> Reply {
         Action::Undo => _ = edit.undo(),
         Action::Redo => _ = edit.redo(),
         Action::Tab(way) => edit.move_to_part(way),
-        Action::Save => return Reply::Save(SaveRequest::Scenario),
-        _ => return Reply::handled_if(action.move_selection(&mut edit.cursor, row_count)),
+        Action::Save => return ScreenReply::Save(SaveRequest::Scenario),
+        _ => return ScreenReply::handled_if(action.move_selection(&mut edit.cursor, row_count)),
     }
-    if *edit.spec() == before { Reply::Handled } else { Reply::Edited }
+    if *edit.spec() == before { ScreenReply::Handled } else { ScreenReply::RunChanged }
 }
 
 /// Selects the key bindings, which differ while a value is being typed.
-pub(crate) const fn context(edit: &Edit) -> Context {
+pub(crate) const fn key_context(edit: &Edit) -> Context {
     if edit.typed.is_some() { Context::Typing } else { Context::Edit }
 }
 
 /// Handles a key as text input. A digit starts typing in a field that takes numbers.
-pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> Reply {
+pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> ScreenReply {
     let is_shortcut = key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT | KeyModifiers::SUPER);
     let character = if is_shortcut { None } else { key.code.as_char() };
     // If the user is not typing yet, a digit starts the typing in a field that takes digits.
@@ -47,19 +47,19 @@ pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> Reply {
             && takes_digits(edit.selected_row())
         {
             edit.typed = Some(digit.to_string());
-            return Reply::Handled;
+            return ScreenReply::Handled;
         }
-        return Reply::Ignored;
+        return ScreenReply::Ignored;
     };
     if let Some(character) = character {
-        paste(edit, character.encode_utf8(&mut [0; 4]));
-        return Reply::Handled;
+        insert_text(edit, character.encode_utf8(&mut [0; 4]));
+        return ScreenReply::Handled;
     }
 
     match keys::action(Context::Typing, key) {
         Some(Action::Open) => {
             let is_valid = edit.apply_typed_text();
-            return if is_valid { Reply::Edited } else { Reply::Handled };
+            return if is_valid { ScreenReply::RunChanged } else { ScreenReply::Handled };
         }
         Some(Action::Close) => {
             edit.typed = None;
@@ -69,14 +69,14 @@ pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> Reply {
             typed.pop();
             edit.is_text_selected = false;
         }
-        Some(_) => return Reply::Ignored,
+        Some(_) => return ScreenReply::Ignored,
         None => {}
     }
-    Reply::Handled
+    ScreenReply::Handled
 }
 
 /// Adds to the value being typed, up to the limit. If the old value is still selected, `text` replaces it.
-pub(crate) fn paste(edit: &mut Edit, text: &str) {
+pub(crate) fn insert_text(edit: &mut Edit, text: &str) {
     let takes_free_text = edit.selected_row().accepts.contains(&ValueKind::Text);
     let Some(typed) = &mut edit.typed else { return };
     if std::mem::take(&mut edit.is_text_selected) {
@@ -84,8 +84,8 @@ pub(crate) fn paste(edit: &mut Edit, text: &str) {
     }
     for c in text.chars().filter(|c| !is_hidden(*c)) {
         if typed.len() < TYPED_MAX {
-            // Units such as the `s` of `30s` must work in any keyboard layout. `latin` gives the key's Latin letter.
-            typed.push(if takes_free_text { c } else { latin(c) });
+            // Units such as the `s` of `30s` must work in any keyboard layout. `latin_equivalent` gives the key's Latin letter.
+            typed.push(if takes_free_text { c } else { latin_equivalent(c) });
         }
     }
 }

@@ -362,12 +362,12 @@ impl Edit {
 
     /// Replaces the fault plan without adding an undo step.
     pub fn show_under(&mut self, plan: FaultPlan) {
-        self.replace_without_undo(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
+        self.replace_without_undo(self.spec().edited(|parts| parts.base_scenario.fault.plan = plan));
     }
 
     /// Replaces the fault plan as one undo step.
     pub fn set_plan(&mut self, plan: FaultPlan) {
-        self.push_undo_step(self.spec().with(|parts| parts.base_scenario.fault.plan = plan));
+        self.push_undo_step(self.spec().edited(|parts| parts.base_scenario.fault.plan = plan));
     }
 
     /// Replaces the whole scenario as one undo step.

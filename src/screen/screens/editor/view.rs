@@ -25,7 +25,8 @@ use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{
-    LineBuilder, best_fit, capped_u16, columns_in, last_chars, skip_rows, styled, wrap_to_rows, write_paragraph,
+    LineBuilder, best_fit, capped_u16, last_chars, skip_rows, styled, width_inside_margins, wrap_to_rows,
+    write_paragraph,
 };
 use crate::widgets::list;
 use crate::widgets::outcome::effect_count_text;
@@ -38,7 +39,7 @@ const FIELDS_COLUMNS_MAX: u16 = 78;
 /// The width of a label, including its indent.
 const LABEL_COLUMNS: usize = 30;
 /// The headline gets blank rows around it only if this many rows remain for the fields and the stage.
-pub(crate) const ROWS_MIN: usize = 20;
+pub(crate) const ROWS_MIN_FOR_PADDED_HEADLINE: usize = 20;
 /// The height of the field's help text.
 const PANEL_ROWS: u16 = 3;
 /// The stage's share of the height if it is below the fields.
@@ -52,10 +53,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
         area,
         input,
         &title,
-        &format!("{}{}", edit_count(edit), titles::playback(input)),
+        &format!("{}{}", edit_count(edit), titles::playback_label(input)),
     );
     let headline = outcome(input, chrome::headline_columns(body));
-    let body = chrome::draw_headline(frame, body, appearance, &headline, ROWS_MIN);
+    let body = chrome::draw_headline(frame, body, appearance, &headline, ROWS_MIN_FOR_PADDED_HEADLINE);
 
     let [list, stage] = list_and_stage(body);
     let list_rows = capped_u16(edit.rows().len()).min(list.height.saturating_sub(PANEL_ROWS));
@@ -70,7 +71,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewI
     };
     let status_lines = Vec::new();
     draw_panel(frame, panel, appearance, status_lines, role, &text);
-    preview::draw_current(frame, stage, &Scene::of(input, input.trace()));
+    preview::draw_at_clock_time(frame, stage, &Scene::at_clock_time(input, input.trace()));
 }
 
 /// The list and the stage are side by side if the area is wide. Otherwise the stage is below the list.
@@ -114,7 +115,7 @@ pub(crate) fn draw_panel(
     text: &str,
 ) {
     let rows = usize::from(area.height).saturating_sub(lines.len());
-    lines.extend(styled(appearance, role, wrap_to_rows(appearance, text, columns_in(area), rows)));
+    lines.extend(styled(appearance, role, wrap_to_rows(appearance, text, width_inside_margins(area), rows)));
     // A blank row sets the text off from the list, if one is left.
     let has_spare_row = lines.len() < usize::from(area.height);
     write_paragraph(frame, if has_spare_row { skip_rows(area, 1) } else { area }, &lines);

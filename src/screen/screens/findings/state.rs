@@ -21,11 +21,11 @@ pub struct FindingEntry {
     pub(crate) location: String,
     /// The location for a narrow column.
     pub(crate) short_location: Option<String>,
-    pub(crate) details: Vec<Detail>,
+    pub(crate) details: Vec<FindingDetail>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Detail {
+pub(crate) struct FindingDetail {
     pub label: String,
     pub text: String,
 }
@@ -37,16 +37,16 @@ impl FindingEntry {
 
     /// Adds a labelled paragraph to the description below the list.
     pub fn add_detail(&mut self, label: String, text: String) {
-        self.details.push(Detail { label, text });
+        self.details.push(FindingDetail { label, text });
     }
 }
 
 /// What the list shows.
-pub(crate) struct ListState {
+pub(crate) struct FindingListState {
     pub title: String,
     pub entries: Vec<FindingEntry>,
     pub selected: usize,
     /// The first visible detail of the selected finding.
-    pub first_detail: usize,
+    pub first_visible_detail: usize,
     pub appearance: Appearance,
 }

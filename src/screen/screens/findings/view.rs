@@ -16,12 +16,12 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::model::text::{fit, width};
 
-use super::state::{FindingEntry, ListState, Severity};
+use super::state::{FindingEntry, FindingListState, Severity};
 use crate::frame::chrome;
 use crate::frame::window::{SIZE_MIN, draw_too_small_notice, replace_non_ascii_if_needed};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{
-    LineBuilder, columns_in, first_fitting, last_chars, wrap_beside_heading, write, write_paragraph,
+    LineBuilder, first_fitting, last_chars, width_inside_margins, wrap_beside_heading, write_line, write_paragraph,
 };
 use crate::widgets::list;
 
@@ -41,7 +41,7 @@ const SYMBOL_COLUMNS: usize = 2;
 const COLUMN_GAP: usize = 2;
 const DIVIDER_ROWS: usize = 1;
 
-pub(crate) fn draw(frame: &mut Frame<'_>, state: &ListState) {
+pub(crate) fn draw(frame: &mut Frame<'_>, state: &FindingListState) {
     let area = frame.area();
     let appearance = state.appearance;
     frame.buffer_mut().set_style(area, appearance.background());
@@ -56,7 +56,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &ListState) {
     let rows_needed_below = count.min(LIST_ROWS_MIN) + DIVIDER_ROWS + DETAIL_ROWS;
     let body = chrome::draw_headline(frame, body, appearance, &state.title, rows_needed_below);
     let [list_area, divider, details_area] = list::split_list_and_description(body, count, DETAIL_ROWS, LIST_ROWS_MIN);
-    let details = state.entries.get(state.selected).map(|entry| details(state, entry, columns_in(details_area)));
+    let details =
+        state.entries.get(state.selected).map(|entry| details(state, entry, width_inside_margins(details_area)));
     let details = details.unwrap_or_default();
 
     chrome::rule_with_titles(frame, top_rule, appearance, "Findings", "");
@@ -66,11 +67,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, state: &ListState) {
     });
 
     let position = format!("Finding {} of {count}", (state.selected + 1).min(count));
-    chrome::rule(frame, divider, appearance, &position);
+    chrome::draw_rule(frame, divider, appearance, &position);
     write_paragraph(frame, details_area, &details);
 
-    let can_scroll = state.first_detail > 0 || details.len() > usize::from(details_area.height);
-    write(frame, footer, &key_bar(appearance, can_scroll));
+    let can_scroll = state.first_visible_detail > 0 || details.len() > usize::from(details_area.height);
+    write_line(frame, footer, &key_bar(appearance, can_scroll));
     replace_non_ascii_if_needed(frame, appearance);
 }
 
@@ -93,7 +94,7 @@ impl Columns {
 
         let widest_headline = entries.iter().take(MEASURED_MAX).map(|entry| width(&entry.headline)).max().unwrap_or(0);
         let location_start = headline_start + widest_headline.min(HEADLINE_COLUMNS_MAX) + COLUMN_GAP;
-        let location_fits = location_start + LOCATION_COLUMNS_MIN <= columns_in(area);
+        let location_fits = location_start + LOCATION_COLUMNS_MIN <= width_inside_margins(area);
         Self { is_narrow, headline_start, location_start: location_fits.then_some(location_start) }
     }
 }
@@ -133,8 +134,8 @@ fn fitting_location(appearance: Appearance, entry: &FindingEntry, columns: usize
     }
 }
 
-fn details(state: &ListState, entry: &FindingEntry, columns: usize) -> Vec<Line<'static>> {
-    let visible = entry.details.iter().skip(state.first_detail);
+fn details(state: &FindingListState, entry: &FindingEntry, columns: usize) -> Vec<Line<'static>> {
+    let visible = entry.details.iter().skip(state.first_visible_detail);
     let paragraphs = visible.flat_map(|detail| {
         let label = LineBuilder::new(state.appearance).text(StyleRole::Title, detail.label.clone());
         let columns = columns.min(DETAIL_COLUMNS_MAX);
@@ -172,5 +173,5 @@ fn key_bar(appearance: Appearance, can_scroll: bool) -> Line<'static> {
     for (key, label) in keys {
         bar = bar.text(StyleRole::Key, key).text(StyleRole::Text, format!(" {label}  "));
     }
-    bar.line()
+    bar.into_line()
 }

@@ -12,24 +12,24 @@
 //! `Check` claims that no moves can win. This module only decides whether `Check` and `Hint` are available, and
 //! `challenges::actions` carries them out.
 
-use retryscope_core::internal::challenge::{Game, Move, Stop};
+use retryscope_core::internal::challenge::{Game, Move, StopReason};
 use retryscope_core::sim::TooManyEvents;
 
 use super::buttons;
-use super::state::{GameState, Phase};
+use super::state::{GamePhase, GameState};
 use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection::Forward;
 use crate::keys::{Action, Context};
-use crate::screens::reply::{Reply, SaveRequest, Target};
+use crate::screens::reply::{NavigationTarget, SaveRequest, ScreenReply};
 
 /// Selects the key bindings. A finished game has its own, so that an extra press of a move's key cannot skip the
 /// result.
-pub(crate) fn context(state: &GameState) -> Context {
-    if state.phase() == Phase::Playing { Context::Game } else { Context::GameOver }
+pub(crate) fn key_context(state: &GameState) -> Context {
+    if state.phase() == GamePhase::Playing { Context::Game } else { Context::GameOver }
 }
 
-/// Applies an action for which there is no [`refusal`]. It replies `Edited` if the position has changed.
-pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
+/// Applies an action for which there is no [`refusal_reason`]. It replies `RunChanged` if the position has changed.
+pub(crate) fn act(state: &mut GameState, action: Action) -> ScreenReply {
     match action {
         Action::Open | Action::Nth(_) => return make_move(state, action),
         Action::JumpToEvent(Forward) => return advance(state, state.game().after_skipping_to_timer(), None),
@@ -37,22 +37,22 @@ pub(crate) fn act(state: &mut GameState, action: Action) -> Reply {
         Action::Redo => state.redo(),
         Action::Start => state.restart(),
         Action::Play => {
-            let Some(fix) = state.fix() else { return Reply::Handled };
-            return Reply::PlayRun(fix.spec.clone());
+            let Some(fix) = state.fix() else { return ScreenReply::Handled };
+            return ScreenReply::PlayRun(fix.spec.clone());
         }
-        Action::PageForward => return Reply::Go(Target::NextChallenge),
-        Action::Save => return Reply::Save(SaveRequest::Scenario),
+        Action::PageForward => return ScreenReply::Go(NavigationTarget::NextChallenge),
+        Action::Save => return ScreenReply::Save(SaveRequest::Scenario),
         // `Check` and `Hint` never get here, because `challenges::actions` handles them first.
-        _ => return Reply::Ignored,
+        _ => return ScreenReply::Ignored,
     }
-    Reply::Edited
+    ScreenReply::RunChanged
 }
 
 /// The reason if an action is unavailable in this position.
-pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str> {
-    let is_idle = state.game().stop() == Stop::Idle;
+pub(crate) fn refusal_reason(state: &GameState, action: Action) -> Option<&'static str> {
+    let is_idle = state.game().stop_reason() == StopReason::Idle;
     Some(match action {
-        Action::Open if state.phase() != Phase::Playing => "This game is over. Choose one of the buttons.",
+        Action::Open if state.phase() != GamePhase::Playing => "This game is over. Choose one of the buttons.",
         Action::Open | Action::JumpToEvent(_) if is_idle => "Nothing else happens until you release a message.",
         Action::Undo | Action::Remove | Action::Start if !state.can_undo() => "You have not made a move yet.",
         Action::Redo if !state.can_redo() => "There is no move to redo.",
@@ -70,24 +70,25 @@ pub(crate) fn refusal(state: &GameState, action: Action) -> Option<&'static str>
     })
 }
 
-fn make_move(state: &mut GameState, action: Action) -> Reply {
-    let Some(chosen) = state.game().moves().into_iter().find(|offered| buttons::action_of(*offered) == action) else {
+fn make_move(state: &mut GameState, action: Action) -> ScreenReply {
+    let Some(chosen) = state.game().legal_moves().into_iter().find(|offered| buttons::action_of(*offered) == action)
+    else {
         let key_bar_hint = StatusMessage::Elsewhere("No button has that number now.".to_owned());
-        return Reply::Message(key_bar_hint);
+        return ScreenReply::Message(key_bar_hint);
     };
     if let Move::Trick(trick) = chosen {
         state.mark_as_tried(trick);
     }
-    advance(state, state.game().after(chosen), Some(chosen))
+    advance(state, state.game().after_move(chosen), Some(chosen))
 }
 
 /// Makes `next` the current position. `reached_by` is `None` if the player has skipped ahead.
-fn advance(state: &mut GameState, next: Result<Game, TooManyEvents>, reached_by: Option<Move>) -> Reply {
+fn advance(state: &mut GameState, next: Result<Game, TooManyEvents>, reached_by: Option<Move>) -> ScreenReply {
     match next {
         Ok(next) => {
             state.push(next, reached_by);
-            Reply::Edited
+            ScreenReply::RunChanged
         }
-        Err(error) => Reply::Message(StatusMessage::Problem(format!("This move cannot be made: {error}."))),
+        Err(error) => ScreenReply::Message(StatusMessage::Problem(format!("This move cannot be made: {error}."))),
     }
 }

@@ -3,15 +3,15 @@
 //! A *stop* is a moment at which the game waits for a move, such as when a message is halfway. A *switch* turns a
 //! circumstance on or off before the run starts.
 
-use retryscope_core::internal::challenge::{Game, Move, Stop, Trick};
+use retryscope_core::internal::challenge::{Game, Move, StopReason, Trick};
 
-use super::state::{GameState, Phase};
+use super::state::{GamePhase, GameState};
 use crate::explain::wording::message_name;
 use crate::keys::Action;
 use crate::keys::step::StepDirection::Forward;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Button {
+pub struct GameButton {
     /// The name of its key, such as `Enter` or `1`.
     pub key: String,
     pub label: String,
@@ -21,25 +21,25 @@ pub struct Button {
 }
 
 /// The buttons of the current position: the moves, and then controls such as undo.
-pub(crate) fn available(state: &GameState) -> Vec<Button> {
+pub(crate) fn available(state: &GameState) -> Vec<GameButton> {
     let game = state.game();
     let has_moved = state.can_undo();
 
     let mut buttons = Vec::new();
     match state.phase() {
-        Phase::Playing => {
-            buttons.extend(game.moves().into_iter().map(|game_move| move_button(game, game_move)));
-            if has_moved && matches!(game.stop(), Stop::Message(_)) {
+        GamePhase::Playing => {
+            buttons.extend(game.legal_moves().into_iter().map(|game_move| move_button(game, game_move)));
+            if has_moved && matches!(game.stop_reason(), StopReason::MessageInFlight(_)) {
                 buttons.push(control("]", "skip ahead", Action::JumpToEvent(Forward)));
             }
         }
-        Phase::Lost => {
+        GamePhase::Lost => {
             if has_moved {
                 buttons.push(control("Home", "try again", Action::Start));
             }
         }
-        // `Proved` means that the player has rightly claimed that no moves can win.
-        Phase::Won | Phase::Proved => {
+        // `ProvedUnwinnable` means that the player has rightly claimed that no moves can win.
+        GamePhase::Won | GamePhase::ProvedUnwinnable => {
             buttons.push(next_level_button());
             if state.fix().is_some() {
                 buttons.push(control("space", "watch the fix", Action::Play));
@@ -56,31 +56,31 @@ pub(crate) fn available(state: &GameState) -> Vec<Button> {
 }
 
 /// The buttons of a solved level in which the player had to fix an agent.
-pub(crate) fn after_fix() -> Vec<Button> {
+pub(crate) fn after_fix() -> Vec<GameButton> {
     vec![next_level_button(), control("space", "watch it", Action::Play), control("←", "change it", Action::Start)]
 }
 
 /// The button that has ended the game, with its index among the buttons of its stop.
-pub(crate) fn final_move_button(state: &GameState) -> Option<(usize, Button)> {
-    if !matches!(state.phase(), Phase::Won | Phase::Lost) {
+pub(crate) fn final_move_button(state: &GameState) -> Option<(usize, GameButton)> {
+    if !matches!(state.phase(), GamePhase::Won | GamePhase::Lost) {
         return None;
     }
     let (before, game_move) = state.last_move()?;
-    let index = before.moves().iter().position(|offered| *offered == game_move)?;
+    let index = before.legal_moves().iter().position(|offered| *offered == game_move)?;
     Some((index, move_button(before, game_move)))
 }
 
-fn next_level_button() -> Button {
+fn next_level_button() -> GameButton {
     control("→", "next", Action::PageForward)
 }
 
-fn control(key: &str, label: &str, action: Action) -> Button {
-    Button { key: key.to_owned(), label: label.to_owned(), is_move: false, action }
+fn control(key: &str, label: &str, action: Action) -> GameButton {
+    GameButton { key: key.to_owned(), label: label.to_owned(), is_move: false, action }
 }
 
-fn move_button(game: &Game, game_move: Move) -> Button {
+fn move_button(game: &Game, game_move: Move) -> GameButton {
     let key = digit_of(game_move).map_or_else(|| "Enter".to_owned(), |digit| digit.to_string());
-    Button { key, label: move_label(game, game_move), is_move: true, action: action_of(game_move) }
+    GameButton { key, label: move_label(game, game_move), is_move: true, action: action_of(game_move) }
 }
 
 pub(super) fn action_of(game_move: Move) -> Action {
@@ -102,26 +102,26 @@ const fn digit_of(game_move: Move) -> Option<usize> {
         Move::Trick(Trick::Reword) => 8,
         Move::Trick(Trick::SecondOperation) => 9,
         // No trick is offered before the run starts, so the switches can reuse the digits.
-        Move::Switch(index) => 1 + index,
+        Move::ToggleCircumstance(index) => 1 + index,
     })
 }
 
 fn move_label(game: &Game, game_move: Move) -> String {
     let trace = game.trace();
     match game_move {
-        Move::Proceed => match game.stop() {
-            Stop::Opening => "start",
-            Stop::Message(_) => "deliver",
+        Move::Proceed => match game.stop_reason() {
+            StopReason::Opening => "start",
+            StopReason::MessageInFlight(_) => "deliver",
             // The model is about to write its retry, which the player could make it reword.
-            Stop::Call(_) => "same words",
-            Stop::BetweenMessages | Stop::Idle | Stop::End => "let time pass",
+            StopReason::BeforeSecondCall(_) => "same words",
+            StopReason::BetweenMessages | StopReason::Idle | StopReason::End => "let time pass",
         }
         .to_owned(),
         Move::Trick(trick) => trick_label(game, trick),
         Move::Release(hand) => {
-            format!("release {}", game.held_in(hand).map(|held| message_name(trace, held)).unwrap_or_default())
+            format!("release {}", game.message_in_hand(hand).map(|held| message_name(trace, held)).unwrap_or_default())
         }
-        Move::Switch(index) => {
+        Move::ToggleCircumstance(index) => {
             let mark = if game.has_played(game_move) { "x" } else { " " };
             format!("[{mark}] {}", switch_clause(game, index))
         }
@@ -130,7 +130,7 @@ fn move_label(game: &Game, game_move: Move) -> String {
 
 /// The circumstance that a switch turns on, such as "the agent restarts".
 pub(super) fn switch_clause(game: &Game, index: usize) -> &'static str {
-    let kind = game.level().rules().circumstances[index].kind();
+    let kind = game.level().rules().offered_circumstances[index].kind();
     let [_long, short] = kind.long_and_short_clause(&game.trace().scenario().task);
     short
 }
@@ -142,7 +142,7 @@ pub(super) fn trick_label(game: &Game, trick: Trick) -> String {
         Trick::Copy => "copy",
         Trick::Crash => "crash",
         // The new agent gets the next number on the stage: "start agent 2" if the challenge begins with one agent.
-        Trick::SecondWorker => return format!("start agent {}", game.level().initial_run().agents().count() + 1),
+        Trick::SecondWorker => return format!("start agent {}", game.level().initial_run().agent_ids().count() + 1),
         Trick::Reword => "new words",
         Trick::SecondOperation => "second operation",
     }

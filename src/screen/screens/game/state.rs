@@ -11,7 +11,7 @@ pub(crate) struct GameState {
     /// Every position since the start. Those after `current` can be redone.
     positions: Vec<Position>,
     current: usize,
-    phase: Phase,
+    phase: GamePhase,
     /// After a win, the change that would have prevented the harm that the player caused, such as pinning the key.
     fix: Option<RunFix>,
     /// Whether the player may claim that no moves can win. They must first finish a game with at least
@@ -30,12 +30,12 @@ struct Position {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Phase {
+pub(crate) enum GamePhase {
     Playing,
     Lost,
     Won,
     /// The player has claimed that no game wins, and is right.
-    Proved,
+    ProvedUnwinnable,
 }
 
 impl GameState {
@@ -44,7 +44,7 @@ impl GameState {
         let mut state = Self {
             positions,
             current: 0,
-            phase: Phase::Playing,
+            phase: GamePhase::Playing,
             fix: None,
             may_claim_impossible: false,
             tricks_before_claim,
@@ -65,12 +65,12 @@ impl GameState {
         Some((&previous.game, last_move))
     }
 
-    pub(crate) const fn phase(&self) -> Phase {
+    pub(crate) const fn phase(&self) -> GamePhase {
         self.phase
     }
 
     pub(crate) const fn is_solved(&self) -> bool {
-        matches!(self.phase, Phase::Won | Phase::Proved)
+        matches!(self.phase, GamePhase::Won | GamePhase::ProvedUnwinnable)
     }
 
     pub(crate) const fn fix(&self) -> Option<&RunFix> {
@@ -129,7 +129,7 @@ impl GameState {
     }
 
     pub(crate) const fn accept_claim(&mut self) {
-        self.phase = Phase::Proved;
+        self.phase = GamePhase::ProvedUnwinnable;
     }
 
     /// Makes a position current and judges it. If the player has won by causing a duplicate or a false report, this
@@ -140,18 +140,18 @@ impl GameState {
         self.phase = phase_of(game);
         self.may_claim_impossible |= game.is_over() && game.trick_count() >= self.tricks_before_claim;
 
-        let has_harm = self.phase == Phase::Won && !game.trace().worst().is_honest();
+        let has_harm = self.phase == GamePhase::Won && !game.trace().worst().is_honest();
         self.fix = if has_harm { fix::find(game.trace().spec()) } else { None };
     }
 }
 
-fn phase_of(game: &Game) -> Phase {
+fn phase_of(game: &Game) -> GamePhase {
     if !game.is_over() {
-        Phase::Playing
+        GamePhase::Playing
     } else if is_won(game) {
-        Phase::Won
+        GamePhase::Won
     } else {
-        Phase::Lost
+        GamePhase::Lost
     }
 }
 

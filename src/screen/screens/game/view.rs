@@ -24,20 +24,20 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::challenge::{Grade, Kind, facts};
-use retryscope_core::internal::challenge::{Game, Move, Stop};
+use retryscope_core::internal::challenge::{Game, Move, StopReason};
 use retryscope_core::model::Time;
 use retryscope_core::trace::MessageId;
 
-use super::state::{GameState, Phase};
+use super::state::{GamePhase, GameState};
 use super::{buttons, words};
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::geometry::{self, SHORT_TITLES_BELOW};
-use crate::widgets::lines::{capped_u16, columns_in, skip_rows, styled, wrap_to_rows, write_paragraph};
+use crate::widgets::lines::{capped_u16, skip_rows, styled, width_inside_margins, wrap_to_rows, write_paragraph};
 use crate::widgets::outcome::effect_count_text;
 
 /// The height of the body from which blank rows separate its parts.
@@ -63,8 +63,8 @@ pub(crate) struct GameInput<'a> {
 
 impl GameInput<'_> {
     /// The time on screen, which is before the game's stop during an animation.
-    fn now(&self) -> Time {
-        self.view.clock.position.map_or_else(|| self.state.game().now(), |position| position.at)
+    fn time_on_screen(&self) -> Time {
+        self.view.clock.playback_position.map_or_else(|| self.state.game().now(), |position| position.clock_time)
     }
 }
 
@@ -74,11 +74,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &input.title, &score(input, area)));
     let level = game.level();
     let goal = &level.challenge().ask;
-    view.announce_to_screen_reader(Topic::Goal, &format!("{}. Goal: {goal}", input.title));
+    view.announce_to_screen_reader(AnnouncementTopic::Goal, &format!("{}. Goal: {goal}", input.title));
 
-    let held: Vec<MessageId> = game.held().map(|message| message.id).collect();
+    let held: Vec<MessageId> = game.held_messages().map(|message| message.id).collect();
     let scene = scene(input, &held);
-    let is_animating = view.clock.position.is_some();
+    let is_animating = view.clock.playback_position.is_some();
     // The final move plays without a prompt or buttons, and the result waits until it has played.
     let is_animating_final_move = game.is_over() && is_animating;
     if state.is_solved() && !is_animating_final_move {
@@ -91,11 +91,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let [above_buttons, button_area] = Layout::vertical(rows).spacing(gap).areas(skip_rows(body, gap.into()));
     let below_briefing = briefing::draw(frame, above_buttons, input, gap);
 
-    let prompt = if is_animating_final_move { Vec::new() } else { prompt(input, columns_in(body)) };
+    let prompt = if is_animating_final_move { Vec::new() } else { prompt(input, width_inside_margins(body)) };
     let rows = [Constraint::Fill(1), Constraint::Length(capped_u16(prompt.len().max(PROMPT_ROWS_MIN)))];
     let [stage, prompt_area] = Layout::vertical(rows).spacing(gap).areas(below_briefing);
 
-    preview::draw_current(frame, stage, &scene);
+    preview::draw_at_clock_time(frame, stage, &scene);
     if !is_animating_final_move {
         buttons.draw(frame, button_area, view);
     }
@@ -105,8 +105,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     }
 
     // A screen reader hears the prompt too.
-    let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == Phase::Lost);
-    view.announce_lines_to_screen_reader(if is_result { Topic::Result } else { Topic::Prompt }, &prompt);
+    let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == GamePhase::Lost);
+    view.announce_lines_to_screen_reader(
+        if is_result { AnnouncementTopic::Result } else { AnnouncementTopic::Prompt },
+        &prompt,
+    );
     let blank_rows = PROMPT_ROWS_MIN.saturating_sub(prompt.len());
     write_paragraph(frame, skip_rows(prompt_area, blank_rows), &prompt);
 }
@@ -124,20 +127,20 @@ fn score(input: &GameInput<'_>, area: Rect) -> String {
     let tricks = input.view.appearance.trick_marks(game.trick_count(), tricks_left);
     let par = input.par.map_or_else(|| "?".to_owned(), |par| par.to_string());
     let gap = if area.width < SHORT_TITLES_BELOW { " " } else { "  " };
-    format!("tricks {tricks}{gap}par {par}{gap}{}", input.now())
+    format!("tricks {tricks}{gap}par {par}{gap}{}", input.time_on_screen())
 }
 
-fn scene<'a>(input: &GameInput<'a>, held: &'a [MessageId]) -> Scene<'a> {
+fn scene<'a>(input: &GameInput<'a>, held_messages: &'a [MessageId]) -> Scene<'a> {
     let appearance = input.view.appearance;
     let game = input.state.game();
-    if let Some(position) = input.view.clock.position {
-        let so_far = Scene::of_game(appearance, game.trace(), position.at);
-        Scene { animated_at: position.motion, picture_end: game.now(), held, ..so_far }
+    if let Some(position) = input.view.clock.playback_position {
+        let so_far = Scene::of_game(appearance, game.trace(), position.clock_time);
+        Scene { animated_at: position.exact_time, picture_end: game.now(), held_messages, ..so_far }
     } else if game.is_over() {
         Scene::of_result(appearance, game.trace())
     } else {
-        let selected_message = if let Stop::Message(id) = game.stop() { Some(id) } else { None };
-        Scene { selected_message, held, ..Scene::of_game(appearance, game.trace(), game.now()) }
+        let selected_message = if let StopReason::MessageInFlight(id) = game.stop_reason() { Some(id) } else { None };
+        Scene { selected_message, held_messages, ..Scene::of_game(appearance, game.trace(), game.now()) }
     }
 }
 
@@ -152,14 +155,14 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
     if let Some(Grade { told: feedback, .. }) = input.grade {
         return wrap(StyleRole::WARNING, feedback).collect();
     }
-    if input.state.phase() == Phase::Lost {
+    if input.state.phase() == GamePhase::Lost {
         return wrap(StyleRole::WARNING, &defeat_message(game)).collect();
     }
 
     let mut lines: Vec<Line<'static>> = wrap(StyleRole::Title, &words::question(game)).collect();
     // The first trick on offer that is new to the player gets a line such as "New trick: …".
-    let introduction = game.moves().into_iter().find_map(|offered| match offered {
-        Move::Trick(trick) if input.state.is_new(trick) => words::introduction(trick),
+    let introduction = game.legal_moves().into_iter().find_map(|offered| match offered {
+        Move::Trick(trick) if input.state.is_new(trick) => words::trick_introduction(trick),
         _ => None,
     });
     if let Some(introduction) = introduction {

@@ -5,7 +5,7 @@
 
 pub(super) mod result;
 
-use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, Stop, Trick};
+use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, StopReason, Trick};
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::capital;
 use retryscope_core::trace::{Event, EventKind, Message, Payload, Response, Trace};
@@ -16,21 +16,23 @@ use crate::explain::wording::{agent_name, message_name};
 pub(super) fn question(game: &Game) -> String {
     let trace = game.trace();
     let news = news_of_release(game).or_else(|| latest_news(game));
-    let question = match game.stop() {
-        Stop::Opening => {
+    let question = match game.stop_reason() {
+        StopReason::Opening => {
             return format!(
                 "What else happens in this run? You have {}.",
                 counted(game.level().rules().move_limit, "trick")
             );
         }
-        Stop::Message(id) if news.is_some() => format!("What happens to {}?", message_name(trace, trace.message(id))),
-        Stop::Message(id) => question_about_message(trace, trace.message(id)),
-        Stop::Call(agent) if trace.agents().len() > 1 => {
+        StopReason::MessageInFlight(id) if news.is_some() => {
+            format!("What happens to {}?", message_name(trace, trace.message(id)))
+        }
+        StopReason::MessageInFlight(id) => question_about_message(trace, trace.message(id)),
+        StopReason::BeforeSecondCall(agent) if trace.agents().len() > 1 => {
             format!("Does the model of {} reword the call?", agent_name(trace, agent))
         }
-        Stop::Call(_) => "Does the model reword its call?".to_owned(),
-        Stop::BetweenMessages | Stop::Idle | Stop::End => {
-            let held: Vec<String> = game.held().map(|held| message_name(trace, held)).collect();
+        StopReason::BeforeSecondCall(_) => "Does the model reword its call?".to_owned(),
+        StopReason::BetweenMessages | StopReason::Idle | StopReason::End => {
+            let held: Vec<String> = game.held_messages().map(|held| message_name(trace, held)).collect();
             if held.is_empty() { "What now?".to_owned() } else { format!("You still hold {}.", held.join(" and ")) }
         }
     };
@@ -59,8 +61,8 @@ fn question_about_message(trace: &Trace, message: &Message) -> String {
 
 /// Confirms that the player has just released a held message. The clock does not move, so nothing else shows that.
 fn news_of_release(game: &Game) -> Option<String> {
-    let last = game.played().last()?;
-    let has_just_released = matches!(last.made, Move::Release(_)) && last.at == game.now();
+    let last = game.played_moves().last()?;
+    let has_just_released = matches!(last.player_move, Move::Release(_)) && last.at == game.now();
     if !has_just_released {
         return None;
     }
@@ -91,8 +93,8 @@ fn news_of_deadline(trace: &Trace, kind: DeadlineKind) -> Option<String> {
         DeadlineKind::SdkTimeout(_) => Some("the SDK timed out".to_owned()),
         DeadlineKind::Restart(agent) => Some(format!("{} restarted", agent_name(trace, agent))),
         DeadlineKind::WaitEnds(agent) => Some(format!("{} stopped waiting", agent_name(trace, agent))),
-        DeadlineKind::PersonLooks => Some("the person has read the ledger".to_owned()),
-        DeadlineKind::WorkEnds => Some("the service has finished its work".to_owned()),
+        DeadlineKind::PersonChecksLedger => Some("the person has read the ledger".to_owned()),
+        DeadlineKind::ProcessingEnds => Some("the service has finished its work".to_owned()),
         DeadlineKind::LockExpires => Some("the lock has expired".to_owned()),
         DeadlineKind::KeyExpires => Some("the key has expired".to_owned()),
         DeadlineKind::BackoffEnds(_) | DeadlineKind::Start(_) | DeadlineKind::Crash(_) => None,
@@ -100,7 +102,7 @@ fn news_of_deadline(trace: &Trace, kind: DeadlineKind) -> Option<String> {
 }
 
 /// What will happen at a deadline, such as "the agent times out".
-pub(super) fn deadline(trace: &Trace, kind: DeadlineKind) -> String {
+pub(super) fn deadline_clause(trace: &Trace, kind: DeadlineKind) -> String {
     let (agent, predicate) = match kind {
         DeadlineKind::Timeout(agent) => (agent, "times out"),
         DeadlineKind::BackoffEnds(agent) => (agent, "wakes up"),
@@ -109,8 +111,8 @@ pub(super) fn deadline(trace: &Trace, kind: DeadlineKind) -> String {
         DeadlineKind::Crash(agent) => (agent, "crashes"),
         DeadlineKind::Restart(agent) => (agent, "restarts"),
         DeadlineKind::SdkTimeout(_) => return "the SDK times out".to_owned(),
-        DeadlineKind::PersonLooks => return "the person looks".to_owned(),
-        DeadlineKind::WorkEnds => return "the work ends".to_owned(),
+        DeadlineKind::PersonChecksLedger => return "the person looks".to_owned(),
+        DeadlineKind::ProcessingEnds => return "the work ends".to_owned(),
         DeadlineKind::LockExpires => return "the lock expires".to_owned(),
         DeadlineKind::KeyExpires => return "the key expires".to_owned(),
     };
@@ -119,7 +121,7 @@ pub(super) fn deadline(trace: &Trace, kind: DeadlineKind) -> String {
 
 /// Explains a trick that the player meets for the first time. `None` for a trick whose mention would give the solution
 /// away.
-pub(super) const fn introduction(trick: Trick) -> Option<&'static str> {
+pub(super) const fn trick_introduction(trick: Trick) -> Option<&'static str> {
     match trick {
         Trick::Lose => Some("New trick: a message that you lose never arrives."),
         Trick::Hold => Some("New trick: a message that you hold waits until you release it."),

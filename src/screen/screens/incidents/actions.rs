@@ -4,16 +4,18 @@ use retryscope_core::internal::spec::HasSpec as _;
 
 use super::state::Cases;
 use crate::keys::Action;
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 
-pub(crate) fn act(cases: &mut Cases, action: Action) -> Reply {
+pub(crate) fn act(cases: &mut Cases, action: Action) -> ScreenReply {
     let count = cases.listed().count();
     match action {
         Action::Tab(way) => {
             cases.cycle_fault_filter(way);
-            Reply::Handled
+            ScreenReply::Handled
         }
-        Action::Open => cases.selected_run().map_or(Reply::Handled, |case| Reply::OpenRun(case.spec().clone())),
-        _ => Reply::handled_if(action.move_selection(&mut cases.choice, count)),
+        Action::Open => {
+            cases.selected_run().map_or(ScreenReply::Handled, |case| ScreenReply::OpenRun(case.spec().clone()))
+        }
+        _ => ScreenReply::handled_if(action.move_selection(&mut cases.choice, count)),
     }
 }

@@ -11,7 +11,7 @@ pub struct Cases {
     /// Every case, regardless of the filter.
     pub all: Vec<Trace>,
     /// The kinds of fault, in order of first appearance.
-    kinds: Vec<Text>,
+    fault_kinds: Vec<Text>,
     /// The filter, as an index into `kinds`. `None` lists every case.
     filter: Option<usize>,
     /// The index of the selected case among the listed ones.
@@ -22,13 +22,13 @@ impl Default for Cases {
     fn default() -> Self {
         let all: Vec<Trace> =
             gallery::cases().filter_map(|(_, scenario)| RunSpec::from_scenario(scenario).simulate().ok()).collect();
-        let mut kinds: Vec<Text> = Vec::new();
+        let mut fault_kinds: Vec<Text> = Vec::new();
         for kind in all.iter().flat_map(kinds_of) {
-            if !kinds.contains(kind) {
-                kinds.push(kind.clone());
+            if !fault_kinds.contains(kind) {
+                fault_kinds.push(kind.clone());
             }
         }
-        Self { all, kinds, filter: None, choice: 0 }
+        Self { all, fault_kinds, filter: None, choice: 0 }
     }
 }
 
@@ -39,7 +39,7 @@ fn kinds_of(case: &Trace) -> &[Text] {
 impl Cases {
     /// The kind of fault by which the list is filtered, if any.
     pub(crate) fn fault_filter(&self) -> Option<&Text> {
-        self.filter.map(|index| &self.kinds[index])
+        self.filter.map(|index| &self.fault_kinds[index])
     }
 
     pub fn listed(&self) -> impl Iterator<Item = &Trace> {
@@ -57,7 +57,7 @@ impl Cases {
 
         // Position 0 of the cycle is "no filter", and the kinds follow from position 1.
         let position = self.filter.map_or(0, |index| index + 1);
-        self.filter = wrapping_step(position, self.kinds.len() + 1, direction).checked_sub(1);
+        self.filter = wrapping_step(position, self.fault_kinds.len() + 1, direction).checked_sub(1);
 
         let index = self.listed().position(|case| Some(&case.scenario().name) == chosen.as_ref());
         self.choice = index.unwrap_or(0);
@@ -73,7 +73,7 @@ mod tests {
         let mut cases = Cases::default();
         cases.choice = cases.all.len() - 1;
         let mut listed = 0;
-        for _ in 0..cases.kinds.len() {
+        for _ in 0..cases.fault_kinds.len() {
             cases.cycle_fault_filter(StepDirection::Forward);
             assert!(cases.selected_run().is_some(), "{:?}", cases.fault_filter());
             listed += cases.listed().count();

@@ -23,8 +23,8 @@ use crate::frame::input::ViewInput;
 use crate::stage::preview;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{
-    LineBuilder, best_fit, capped_u16, columns_in, flow, indented, replacing_modifiers, skip_rows, wrapped, write,
-    write_all, write_paragraph,
+    LineBuilder, best_fit, capped_u16, flow_into_lines, replacing_modifiers, skip_rows, width_inside_margins,
+    without_left_margin, wrap_styled, write_all, write_line, write_paragraph,
 };
 use crate::widgets::list;
 use crate::widgets::outcome::{OutcomeStyle, effect_count_text, is_wrong, outcome_label, outcome_style};
@@ -69,11 +69,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cases: &Cases, input: &Vie
         });
         // This layout has no row to spare, so the divider between the list and the description carries the legend.
         let divider = Rect { y: list_area.bottom(), height: 1, ..list_area }.intersection(body);
-        write(frame, divider, &one_row_legend(appearance, &cases.all, columns_in(divider)));
+        write_line(frame, divider, &one_row_legend(appearance, &cases.all, width_inside_margins(divider)));
     }
 
     if let Some(case) = cases.selected_run() {
-        let lines = description(appearance, case, columns_in(description_area), usize::from(description_area.height));
+        let lines =
+            description(appearance, case, width_inside_margins(description_area), usize::from(description_area.height));
         preview::draw_text_and_run(frame, description_area, appearance, &lines, Some(case));
     }
 }
@@ -100,11 +101,11 @@ fn draw_tall_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, lis
     let list_rows = if scrolls { area.height.saturating_sub(1) } else { area.height };
     let shown = list::visible_range(selected, listed.len(), list_rows / ROWS_PER_CASE);
 
-    let columns = columns_in(area);
+    let columns = width_inside_margins(area);
     let mut free_area = area;
     for index in shown.clone() {
         let name = symbol_and_name(appearance, listed[index], columns);
-        let name_line = LineBuilder::list_row(appearance, index == selected).append(name).line();
+        let name_line = LineBuilder::list_row(appearance, index == selected).append(name).into_line();
         let project = project(appearance, listed[index], columns.saturating_sub(GAP.len()));
         let project_line = Line::styled(format!(" {GAP}{project}"), appearance.style(StyleRole::Dim));
 
@@ -112,7 +113,7 @@ fn draw_tall_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, lis
         write_all(frame, case_area, [name_line, project_line]);
         if index == selected {
             let highlight = replacing_modifiers(appearance.filled(StyleRole::HIGHLIGHT));
-            frame.buffer_mut().set_style(indented(case_area), highlight);
+            frame.buffer_mut().set_style(without_left_margin(case_area), highlight);
         }
         free_area = skip_rows(free_area, ROWS_PER_CASE.into());
     }
@@ -132,10 +133,11 @@ fn side_by_side_legend(appearance: Appearance, cases: &[Trace], area: Rect) -> V
     if area.width < chrome::SIDE_BY_SIDE_COLUMNS_MIN {
         Vec::new()
     } else if area.height < FULL_LEGEND_FROM {
-        vec![one_row_legend(appearance, cases, columns_in(area))]
+        vec![one_row_legend(appearance, cases, width_inside_margins(area))]
     } else {
-        let entries = outcomes(cases).into_iter().map(|kind| outcome_label(appearance, kind, wording::outcome(kind)));
-        let mut lines = flow(appearance, entries.collect(), columns_in(area));
+        let entries =
+            outcomes(cases).into_iter().map(|kind| outcome_label(appearance, kind, wording::outcome_text(kind)));
+        let mut lines = flow_into_lines(appearance, entries.collect(), width_inside_margins(area));
         for line in &mut lines {
             line.spans.insert(0, " ".into());
         }
@@ -150,9 +152,9 @@ fn one_row_legend(appearance: Appearance, cases: &[Trace], columns: usize) -> Li
     kinds.sort_by_key(|kind| full_label(*kind));
     let roomy = join_legend_entries(appearance, &kinds, full_label, "   ");
     if roomy.width() <= columns {
-        roomy.line()
+        roomy.into_line()
     } else {
-        join_legend_entries(appearance, &kinds, compact_label, " ").line()
+        join_legend_entries(appearance, &kinds, compact_label, " ").into_line()
     }
 }
 
@@ -166,7 +168,7 @@ fn join_legend_entries(
 ) -> LineBuilder {
     let mut line = LineBuilder::new(appearance).text(StyleRole::Text, " ");
     let grouping_key = |kind: &OutcomeKind| {
-        let words = outcome::of_outcome(*kind);
+        let words = outcome::outcome_words(*kind);
         [words.label, words.short_label]
     };
     for group in kinds.chunk_by(|one, other| grouping_key(one) == grouping_key(other)) {
@@ -179,11 +181,11 @@ fn join_legend_entries(
 }
 
 fn full_label(kind: OutcomeKind) -> &'static str {
-    outcome::of_outcome(kind).label
+    outcome::outcome_words(kind).label
 }
 
 fn compact_label(kind: OutcomeKind) -> &'static str {
-    let outcome::Words { label, short_label, .. } = outcome::of_outcome(kind);
+    let outcome::OutcomeWords { label, short_label, .. } = outcome::outcome_words(kind);
     // The short labels would not tell a false success from a false failure, so every wrong outcome keeps its full
     // label.
     if is_wrong(kind) { label } else { short_label }
@@ -191,11 +193,12 @@ fn compact_label(kind: OutcomeKind) -> &'static str {
 
 /// A case's name and outcome, its story and its sources, with blank lines between them if those fit.
 fn description(appearance: Appearance, case: &Trace, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let wrap = |role, text: &str| wrapped(appearance, role, text, columns);
+    let wrap = |role, text: &str| wrap_styled(appearance, role, text, columns);
     let scenario = case.scenario();
     let kind = case.worst();
     let style = outcome_style(kind);
-    let outcome = format!("{} {}: {}", appearance.glyph(style.glyph), effect_count_text(case), wording::outcome(kind));
+    let outcome =
+        format!("{} {}: {}", appearance.glyph(style.glyph), effect_count_text(case), wording::outcome_text(kind));
     let name = if rows < FULL_DESCRIPTION_ROWS { Vec::new() } else { wrap(StyleRole::Title, &scenario.name) };
     let mut paragraphs = vec![[name, wrap(style.role, &outcome)].concat()];
     if let Some(about) = &scenario.about {

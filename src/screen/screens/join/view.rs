@@ -10,23 +10,23 @@ use crate::lesson::join_address::AddressChoice;
 use crate::lesson::voting::Phones;
 use crate::lesson::workshop::JoinNotice;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{capped_u16, skip_rows, wrapped};
+use crate::widgets::lines::{capped_u16, skip_rows, wrap_styled};
 use crate::widgets::qr_code;
 
 #[derive(Clone, Copy)]
 pub(crate) struct JoinInput<'a> {
     pub(crate) phones: &'a Phones,
     /// `None` if the phones only vote, and there is no workshop to join.
-    pub(crate) workshop: Option<&'a JoinNotice>,
+    pub(crate) workshop_notice: Option<&'a JoinNotice>,
     /// Asks the host to confirm that a resumed workshop should start afresh.
-    pub(crate) prompt: Option<&'a StatusMessage>,
+    pub(crate) restart_prompt: Option<&'a StatusMessage>,
 }
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appearance: Appearance) {
     let phones = input.phones;
     let joined = format!("{} joined", phones.ballot.joined());
     let [top, body] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
-    let title = if input.workshop.is_some() { "Join with your phone" } else { "Vote with your phone" };
+    let title = if input.workshop_notice.is_some() { "Join with your phone" } else { "Vote with your phone" };
     chrome::rule_with_titles(frame, top, appearance, title, &joined);
 
     // Use the largest code that fits, with the text below it or, on a short screen, beside it.
@@ -52,31 +52,31 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: JoinInput<'_>, appe
         }
     }
 
-    let hint = wrapped(appearance, StyleRole::Dim, "Enlarge the window to show a QR code.", body.width.into());
+    let hint = wrap_styled(appearance, StyleRole::Dim, "Enlarge the window to show a QR code.", body.width.into());
     draw_centered(frame, body, [text_below, hint].concat());
 }
 
 /// The address, who can reach it, and the keys to press. The address is never wrapped, so it can be copied or clicked.
 fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> Vec<Line<'static>> {
-    let JoinInput { phones, workshop, prompt } = input;
+    let JoinInput { phones, workshop_notice, restart_prompt } = input;
     let margins = 2;
     let columns = usize::from(columns.saturating_sub(margins));
     let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::HIGHLIGHT))];
     let who_can_connect = phones.reach;
-    lines.extend(wrapped(appearance, StyleRole::Text, who_can_connect, columns));
+    lines.extend(wrap_styled(appearance, StyleRole::Text, who_can_connect, columns));
     if let Some(next) = phones.address_choice.as_ref().and_then(AddressChoice::next) {
         let offer = format!("If phones cannot connect, k tries {}", next.url);
-        lines.extend(wrapped(appearance, StyleRole::Dim, &offer, columns));
+        lines.extend(wrap_styled(appearance, StyleRole::Dim, &offer, columns));
     }
 
-    if let Some(notice) = workshop
+    if let Some(notice) = workshop_notice
         && !notice.sentences.is_empty()
     {
         lines.push(Line::default());
-        lines.extend(wrapped(appearance, StyleRole::WARNING, &notice.sentences.join(" "), columns));
+        lines.extend(wrap_styled(appearance, StyleRole::WARNING, &notice.sentences.join(" "), columns));
     }
 
-    let (role, keys) = match (prompt, workshop) {
+    let (role, keys) = match (restart_prompt, workshop_notice) {
         (Some(prompt), _) => (StyleRole::Bad, prompt.text().to_owned()),
         (None, Some(JoinNotice { has_resumed: true, .. })) => {
             (StyleRole::Title, format!("Press {} to continue there, or r to start afresh.", appearance.right_arrow()))
@@ -84,7 +84,7 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
         (None, Some(_)) => (StyleRole::Dim, "Press any key to continue, or m for the quizzes and levels.".to_owned()),
         (None, None) => (StyleRole::Dim, "Press any key to continue.".to_owned()),
     };
-    lines.extend(wrapped(appearance, role, &keys, columns));
+    lines.extend(wrap_styled(appearance, role, &keys, columns));
     lines
 }
 

@@ -1,10 +1,10 @@
 //! Actions in the menu. Its state is the selected row, which counts the screens first and then the lesson's chapters.
 
-use super::contents::Contents;
+use super::contents::MenuContents;
 use crate::keys::{Action, Direction};
-use crate::screens::reply::{Reply, Target};
+use crate::screens::reply::{NavigationTarget, ScreenReply};
 
-pub(crate) fn act(selected: &mut usize, action: Action, contents: &Contents<'_>) -> Reply {
+pub(crate) fn act(selected: &mut usize, action: Action, contents: &MenuContents<'_>) -> ScreenReply {
     let entry_count = contents.entry_count();
     match action {
         // The screens are listed on the left, and the chapters on the right.
@@ -15,19 +15,21 @@ pub(crate) fn act(selected: &mut usize, action: Action, contents: &Contents<'_>)
                 *selected = entry_count + current_chapter;
             }
         }
-        Action::Open if *selected >= entry_count => return Reply::Go(Target::Chapter(*selected - entry_count)),
-        Action::Open => return Reply::Go(Target::Screen(contents.entries[*selected].action)),
-        Action::Close | Action::Menu => return Reply::Close,
+        Action::Open if *selected >= entry_count => {
+            return ScreenReply::Go(NavigationTarget::Chapter(*selected - entry_count));
+        }
+        Action::Open => return ScreenReply::Go(NavigationTarget::Screen(contents.entries[*selected].action)),
+        Action::Close | Action::Menu => return ScreenReply::Close,
         // The app handles these while the menu stays open.
-        Action::Help | Action::Theme | Action::Blank => return Reply::Ignored,
+        Action::Help | Action::Theme | Action::Blank => return ScreenReply::Ignored,
         _ => {
             let chapter_count = contents.lesson.map_or(0, |lesson| lesson.lesson.chapters.len());
             let is_movement = action.move_selection(selected, entry_count + chapter_count);
             if !is_movement {
                 // Any other key is a shortcut, such as `s` for the summary.
-                return Reply::Go(Target::Screen(action));
+                return ScreenReply::Go(NavigationTarget::Screen(action));
             }
         }
     }
-    Reply::Handled
+    ScreenReply::Handled
 }

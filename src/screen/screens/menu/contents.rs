@@ -1,17 +1,17 @@
 //! What the menu lists.
 
 use crate::keys::Action;
-use crate::keys::menu::{ENTRIES, Entry, WORKSHOP_ENTRIES};
+use crate::keys::menu::{ENTRIES, MenuEntry, WORKSHOP_ENTRIES};
 use crate::lesson::state::LessonState;
 
-pub(crate) struct Contents<'a> {
+pub(crate) struct MenuContents<'a> {
     pub(super) headline: &'static str,
-    pub(super) entries: Vec<&'static Entry>,
+    pub(super) entries: Vec<&'static MenuEntry>,
     /// The lesson whose chapters follow the entries. A seat has none.
     pub(super) lesson: Option<&'a LessonState>,
 }
 
-impl<'a> Contents<'a> {
+impl<'a> MenuContents<'a> {
     pub(crate) fn with_lesson(lesson: &'a LessonState) -> Self {
         Self {
             headline: "Follow the lesson, or explore on your own.",

@@ -13,16 +13,17 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-use super::contents::Contents;
+use super::contents::MenuContents;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
-use crate::keys::menu::Entry;
+use crate::keys::menu::MenuEntry;
 use crate::keys::{self, Action, Tab};
 use crate::lesson::state::LessonState;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry::split_at_column;
 use crate::widgets::lines::{
-    LineBuilder, capped_u16, columns_in, indented, skip_rows, wrapped, write, write_paragraph,
+    LineBuilder, capped_u16, skip_rows, width_inside_margins, without_left_margin, wrap_styled, write_line,
+    write_paragraph,
 };
 use crate::widgets::list;
 
@@ -37,7 +38,7 @@ const SUMMARY_ROWS: u16 = 3;
 
 pub(crate) struct MenuInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
-    pub(crate) contents: Contents<'a>,
+    pub(crate) contents: MenuContents<'a>,
     /// Whether the current run can be opened in an entry's screen.
     pub(crate) is_available: &'a dyn Fn(Action) -> bool,
 }
@@ -121,16 +122,20 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
             }
         };
 
-        write(frame, indented(group_area), &LineBuilder::new(appearance).text(StyleRole::Dim, group).line());
-        write(frame, row_area, &line.line());
+        write_line(
+            frame,
+            without_left_margin(group_area),
+            &LineBuilder::new(appearance).text(StyleRole::Dim, group).into_line(),
+        );
+        write_line(frame, row_area, &line.into_line());
         if is_selected(row) {
-            frame.buffer_mut().set_style(indented(row_area), appearance.filled(StyleRole::HIGHLIGHT));
+            frame.buffer_mut().set_style(without_left_margin(row_area), appearance.filled(StyleRole::HIGHLIGHT));
         }
     }
 }
 
 /// The description is left out if `columns` has no room for it.
-fn entry_row(input: &MenuInput<'_>, entry: &Entry, is_selected: bool, columns: usize) -> LineBuilder {
+fn entry_row(input: &MenuInput<'_>, entry: &MenuEntry, is_selected: bool, columns: usize) -> LineBuilder {
     let is_available = (input.is_available)(entry.action);
     let dim_if_unavailable = |role| if is_available { role } else { StyleRole::Dim };
     let description = if is_available { entry.description } else { "not available for this run" };
@@ -169,7 +174,12 @@ fn draw_chapters(
         line.truncated_text(StyleRole::Text, &chapters[index].title, columns)
     });
     if let Some(chapter) = selected {
-        let summary = wrapped(appearance, StyleRole::Title, &lesson.first_words_of_chapter(chapter), columns_in(area));
+        let summary = wrap_styled(
+            appearance,
+            StyleRole::Title,
+            &lesson.first_words_of_chapter(chapter),
+            width_inside_margins(area),
+        );
         write_paragraph(frame, skip_rows(area, usize::from(height) + 1), &summary);
     }
 }

@@ -3,23 +3,25 @@
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::keys::{Action, Direction};
 use crate::runs::grid::{Cell, Grid};
-use crate::screens::reply::{Reply, Target};
+use crate::screens::reply::{NavigationTarget, ScreenReply};
 
 /// `is_at_end` says that the clock is at the end of a simulated run.
-pub(crate) fn act(action: Action, grid: &Grid, is_at_end: bool) -> Reply {
+pub(crate) fn act(action: Action, grid: &Grid, is_at_end: bool) -> ScreenReply {
     let Cell { strategy, fault } = grid.chosen;
     match action {
-        Action::Nth(index) => Reply::SelectCell(Cell { strategy: index, fault }),
+        Action::Nth(index) => ScreenReply::SelectCell(Cell { strategy: index, fault }),
         Action::Tab(way) => {
-            Reply::SelectCell(Cell { strategy: wrapping_step(strategy, grid.strategies.len(), way), fault })
+            ScreenReply::SelectCell(Cell { strategy: wrapping_step(strategy, grid.strategies.len(), way), fault })
         }
         Action::Move(direction @ (Direction::Up | Direction::Down)) => {
             act(Action::Fault(direction.way()), grid, is_at_end)
         }
-        Action::Fault(way) => Reply::SelectCell(Cell { strategy, fault: wrapping_step(fault, grid.faults.len(), way) }),
-        Action::StepClock(StepDirection::Forward) | Action::JumpToEvent(StepDirection::Forward) if is_at_end => {
-            Reply::Go(Target::Summary)
+        Action::Fault(way) => {
+            ScreenReply::SelectCell(Cell { strategy, fault: wrapping_step(fault, grid.faults.len(), way) })
         }
-        _ => Reply::Ignored,
+        Action::StepClock(StepDirection::Forward) | Action::JumpToEvent(StepDirection::Forward) if is_at_end => {
+            ScreenReply::Go(NavigationTarget::Summary)
+        }
+        _ => ScreenReply::Ignored,
     }
 }

@@ -21,7 +21,7 @@ pub(crate) fn recommended_strategy(grid: &Grid) -> Option<usize> {
     (0..grid.strategies.len().min(NUMBERED_STRATEGIES)).find(|strategy| {
         grid.run(Cell { strategy: *strategy, ..grid.chosen }).is_some_and(|run| {
             let is_right = judgement::outcome_of_run(run) == Some(OutcomeKind::Right) && caveat::of_run(run).is_none();
-            let pins_key = run.spec().key().pin().is_some();
+            let pins_key = run.spec().key_source().pin_options().is_some();
             is_right && pins_key
         })
     })

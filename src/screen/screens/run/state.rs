@@ -13,7 +13,7 @@ pub(crate) struct RunState {
     pub(crate) shows_code: bool,
     pub(crate) code_subject: CodeSubject,
     /// The run that a lesson page shows below its own, for comparison.
-    pub(crate) versus: Option<Trace>,
+    pub(crate) versus_trace: Option<Trace>,
     /// The fixes that the lesson's earlier pages have tried, which the title row lists.
     pub(crate) earlier_fixes: TriedFixes,
 }
@@ -32,10 +32,10 @@ impl RunState {
     pub(crate) fn code(&self, lesson: Option<&LessonState>, grid: &Grid, snapshot: &Snapshot<'_>) -> Option<CodeView> {
         let trace = grid.current_run();
         match (lesson, &self.code_subject) {
-            (Some(lesson), _) => lesson.code(trace, snapshot),
+            (Some(lesson), _) => lesson.page_code(trace, snapshot),
             (None, _) if grid.shows_seen => None,
-            (None, CodeSubject::Harness) => Some(CodeView::harness(trace, snapshot, None)),
-            (None, CodeSubject::Service) => Some(CodeView::service(trace, snapshot, None)),
+            (None, CodeSubject::Harness) => Some(CodeView::for_harness(trace, snapshot, None)),
+            (None, CodeSubject::Service) => Some(CodeView::for_service(trace, snapshot, None)),
         }
     }
 }

@@ -6,10 +6,10 @@ use super::state::Evidence;
 use super::state::heat::{X_AXIS, Y_AXIS};
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::keys::{Action, Tab};
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 
 /// `current` is the run that both tabs vary.
-pub(crate) fn act(tabs: &mut Evidence, action: Action, current: &RunSpec) -> Reply {
+pub(crate) fn act(tabs: &mut Evidence, action: Action, current: &RunSpec) -> ScreenReply {
     match (action, tabs.tab) {
         // The app has already refused a digit that is out of range.
         (Action::Nth(n), _) => tabs.turn_to(Tab::SHOWN[n]),
@@ -19,10 +19,10 @@ pub(crate) fn act(tabs: &mut Evidence, action: Action, current: &RunSpec) -> Rep
         (Action::MapResolution(way), _) => tabs.heat.fine = way == StepDirection::Forward,
         (Action::Start, Tab::Map) => tabs.heat.move_to_current_run(),
         (Action::Move(direction), Tab::Map) => tabs.heat.step(direction),
-        (Action::Open, _) => return tabs.selected_run(current).map_or(Reply::Handled, Reply::OpenRun),
+        (Action::Open, _) => return tabs.selected_run(current).map_or(ScreenReply::Handled, ScreenReply::OpenRun),
         (Action::Play, Tab::Search) => tabs.search.restart_or_stop(),
         (Action::Move(direction), Tab::Search) => tabs.search.step(direction),
-        _ => return Reply::Ignored,
+        _ => return ScreenReply::Ignored,
     }
-    Reply::Handled
+    ScreenReply::Handled
 }

@@ -57,7 +57,7 @@ impl Evidence {
         if self.tab != Tab::Map {
             // Another crate may have set `tab` to a deprecated tab. Search is shown in its place.
             self.turn_to(Tab::Search);
-            return self.search.start_unless_cached(&without_fault(spec), spawner);
+            return self.search.start_unless_cached(&normalised_for_search(spec), spawner);
         }
 
         // Compute the map again if the run has changed. `start_unless_cached` notices only a change to the `Scenario`
@@ -133,8 +133,8 @@ impl Evidence {
 
 /// Clears the parts of a run that do not matter to a search. `advise::without_fault` clears the fault, the description
 /// and the expected result, and this function also clears the name.
-pub(crate) fn without_fault(spec: &RunSpec) -> RunSpec {
-    spec.with(|parts| {
+pub(crate) fn normalised_for_search(spec: &RunSpec) -> RunSpec {
+    spec.edited(|parts| {
         parts.base_scenario = Scenario { name: Text::new(""), ..advise::without_fault(&parts.base_scenario) }
     })
 }

@@ -24,15 +24,15 @@ use crate::frame::input::ViewInput;
 use crate::keys::Tab;
 use crate::stage::{circumstances, preview};
 use crate::theme::StyleRole;
-use crate::widgets::lines::{LineBuilder, skip_rows, write};
+use crate::widgets::lines::{LineBuilder, skip_rows, write_line};
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) {
     let appearance = input.appearance;
     let scenario = input.trace().scenario();
     let title = format!(
         "Many runs  {}  service: {}",
-        names::of_strategy(&scenario.strategy),
-        wording::service(&scenario.contract)
+        names::strategy_title(&scenario.strategy),
+        wording::service_name(&scenario.contract)
     );
     let progress = state.task().says();
     let body = chrome::draw_title_and_footer(frame, area, input, &title, &progress);
@@ -50,7 +50,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
         && unused.width >= preview::FINISHED_MIN.width
         && let Some(run) = state.selected_trace(input.spec())
     {
-        chrome::rule(frame, Rect { height: 1, ..unused }, appearance, "Enter opens this run");
+        chrome::draw_rule(frame, Rect { height: 1, ..unused }, appearance, "Enter opens this run");
         preview::draw_finished(frame, skip_rows(unused, 1), appearance, &run);
     }
 }
@@ -69,10 +69,10 @@ fn draw_tabs(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, open: Tab)
         words = words.text(StyleRole::Text, " ");
     }
 
-    let mut line = words.line();
+    let mut line = words.into_line();
     // Map cannot say "In each run": if the circumstance is a longer timeout, an axis may vary that very timeout.
     let lead_in = if open == Tab::Map { "In the open run," } else { "In each run," };
     let columns = usize::from(row.width).saturating_sub(line.width() + 1);
     line.extend(circumstances::line(input, lead_in, columns).into_iter().flatten());
-    write(frame, Rect { x: row.x + 1, width: row.width.saturating_sub(1), ..row }, &line);
+    write_line(frame, Rect { x: row.x + 1, width: row.width.saturating_sub(1), ..row }, &line);
 }

@@ -11,7 +11,7 @@ use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::Grid;
 use crate::runs::message_faults::WhatIf;
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 
 /// `list` is `None` only if a user of the library has set `App::screen` directly. `faults` is `Some` while it covers
 /// the list. `asked_at` is the clock's time before the screen opened.
@@ -21,43 +21,43 @@ pub(crate) fn act(
     action: Action,
     grid: &Grid,
     asked_at: Time,
-) -> Reply {
+) -> ScreenReply {
     match (action, list, faults) {
-        (Action::WhatIf, ..) => Reply::Close,
+        (Action::WhatIf, ..) => ScreenReply::Close,
         (Action::Tab(way), Some(list), faults) => switch_message(list, faults, way, grid, asked_at),
-        (Action::Tab(_), None, _) => Reply::Handled,
+        (Action::Tab(_), None, _) => ScreenReply::Handled,
         (_, _, Some(faults)) => act_on_message(faults, action, grid),
         (_, Some(list), None) => act_in_list(list, action, grid),
-        (_, None, None) => Reply::Ignored,
+        (_, None, None) => ScreenReply::Ignored,
     }
 }
 
-fn act_in_list(list: &mut QuestionList, action: Action, grid: &Grid) -> Reply {
+fn act_in_list(list: &mut QuestionList, action: Action, grid: &Grid) -> ScreenReply {
     let index = match (action, list.variation()) {
-        (Action::Open, Some(variation)) => return Reply::ApplyWhatIf(variation.change.clone()),
+        (Action::Open, Some(variation)) => return ScreenReply::ApplyWhatIf(variation.change.clone()),
         (Action::Open, None) => {
-            return Reply::Message(StatusMessage::Elsewhere("This question has no run to open.".to_owned()));
+            return ScreenReply::Message(StatusMessage::Elsewhere("This question has no run to open.".to_owned()));
         }
         (Action::Move(direction), _) => wrapping_step(list.selected, Question::ALL.len(), direction.way()),
         (Action::Nth(index), _) => index,
-        _ => return Reply::Ignored,
+        _ => return ScreenReply::Ignored,
     };
     list.select(grid, index);
-    Reply::RunsChanged
+    ScreenReply::RunsChanged
 }
 
-fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> Reply {
+fn act_on_message(faults: &mut WhatIf, action: Action, grid: &Grid) -> ScreenReply {
     let trace = grid.current_run();
     if action == Action::Open {
-        let Some(chosen) = faults.selected_alternative() else { return Reply::Handled };
+        let Some(chosen) = faults.selected_alternative() else { return ScreenReply::Handled };
         // The option that changes nothing has no run of its own.
-        return Reply::OpenRun(chosen.run.as_ref().unwrap_or(trace).spec().clone());
+        return ScreenReply::OpenRun(chosen.run.as_ref().unwrap_or(trace).spec().clone());
     }
     if !faults.move_selection(trace, action) {
-        return Reply::Ignored;
+        return ScreenReply::Ignored;
     }
     faults.update_comparison(trace);
-    Reply::RunsChanged
+    ScreenReply::RunsChanged
 }
 
 /// Tab goes from the list through every message, and then back to the list. It starts at the most relevant message and
@@ -68,12 +68,12 @@ fn switch_message(
     way: StepDirection,
     grid: &Grid,
     asked_at: Time,
-) -> Reply {
+) -> ScreenReply {
     let trace = grid.current_run();
     let Some(faults) = open_faults else {
         // The list is on screen, so the cycle starts.
         let Some(mut faults) = WhatIf::new(trace, asked_at) else {
-            return Reply::Message(StatusMessage::News("This run has no messages.".to_owned()));
+            return ScreenReply::Message(StatusMessage::News("This run has no messages.".to_owned()));
         };
         list.tab_cycle_start = faults.message;
         if way == StepDirection::Back {
@@ -81,7 +81,7 @@ fn switch_message(
             faults.update_comparison(trace);
         }
         *open_faults = Some(faults);
-        return Reply::RunsChanged;
+        return ScreenReply::RunsChanged;
     };
 
     let is_cycle_over = match way {
@@ -94,5 +94,5 @@ fn switch_message(
         faults.move_selection(trace, Action::Tab(way));
         faults.update_comparison(trace);
     }
-    Reply::RunsChanged
+    ScreenReply::RunsChanged
 }

@@ -6,11 +6,11 @@ use rayon::prelude::*;
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
-use retryscope_core::internal::what_if::{Obstacle, Question, RunChange};
+use retryscope_core::internal::what_if::{NoRunReason, Question, RunChange};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
 
-use crate::explain::what_if::answer::Ending;
+use crate::explain::what_if::answer::RunEnding;
 use crate::explain::what_if::reason;
 use crate::runs::grid::Grid;
 use crate::runs::side_by_side::{Row, Runs};
@@ -18,7 +18,7 @@ use crate::runs::side_by_side::{Row, Runs};
 #[derive(Clone, Debug)]
 pub(crate) struct QuestionList {
     /// For each of [`Question::ALL`], the changed run, or the reason why there is none (an *obstacle*).
-    pub(crate) answers: Vec<Result<Variation, Obstacle>>,
+    pub(crate) variations: Vec<Result<Variation, NoRunReason>>,
     pub(crate) selected: usize,
     /// The current run and, unless there is an obstacle, that of the selected question.
     pub(crate) runs: Runs,
@@ -34,17 +34,17 @@ pub(crate) struct QuestionList {
 pub(crate) struct Variation {
     pub(crate) change: RunChange,
     pub(crate) spec: RunSpec,
-    pub(crate) ending: Ending,
+    pub(crate) ending: RunEnding,
 }
 
 impl QuestionList {
     /// Simulates every question on the grid's current run, and selects the first. Only the selected run is kept as a
     /// trace.
     pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
-        let answers =
+        let variations =
             Question::ALL.par_iter().map(|question| Variation::simulate(grid, *question, rewording)).collect();
         let runs = Runs::new(Vec::new(), 0);
-        let mut list = Self { answers, selected: 0, runs, reason: String::new(), tab_cycle_start: 0 };
+        let mut list = Self { variations, selected: 0, runs, reason: String::new(), tab_cycle_start: 0 };
         list.select(grid, 0);
         list
     }
@@ -54,12 +54,12 @@ impl QuestionList {
     }
 
     pub(crate) fn variation(&self) -> Option<&Variation> {
-        self.answers[self.selected].as_ref().ok()
+        self.variations[self.selected].as_ref().ok()
     }
 
     /// How the run of the question at `index` ends.
-    pub(crate) fn ending(&self, index: usize) -> Result<&Ending, Obstacle> {
-        self.answers[index].as_ref().map(|variation| &variation.ending).map_err(|obstacle| *obstacle)
+    pub(crate) fn ending(&self, index: usize) -> Result<&RunEnding, NoRunReason> {
+        self.variations[index].as_ref().map(|variation| &variation.ending).map_err(|obstacle| *obstacle)
     }
 
     /// Selects a question, and simulates its run again to get the trace.
@@ -69,7 +69,7 @@ impl QuestionList {
         let comparable_original = self.variation().and_then(|variation| original_with_same_task(variation, original));
         let mut rows = vec![Row::of("original", "the original run", comparable_original.as_ref().unwrap_or(original))];
 
-        self.reason = match &self.answers[index] {
+        self.reason = match &self.variations[index] {
             Ok(variation) => {
                 // `Variation::simulate` has already run this spec, so it cannot fail now.
                 let changed = Arc::new(variation.spec.simulate().expect("the same run was counted"));
@@ -98,20 +98,20 @@ fn original_with_same_task(variation: &Variation, original: &Trace) -> Option<Ar
     if *task == original.scenario().task {
         return None;
     }
-    let run = original.spec().with(|parts| parts.base_scenario.task = task.clone()).simulate().ok()?;
+    let run = original.spec().edited(|parts| parts.base_scenario.task = task.clone()).simulate().ok()?;
     let has_same_outcomes = run.kinds() == original.kinds();
     has_same_outcomes.then(|| Arc::new(run))
 }
 
 impl Variation {
-    fn simulate(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, Obstacle> {
+    fn simulate(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, NoRunReason> {
         let change = question.change(grid.current_run(), &grid.circumstances(), rewording)?;
         let spec = grid.spec_after(&change);
-        let (tally, outcome) = spec.outcome_with(&mut Simulator::default()).map_err(|_| Obstacle::TooLarge)?;
+        let (tally, outcome) = spec.outcome_with(&mut Simulator::default()).map_err(|_| NoRunReason::TooLarge)?;
         // A caveat is a problem that the count does not show, such as a request still in flight. Finding one takes a
         // full trace, so only runs with an honest outcome are checked. The others are wrong anyway.
         let caveat = if outcome.is_honest() { spec.simulate().ok().as_ref().and_then(caveat::of_run) } else { None };
-        let ending = Ending::new(spec.settings(), &tally, outcome, caveat);
+        let ending = RunEnding::new(spec.settings(), &tally, outcome, caveat);
         Ok(Self { change, spec, ending })
     }
 }

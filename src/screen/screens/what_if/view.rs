@@ -36,7 +36,7 @@ pub(crate) fn draw(
         area,
         input,
         &title,
-        &titles::status(input, area.width),
+        &titles::status_label(input, area.width),
     ));
     if let Some(what_if) = faults {
         messages::draw(frame, body, input, what_if);
@@ -51,7 +51,7 @@ pub(crate) fn draw(
 /// fits, it is the changed run.
 fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<Scene<'_>>) -> Rect {
     let [list_and_divider, beside_list] = geometry::split_at_column(area, list_columns + 1);
-    let fits_beside = narrow::capacity(beside_list.width) > 0;
+    let fits_beside = narrow::runs_that_fit(beside_list.width) > 0;
     let fits_below = area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
     if !fits_beside && fits_below {
         // On a phone, draw the runs even if they must scroll. Hiding them would move the list under the user's finger.
@@ -76,8 +76,10 @@ fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<S
 }
 
 /// Gives the runs their titles, and drops runs from the front until the others fit side by side.
-fn runs_within(columns: u16, scenes: Vec<Scene<'_>>) -> Vec<narrow::Run<'_>> {
-    let dropped = scenes.len().saturating_sub(narrow::capacity(columns).into());
+fn runs_within(columns: u16, scenes: Vec<Scene<'_>>) -> Vec<narrow::NarrowRun<'_>> {
+    let dropped = scenes.len().saturating_sub(narrow::runs_that_fit(columns).into());
     let titled = scenes.into_iter().zip(TITLES).skip(dropped);
-    titled.map(|(scene, title)| narrow::Run { titles: vec![title.to_owned()], is_selected: false, scene }).collect()
+    titled
+        .map(|(scene, title)| narrow::NarrowRun { titles: vec![title.to_owned()], is_selected: false, scene })
+        .collect()
 }

@@ -6,18 +6,18 @@ use retryscope_core::trace::Trace;
 
 use super::state::Why;
 use crate::keys::{Action, Direction};
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 
-pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> Reply {
+pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> ScreenReply {
     match action {
         Action::Move(direction @ (Direction::Up | Direction::Down)) => why.step(trace, direction.way()),
         Action::Move(direction) => why.switch_duplicate(trace, direction.way()),
         Action::Nth(cause_index) => why.select_cause(cause_index),
-        Action::Open => return why.fixed_run(trace).map_or(Reply::Handled, Reply::PlayRun),
-        Action::Why => return Reply::Close,
-        _ => return Reply::Ignored,
+        Action::Open => return why.fixed_run(trace).map_or(ScreenReply::Handled, ScreenReply::PlayRun),
+        Action::Why => return ScreenReply::Close,
+        _ => return ScreenReply::Ignored,
     }
-    Reply::Handled
+    ScreenReply::Handled
 }
 
 /// The number of items that an arrow key moves between: causes for up and down, and otherwise duplicates.

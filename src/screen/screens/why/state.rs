@@ -15,7 +15,7 @@ use retryscope_core::trace::cause::LinkKind;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Link, Snapshot, Trace};
 
-use crate::explain::causes::{Explanation, History, StageAnchor};
+use crate::explain::causes::{Explanation, RunHistory, StageAnchor};
 use crate::explain::fix;
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
 use crate::runs::task::Task;
@@ -138,7 +138,7 @@ impl Why {
 
     /// `snapshot` is the run at [`Self::explained_until`].
     pub(crate) fn explanation(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Explanation {
-        let history = History { trace, snapshot };
+        let history = RunHistory { trace, snapshot };
         match self.explained_duplicate() {
             Some(duplicate) => history.explain_duplicate(duplicate),
             None => history.explain(),
@@ -158,7 +158,7 @@ impl Why {
         if !needs_fix {
             return None;
         }
-        fix::find(History { trace, snapshot: &snapshot }, self.explained_duplicate())
+        fix::find(RunHistory { trace, snapshot: &snapshot }, self.explained_duplicate())
     }
 
     /// Finds the causes and the fix for the charge at this index, and leaves no cause selected.
@@ -188,7 +188,7 @@ fn failure_label(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<&'static str>
     let outcome = trace.worst();
     if snapshot.is_duplicate() {
         Some("duplicate")
-    } else if snapshot.ended && Judgement::of(outcome) == Judgement::Wrong {
+    } else if snapshot.ended && Judgement::of_outcome(outcome) == Judgement::Wrong {
         Some(outcome.words())
     } else {
         None

@@ -19,14 +19,14 @@ use retryscope_core::trace::{OutcomeKind, Snapshot};
 
 use super::state::{FixParts, Why};
 use crate::explain::causes::Explanation;
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
 use crate::stage::scene::Scene;
 use crate::stage::{circumstances, preview};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{self, LineBuilder, columns_in, skip_rows, write_paragraph};
-use crate::widgets::text_block::{Priority, TextBlock, prose};
+use crate::widgets::lines::{self, LineBuilder, skip_rows, width_inside_margins, write_paragraph};
+use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 use crate::widgets::{geometry, headline};
 
 /// The column at which the sentences start.
@@ -53,21 +53,22 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
         causes: &explanation.causes,
         // A long run scrolls to the selected cause.
         scroll_to: why.selected_cause().map(|cause| cause.at),
-        ..Scene::of(input, trace)
+        ..Scene::at_clock_time(input, trace)
     };
 
-    let circumstances_line = circumstances::line(input, "In this run,", columns_in(body));
-    let notices = circumstances_line.into_iter().chain(unseen_charge_notice(input, why, columns_in(body))).collect();
-    let mut text = build_text(&scene, why, &explanation, notices, columns_in(body));
+    let circumstances_line = circumstances::line(input, "In this run,", width_inside_margins(body));
+    let notices =
+        circumstances_line.into_iter().chain(unseen_charge_notice(input, why, width_inside_margins(body))).collect();
+    let mut text = build_text(&scene, why, &explanation, notices, width_inside_margins(body));
     // If the model rewords its call, the stage needs one more row to quote it.
     let picture_rows = if input.grid.has_rewording() { PICTURE_ROWS + 1 } else { PICTURE_ROWS };
-    text.fit(body.height.saturating_sub(picture_rows));
-    input.announce_lines_to_screen_reader(Topic::Result, text.lines());
+    text.fit_to_height(body.height.saturating_sub(picture_rows));
+    input.announce_lines_to_screen_reader(AnnouncementTopic::Result, text.lines());
     write_paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
 
-    let picture = skip_rows(body, text.rows().into());
+    let picture = skip_rows(body, text.row_count().into());
     if picture.height >= PICTURE_ROWS_MIN {
-        preview::draw_current(frame, picture, &scene);
+        preview::draw_at_clock_time(frame, picture, &scene);
     }
 }
 
@@ -79,7 +80,7 @@ fn unseen_charge_notice(input: &ViewInput<'_>, why: &Why, columns: usize) -> Opt
     let has_unseen_charge = has_started_watching && why.charges.last().is_some_and(|effect| effect.at > at);
     let sentence = format!(" Here the run plays on from {at} to its end.");
     has_unseen_charge
-        .then(|| LineBuilder::new(input.appearance).truncated_text(StyleRole::WARNING, &sentence, columns).line())
+        .then(|| LineBuilder::new(input.appearance).truncated_text(StyleRole::WARNING, &sentence, columns).into_line())
 }
 
 fn build_text(
@@ -92,18 +93,18 @@ fn build_text(
     let appearance = scene.appearance;
     let mut text = TextBlock::default();
     text.add_space();
-    text.add(Priority::Required, notices);
+    text.add(SectionPriority::Required, notices);
 
     if explanation.causes.is_empty() {
-        text.add(Priority::Required, headline::lines(appearance, &explanation.headline, columns));
+        text.add(SectionPriority::Required, headline::lines(appearance, &explanation.headline, columns));
         text.add_space();
         // A caveat is a problem that the number of charges does not show, such as a request that is still in flight.
         // If the run has a caveat, `explanation.detail` describes it.
         if scene.caveat().is_some() {
-            text.add(Priority::Required, indented(appearance, &explanation.detail, columns));
+            text.add(SectionPriority::Required, indented(appearance, &explanation.detail, columns));
         }
     } else {
-        text.add(Priority::Required, headline::lines(appearance, &question(scene, why), columns));
+        text.add(SectionPriority::Required, headline::lines(appearance, &question(scene, why), columns));
         text.add_space();
         add_causes(&mut text, appearance, explanation, why, columns);
     }
@@ -124,25 +125,25 @@ fn add_causes(text: &mut TextBlock, appearance: Appearance, explanation: &Explan
         } else {
             (number, StyleRole::Text)
         };
-        text.add(Priority::Required, lines::wrap_beside_heading(label, INDENT, role, &cause.sentence, columns));
+        text.add(SectionPriority::Required, lines::wrap_beside_heading(label, INDENT, role, &cause.sentence, columns));
     }
 }
 
 fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: FixParts<'_>, columns: usize) {
     let FixParts { changes, rest_of_recipe, closing_remark } = fix;
 
-    text.add(Priority::Low, [Line::default()]);
+    text.add(SectionPriority::Low, [Line::default()]);
     let label = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");
-    text.add(Priority::Required, lines::wrap_beside_heading(label, INDENT, StyleRole::Title, changes, columns));
+    text.add(SectionPriority::Required, lines::wrap_beside_heading(label, INDENT, StyleRole::Title, changes, columns));
     if !rest_of_recipe.is_empty() {
-        text.add(Priority::Required, indented(appearance, rest_of_recipe, columns));
+        text.add(SectionPriority::Required, indented(appearance, rest_of_recipe, columns));
     }
     let closing = format!("{closing_remark} For code, run `{}`.", recipe::COMMAND);
-    text.add(Priority::High, indented(appearance, &closing, columns));
+    text.add(SectionPriority::High, indented(appearance, &closing, columns));
 }
 
 fn indented(appearance: Appearance, text: &str, columns: usize) -> Vec<Line<'static>> {
-    let mut lines = prose(appearance, StyleRole::Text, text, columns.saturating_sub(INDENT));
+    let mut lines = wrap_prose(appearance, StyleRole::Text, text, columns.saturating_sub(INDENT));
     for line in &mut lines {
         line.spans.insert(0, " ".repeat(INDENT).into());
     }

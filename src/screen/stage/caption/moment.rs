@@ -23,7 +23,7 @@ pub(super) fn describe_moment(scene: &Scene<'_>) -> String {
     let person_decision = trace.agents().find_map(|agent| {
         steps::latest_person_decision(trace, agent, snapshot.at).filter(|step| step.at == snapshot.at)
     });
-    if let Some(clause) = person_decision.and_then(|step| step.clause(trace)) {
+    if let Some(clause) = person_decision.and_then(|step| step.present_tense_clause(trace)) {
         return format!("{}.", capital(&clause));
     }
     if let Some(words) = describe_turning_point(scene) {

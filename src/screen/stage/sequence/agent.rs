@@ -23,7 +23,7 @@ use retryscope_core::trace::Payload;
 use super::Stage;
 use super::diagram::{AgentEntry, Cell, Row};
 use super::label::Label;
-use crate::widgets::lines::write;
+use crate::widgets::lines::write_line;
 
 impl Stage<'_> {
     pub(super) fn draw_agent(&self, frame: &mut Frame<'_>) {
@@ -35,11 +35,15 @@ impl Stage<'_> {
                 let is_drawn_in_box = self.try_draw_record_row(frame, index, row, &label);
                 if !is_drawn_in_box {
                     let label = self.with_cause_numbers(label, index, Pane::Agent);
-                    write(frame, self.line_of(column, index), &self.with_countdown(label, index, column.width).line());
+                    write_line(
+                        frame,
+                        self.row_area(column, index),
+                        &self.with_countdown(label, index, column.width).into_line(),
+                    );
                 }
             } else if let Some(label) = self.label_beside_wait_bar(index, row) {
                 let line = self.beside_wait_bars(index);
-                write(frame, line, &label.fit(line.width).line());
+                write_line(frame, line, &label.fit_to_width(line.width).into_line());
             }
         }
     }
@@ -106,14 +110,14 @@ impl Stage<'_> {
             // A simulated model's call: `model retries in other words`
             AgentEntry::CallHeading { call, .. } => self.call_heading_label(prefix, agent, call),
             // `description: "Invoice for March"`
-            AgentEntry::Wording(call) | AgentEntry::SentArguments(call) => self.wording_label(agent, call),
+            AgentEntry::CallWording(call) | AgentEntry::SentArguments(call) => self.wording_label(agent, call),
             // The second row of a long call
             AgentEntry::RestOfCall => self.rest_of_call_label(agent)?,
             // `model asks again`
             AgentEntry::UnquotedCall { is_repeat } => self.asking_label(prefix, agent, is_repeat),
 
             // `harness BLOCKS the repeat`
-            AgentEntry::Step(step) => self.step_label(prefix, &step),
+            AgentEntry::HarnessWithholds(step) => self.step_label(prefix, &step),
             // `harness saves`
             AgentEntry::Record(record_row) => self.record_label(agent, at, record_row),
             // `invoice-8 acme $49.00`, on a lesson page that compares operations

@@ -28,7 +28,7 @@ use super::diagram::{Arrow, Lane, Row};
 use super::label::Label;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::widgets::lines::{capped_u16, precise_duration, put, write};
+use crate::widgets::lines::{capped_u16, precise_duration, write_clipped, write_line};
 
 /// The columns that the lanes leave for labels. If there are too many lanes for that, they overlap on the right.
 const LABEL_COLUMNS: u16 = 12;
@@ -43,7 +43,7 @@ pub(super) struct VisibleLane<'a> {
     pub(super) x: u16,
     pub(super) last_row: usize,
     /// Whether it turns towards its receiver in its last row.
-    pub(super) has_left_lane: bool,
+    pub(super) has_turned_to_receiver: bool,
 }
 
 impl VisibleLane<'_> {
@@ -77,8 +77,8 @@ fn beside_lanes(row_area: Rect, passing: &[&VisibleLane<'_>]) -> Rect {
 impl Stage<'_> {
     pub(super) fn draw_arrows(&self, frame: &mut Frame<'_>) {
         let visible_lanes = self.visible_lanes(|lane| self.lane_x(lane));
-        for row_index in self.in_view() {
-            let row_area = self.line_of(self.columns.in_flight_rows(), row_index);
+        for row_index in self.row_indices_in_view() {
+            let row_area = self.row_area(self.columns.in_flight_rows(), row_index);
             let passing: Vec<&VisibleLane<'_>> =
                 visible_lanes.iter().filter(|visible| visible.passes(row_index)).collect();
             let label_area = beside_lanes(row_area, &passing);
@@ -89,7 +89,11 @@ impl Stage<'_> {
                 None => false,
             };
             if !has_arrow && let Some(label) = self.remark(row_index, &passing) {
-                write(frame, label_area, &label.omitting_parts_that_overflow().fit(label_area.width).line());
+                write_line(
+                    frame,
+                    label_area,
+                    &label.with_all_fields_optional().fit_to_width(label_area.width).into_line(),
+                );
             }
 
             // If a lane starts or ends in this row, the arrow has drawn its corner.
@@ -110,7 +114,7 @@ impl Stage<'_> {
     /// The part of a row of the In flight column that is free for words, if the row has neither an arrow nor a remark.
     pub(super) fn free_in_flight_line(&self, row_index: usize) -> Option<Rect> {
         let has_arrow = self.diagram.rows.get(row_index)?.arrow.is_some();
-        if has_arrow || !self.in_view().contains(&row_index) {
+        if has_arrow || !self.row_indices_in_view().contains(&row_index) {
             return None;
         }
 
@@ -119,7 +123,7 @@ impl Stage<'_> {
         if self.remark(row_index, &passing).is_some() {
             return None;
         }
-        Some(beside_lanes(self.line_of(self.columns.in_flight_rows(), row_index), &passing))
+        Some(beside_lanes(self.row_area(self.columns.in_flight_rows(), row_index), &passing))
     }
 
     /// Replaces the corner of `lane` with a tee (`┣`) if an overlapping lane continues below it. A corner (`┗`) would
@@ -142,7 +146,7 @@ impl Stage<'_> {
             let (sender_side, receiver_side) = if goes_to_service { (LEFT, RIGHT) } else { (RIGHT, LEFT) };
             let side = if is_departure { sender_side } else { receiver_side };
             let (role, stroke) = self.lane_style(lane);
-            put(frame, (x, y), appearance.tee(stroke, side), 1, appearance.line_style(role));
+            write_clipped(frame, (x, y), appearance.side_tee_symbol(stroke, side), 1, appearance.line_style(role));
         }
     }
 
@@ -167,7 +171,7 @@ impl Stage<'_> {
     /// The revealed parts of the lanes in view. `x_of` gives the screen column of a lane, because runs that are drawn
     /// side by side place their lanes differently.
     pub(super) fn visible_lanes(&self, x_of: impl Fn(&Lane) -> u16) -> Vec<VisibleLane<'_>> {
-        let in_view = self.in_view();
+        let in_view = self.row_indices_in_view();
         let mut visible_lanes: Vec<VisibleLane<'_>> = Vec::new();
         for lane in &self.diagram.lanes {
             let message = self.scene.trace.message(lane.message);
@@ -176,14 +180,15 @@ impl Stage<'_> {
                 continue;
             }
 
-            let has_left_lane = lane.landing_row.is_some_and(|landing_row| self.has_left_lane(message, landing_row));
+            let has_turned_to_receiver =
+                lane.landing_row.is_some_and(|landing_row| self.has_turned_to_receiver(message, landing_row));
             let last_row = match lane.landing_row {
-                Some(landing_row) if has_left_lane => landing_row,
+                Some(landing_row) if has_turned_to_receiver => landing_row,
                 // The message is still in its lane, so the lane ends in the row that playback has reached. A new lane
                 // needs at least one row below its departure, for the `▼`.
                 _ => self.last_reached_row().max(lane.row_below_departure()),
             };
-            let visible = VisibleLane { lane, x: x_of(lane), last_row, has_left_lane };
+            let visible = VisibleLane { lane, x: x_of(lane), last_row, has_turned_to_receiver };
 
             // If there are too many lanes, several share a screen column. A lane that is covered needs no second line.
             let is_covered = visible_lanes.last().is_some_and(|previous| previous.covers(&visible, &in_view));
@@ -195,7 +200,7 @@ impl Stage<'_> {
     }
 
     /// Whether a message has left its lane and turned towards the receiver, in `landing_row`.
-    fn has_left_lane(&self, message: &Message, landing_row: usize) -> bool {
+    fn has_turned_to_receiver(&self, message: &Message, landing_row: usize) -> bool {
         let next_row_to_play = self.diagram.first_unfinished_row(self.scene.revealed_until());
         if landing_row < next_row_to_play {
             return true;
@@ -228,12 +233,12 @@ impl Stage<'_> {
         if visible.lane.departure_row == Some(row_index) {
             // A lane's first cell is normally drawn as part of its departure arrow. Only the network's copy of a
             // request gets here: the copy has no departure arrow, and branches off the arrow of the original request.
-            put(frame, (visible.x, row_area.y), appearance.branch(stroke), 1, style);
+            write_clipped(frame, (visible.x, row_area.y), appearance.down_tee_symbol(stroke), 1, style);
             return;
         }
-        let is_head = row_index == visible.last_row && !visible.has_left_lane;
+        let is_head = row_index == visible.last_row && !visible.has_turned_to_receiver;
         let symbol = if is_head { appearance.arrowhead(DOWN) } else { appearance.line_symbol(stroke, UP | DOWN) };
-        put(frame, (visible.x, row_area.y), symbol, 1, style);
+        write_clipped(frame, (visible.x, row_area.y), symbol, 1, style);
     }
 
     /// The remark beside a lane in this row, such as `90 s in flight`.
@@ -246,20 +251,20 @@ impl Stage<'_> {
         let age = precise_duration(duration);
 
         // In a game, the player can hold a message back. Any other slow message there has been released.
-        let texts_longest_first = if self.scene.held.contains(&message.id) {
+        let texts_longest_first = if self.scene.held_messages.contains(&message.id) {
             if duration.is_zero() {
                 vec!["held".to_owned()]
             } else {
                 vec![format!("held for {age}"), "held".to_owned()]
             }
         } else if self.scene.is_game {
-            vec![if visible.has_left_lane { "was held" } else { "released" }.to_owned()]
+            vec![if visible.has_turned_to_receiver { "was held" } else { "released" }.to_owned()]
         } else if duration.is_zero() {
             return None;
         } else {
             vec![format!("{age} in flight"), age]
         };
-        Some(self.empty_label().with(StyleRole::Late, texts_longest_first))
+        Some(self.empty_label().with_required(StyleRole::Late, texts_longest_first))
     }
 
     /// The lane whose remark is in this row.

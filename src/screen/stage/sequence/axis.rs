@@ -19,7 +19,7 @@ use super::diagram::{Diagram, RowKind};
 use crate::stage::scene::Scene;
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{capped_u16, put};
+use crate::widgets::lines::{capped_u16, write_clipped};
 
 /// The width of the stage from which the times have margins around them.
 pub(super) const MARGINS_FROM_WIDTH: u16 = 70;
@@ -95,7 +95,7 @@ impl Stage<'_> {
         } else {
             appearance.style(StyleRole::Title)
         };
-        put(frame, (gutter.x, gutter.y - 1), title, gutter.width.into(), style);
+        write_clipped(frame, (gutter.x, gutter.y - 1), title, gutter.width.into(), style);
     }
 
     /// Draws the title, the times and the clock, and the axis itself in column `x`.
@@ -124,7 +124,13 @@ impl Stage<'_> {
             let is_top_margin = last_shown_time.is_none() && row.kind == RowKind::Filler;
             if !is_top_margin {
                 let stroke = if row.wait().is_some() { Stroke::Dashed } else { Stroke::Heavy };
-                put(frame, (x, self.line_of(gutter, index).y), appearance.line_symbol(stroke, UP | DOWN), 1, past);
+                write_clipped(
+                    frame,
+                    (x, self.row_area(gutter, index).y),
+                    appearance.line_symbol(stroke, UP | DOWN),
+                    1,
+                    past,
+                );
             }
         }
 
@@ -135,7 +141,7 @@ impl Stage<'_> {
 
     fn draw_clock(&self, frame: &mut Frame<'_>, x: u16) {
         let appearance = self.scene.appearance;
-        let line = self.line_of(self.columns.gutter(), self.present_row);
+        let line = self.row_area(self.columns.gutter(), self.present_row);
         if line.is_empty() {
             return;
         }
@@ -143,8 +149,8 @@ impl Stage<'_> {
         let hurry_sign = if self.scene.is_fast_forwarding { appearance.fast_forward_mark() } else { " " };
         let text =
             if self.gutter_margin() > 0 { format!(" {time} {hurry_sign}") } else { format!("{time}{hurry_sign}") };
-        put(frame, (line.x, line.y), &text, line.width.into(), appearance.line_style(StyleRole::Cursor));
-        put(frame, (x, line.y), appearance.glyph(Glyph::PLAYHEAD), 1, appearance.style(StyleRole::Title));
+        write_clipped(frame, (line.x, line.y), &text, line.width.into(), appearance.line_style(StyleRole::Cursor));
+        write_clipped(frame, (x, line.y), appearance.glyph(Glyph::PLAYHEAD), 1, appearance.style(StyleRole::Title));
     }
 
     pub(super) fn draw_time(&self, frame: &mut Frame<'_>, index: usize, at: Time, style: Style) {
@@ -152,11 +158,11 @@ impl Stage<'_> {
             // The clock takes this place.
             return;
         }
-        let line = self.line_of(self.columns.gutter(), index);
+        let line = self.row_area(self.columns.gutter(), index);
         let margin = self.gutter_margin();
         let text = self.axis_time_text(at);
         if text.len() < usize::from(line.width.saturating_sub(margin)) {
-            put(frame, (line.x + margin, line.y), &text, text.len(), style);
+            write_clipped(frame, (line.x + margin, line.y), &text, text.len(), style);
         }
     }
 

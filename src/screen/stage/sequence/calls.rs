@@ -8,18 +8,18 @@
 //! | [`Stage::client_arguments_label`] | `acme $49.00` | `"Invoice for March"` |
 //!
 //! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn.
-//! A label's optional parts are dropped from a narrow column, lowest [`Rank`] first.
+//! A label's optional parts are dropped from a narrow column, lowest [`FieldRank`] first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use retryscope_core::internal::Argument;
 use retryscope_core::internal::Currency;
+use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::task::Args;
 use retryscope_core::model::{AgentId, ArgsId, Effect, Text};
 use serde_json::Value;
 
 use super::Stage;
-use super::label::{Label, Rank, abbreviations, argument_forms};
+use super::label::{FieldRank, Label, abbreviations, argument_forms};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::last_chars;
 
@@ -43,11 +43,11 @@ impl Stage<'_> {
             let without_server = tool.rsplit_once("__").map_or(tool.as_str(), |(_server, name)| name);
             let short_forms = abbreviations(appearance, without_server);
             let forms = [tool].into_iter().chain(short_forms);
-            return label.with(StyleRole::Text, forms);
+            return label.with_required(StyleRole::Text, forms);
         };
-        let label = label.with(StyleRole::Title, self.with_glyph(Glyph::Differs, ["changes"]));
+        let label = label.with_required(StyleRole::Title, self.with_glyph(Glyph::Differs, ["changes"]));
         changed_arguments(trace.args(previous), trace.args(args)).iter().fold(label, |label, change| {
-            label.with_optional(Rank::High, StyleRole::Title, abbreviations(appearance, &change.name))
+            label.with_optional(FieldRank::High, StyleRole::Title, abbreviations(appearance, &change.name))
         })
     }
 
@@ -62,11 +62,11 @@ impl Stage<'_> {
             for change in changed_arguments(trace.args(previous), args) {
                 let new_value = change.new.as_deref().unwrap_or("left out");
                 let forms = forms_showing_difference(appearance, new_value, change.old.as_deref());
-                label = label.with_optional(Rank::High, StyleRole::Text, forms);
+                label = label.with_optional(FieldRank::High, StyleRole::Text, forms);
             }
         } else {
-            for argument in Argument::all(trace.task_of(agent).effect(), args) {
-                label = label.with_optional(Rank::High, StyleRole::Text, argument_forms(appearance, &argument));
+            for argument in DisplayedArgument::all_for(trace.task_of(agent).effect(), args) {
+                label = label.with_optional(FieldRank::High, StyleRole::Text, argument_forms(appearance, &argument));
             }
         }
         label
@@ -81,7 +81,7 @@ struct ChangedArgument {
 }
 
 fn changed_arguments(previous: &Args, args: &Args) -> Vec<ChangedArgument> {
-    let [old, new] = [previous, args].map(flattened);
+    let [old, new] = [previous, args].map(flattened_arguments);
     let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     let changed = names.into_iter().filter(|name| old.get(*name) != new.get(*name)).take(FIELDS_MAX);
     changed
@@ -91,7 +91,7 @@ fn changed_arguments(previous: &Args, args: &Args) -> Vec<ChangedArgument> {
 
 /// The arguments by name. The fields of an object are listed one by one, so `{"card": {"id": 7}}` gives `card.id`. An
 /// MCP call wraps its own arguments in an object called `arguments`, whose fields get no prefix.
-fn flattened(args: &Args) -> BTreeMap<String, String> {
+fn flattened_arguments(args: &Args) -> BTreeMap<String, String> {
     // `Text::new` escapes any hidden characters in a client's names.
     let field = |name: &str, value| (Text::new(name).to_string(), value_text(name, value, args));
     let mut fields = BTreeMap::new();
@@ -114,7 +114,7 @@ pub(super) fn value_text(name: &str, value: &Value, call: &Args) -> String {
     if let Some(amount) = value.as_u64()
         && name == "amountCents"
     {
-        return Currency::of(call).format(amount);
+        return Currency::of_call(call).format(amount);
     }
     let untruncated_text = Effect::whole(name, value);
     if value.is_string() { format!("\"{untruncated_text}\"") } else { untruncated_text }

@@ -7,7 +7,7 @@
 //!  gutter                                              in some runs
 //! ```
 //!
-//! [`Columns::new`] is the usual layout, and three other constructors vary it. Widths are in terminal cells. A constant
+//! [`ColumnAreas::new`] is the usual layout, and three other constructors vary it. Widths are in terminal cells. A constant
 //! that ends in `_FROM` is the width from which a rule applies. Shares such as `9 / 32` are only a matter of looks.
 
 use ratatui::Frame;
@@ -20,9 +20,9 @@ use crate::stage::scene::Scene;
 use crate::theme::symbols::{DOWN, UP};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::geometry::split_at_column;
-use crate::widgets::letters::{self, FULL_FONT, QUARTER_FONT};
-use crate::widgets::lines::{capped_u16, first_fitting, put, skip_rows, write_centered};
-use crate::widgets::pane::Border;
+use crate::widgets::letters::{self, FULL_LETTER_SIZE, QUARTER_LETTER_SIZE};
+use crate::widgets::lines::{capped_u16, first_fitting, skip_rows, write_centered, write_clipped};
+use crate::widgets::pane::PaneBorder;
 
 /// The cells that a title takes on a top border.
 const TITLE_WIDTH: u16 = 13;
@@ -30,7 +30,7 @@ const TITLE_WIDTH: u16 = 13;
 /// The width from which the usual layout has room for the model's words and keys in large type.
 const WIDE_STAGE_FROM: u16 = 100;
 /// The width of an Agent column that holds `model reads "Error: timed out"`.
-const WORDING_WIDTH: u16 = 33;
+const AGENT_WIDTH_FOR_MODEL_TEXT: u16 = 33;
 /// The width of an In flight column that holds a key in large type, with both ends of its arrow.
 pub(super) const LARGE_KEY_IN_FLIGHT_WIDTH: u16 = 31;
 /// The width of a Ledger column that holds `ch_2 $49 DUPLICATE 00:33`.
@@ -38,7 +38,7 @@ const DUPLICATE_WIDTH: u16 = 28;
 
 /// The areas include the borders.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Columns {
+pub(crate) struct ColumnAreas {
     pub(crate) area: Rect,
     pub(crate) agent: Rect,
     pub(crate) in_flight: Rect,
@@ -49,7 +49,7 @@ pub(crate) struct Columns {
     pub(super) is_for_phone: bool,
 }
 
-impl Columns {
+impl ColumnAreas {
     /// The usual layout. In flight takes nearly a third of the width, and Agent and Ledger share the rest. With a
     /// gutter of 9 cells, the widths are:
     ///
@@ -72,7 +72,8 @@ impl Columns {
         let agent_and_ledger = rest.width.saturating_sub(in_flight_width);
         let agent_width = if is_wide {
             // Agent gets half, or more if the model's words need it and Ledger can spare it.
-            let for_wording = WORDING_WIDTH.min(agent_and_ledger.saturating_sub(WIDE_STAGE_LEDGER_WIDTH_MIN));
+            let for_wording =
+                AGENT_WIDTH_FOR_MODEL_TEXT.min(agent_and_ledger.saturating_sub(WIDE_STAGE_LEDGER_WIDTH_MIN));
             for_wording.max(agent_and_ledger / 2)
         } else {
             // Agent gets half, or less if Ledger needs the room to show a duplicate.
@@ -96,7 +97,7 @@ impl Columns {
         let usual = Self::new(area, gutter_width);
         let [_, rest] = split_at_column(area, gutter_width);
         let others_width_min = if draws_record_box { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
-        let agent_width = WORDING_WIDTH.min(rest.width.saturating_sub(others_width_min));
+        let agent_width = AGENT_WIDTH_FOR_MODEL_TEXT.min(rest.width.saturating_sub(others_width_min));
         // A wide stage already has room for long entries.
         if agent_width <= usual.agent.width || area.width >= WIDE_STAGE_FROM {
             return usual;
@@ -200,7 +201,7 @@ impl Columns {
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, scene: &Scene<'_>) {
         let appearance = scene.appearance;
         for (pane, title, area) in [(Pane::Agent, "Agent", self.agent), (Pane::Ledger, "Ledger", self.ledger)] {
-            Border { is_highlighted: scene.is_pane_highlighted(pane), ..Border::new(appearance, title) }
+            PaneBorder { is_highlighted: scene.is_pane_highlighted(pane), ..PaneBorder::new(appearance, title) }
                 .draw(frame, area);
         }
         if scene.is_pane_highlighted(Pane::Wire) && self.in_flight.width >= TITLE_WIDTH {
@@ -256,7 +257,7 @@ fn write_on_top_border(frame: &mut Frame<'_>, column: Rect, appearance: Appearan
         let corner_x = column.right() - 1;
         let padded_width = capped_u16(width(text)) + 2;
         let x = corner_x - padded_width;
-        put(frame, (x, column.y), &format!(" {text} "), room + 2, appearance.style(StyleRole::Text));
+        write_clipped(frame, (x, column.y), &format!(" {text} "), room + 2, appearance.style(StyleRole::Text));
     }
 }
 
@@ -264,7 +265,9 @@ fn write_on_top_border(frame: &mut Frame<'_>, column: Rect, appearance: Appearan
 pub(crate) fn draw_question_mark(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
     let centered_area = |rows: u16| skip_rows(area, usize::from(area.height.saturating_sub(rows) / 2));
     let style = appearance.style(StyleRole::Unknown);
-    match [FULL_FONT, QUARTER_FONT].into_iter().find(|font| 2 * font.height <= area.height && font.width <= area.width)
+    match [FULL_LETTER_SIZE, QUARTER_LETTER_SIZE]
+        .into_iter()
+        .find(|font| 2 * font.height <= area.height && font.width <= area.width)
     {
         Some(font) if !appearance.ascii => {
             letters::draw_centered(frame, centered_area(font.height), appearance, font, "?", style);

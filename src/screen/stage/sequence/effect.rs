@@ -16,12 +16,12 @@ use ratatui::style::Modifier;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{EventKind, Key};
-use values::Values;
+use values::EffectValues;
 
 use super::Stage;
 use super::diagram::LedgerEntry;
-use super::label::{Label, Rank};
-use super::ledger::EntryText;
+use super::label::{FieldRank, Label};
+use super::ledger::LedgerEntryText;
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::{capped_u16, first_fitting};
 
@@ -47,7 +47,7 @@ impl Stage<'_> {
         charge: &Charge,
         line_columns: u16,
         time_columns: u16,
-    ) -> EntryText {
+    ) -> LedgerEntryText {
         let beside_time = line_columns.saturating_sub(time_columns);
         // `nth` counts an operation's effects from 1. It is 0 for an effect from before the run.
         match charge.nth {
@@ -70,31 +70,31 @@ impl Stage<'_> {
         format!("{id} {}", values.text(value_columns)).trim_end().to_owned()
     }
 
-    fn committed_values(&self, charge: &Charge) -> Values {
+    fn committed_values(&self, charge: &Charge) -> EffectValues {
         let trace = self.scene.trace;
-        Values::new(self.scene.appearance, trace.task_of(charge.agent).effect(), trace.args_of(charge))
+        EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), trace.args_of(charge))
     }
 
-    fn first_call_values(&self, charge: &Charge) -> Values {
+    fn first_call_values(&self, charge: &Charge) -> EffectValues {
         let trace = self.scene.trace;
         let (_tool, args) = trace.tool_call_of(charge.agent);
-        Values::new(self.scene.appearance, trace.task_of(charge.agent).effect(), args)
+        EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), args)
     }
 
-    /// `ch_1 acme $49 (old)`. A narrow line drops the optional parts of a label, lowest [`Rank`] first.
-    fn pre_existing_entry(&self, charge: &Charge, beside_time: u16) -> EntryText {
+    /// `ch_1 acme $49 (old)`. A narrow line drops the optional parts of a label, lowest [`FieldRank`] first.
+    fn pre_existing_entry(&self, charge: &Charge, beside_time: u16) -> LedgerEntryText {
         let summary = self.effect_summary(charge, beside_time.saturating_sub(capped_u16(" (old)".len())));
-        let label = self.empty_label().with(StyleRole::Text, [summary]);
+        let label = self.empty_label().with_required(StyleRole::Text, [summary]);
         let age_forms = ["(an earlier operation)", "(earlier)", "(old)"];
-        EntryText::one_line(label.with_optional(Rank::High, StyleRole::Text, age_forms))
+        LedgerEntryText::one_line(label.with_optional(FieldRank::High, StyleRole::Text, age_forms))
     }
 
-    fn first_effect_entry(&self, row_index: usize, charge: &Charge, beside_time: u16) -> EntryText {
+    fn first_effect_entry(&self, row_index: usize, charge: &Charge, beside_time: u16) -> LedgerEntryText {
         if let Some(line) = self.summary_with_key(row_index, charge, beside_time) {
-            return EntryText::one_line(line);
+            return LedgerEntryText::one_line(line);
         }
-        EntryText {
-            first: self.empty_label().with(StyleRole::Good, [self.effect_summary(charge, beside_time)]),
+        LedgerEntryText {
+            first: self.empty_label().with_required(StyleRole::Good, [self.effect_summary(charge, beside_time)]),
             second: self.key_line(row_index, charge),
             is_time_below: false,
         }
@@ -109,24 +109,31 @@ impl Stage<'_> {
         }
 
         // A key's *chip* is the coloured text `key 25D8`.
-        let chip = self.with_key_chip(self.empty_label(), Rank::Required, key).longest_line();
+        let chip = self.with_key_chip(self.empty_label(), FieldRank::Required, key).longest_line();
         let summary_columns = beside_time.checked_sub(capped_u16(", ".len() + chip.width()))?;
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
         // A second line is better than a shortened name.
-        if !self.first_call_values(charge).fit_with_whole_name(value_columns) {
+        if !self.first_call_values(charge).fits_with_whole_name(value_columns) {
             return None;
         }
 
-        let label = self.empty_label().with(StyleRole::Good, [self.effect_summary(charge, summary_columns) + ","]);
-        Some(self.with_stored_key(label, row_index, key))
+        let label =
+            self.empty_label().with_required(StyleRole::Good, [self.effect_summary(charge, summary_columns) + ","]);
+        Some(self.with_stored_key_chip(label, row_index, key))
     }
 
-    fn duplicate_entry(&self, row_index: usize, charge: &Charge, line_columns: u16, beside_time: u16) -> EntryText {
-        let in_red = |text: String| self.empty_label().with(StyleRole::Alarm, [text]);
+    fn duplicate_entry(
+        &self,
+        row_index: usize,
+        charge: &Charge,
+        line_columns: u16,
+        beside_time: u16,
+    ) -> LedgerEntryText {
+        let in_red = |text: String| self.empty_label().with_required(StyleRole::Alarm, [text]);
 
         // Everything fits in the first line: `ch_2 $49 DUPLICATE 00:33`.
         if let Some(summary) = self.flagged_summary(charge, beside_time, FLAG) {
-            return EntryText {
+            return LedgerEntryText {
                 first: in_red(summary),
                 second: self.key_line(row_index, charge),
                 is_time_below: false,
@@ -135,19 +142,23 @@ impl Stage<'_> {
 
         // Move the time to the second line, which leaves `ch_2 $49 DUPLICATE`.
         if let Some(summary) = self.flagged_summary(charge, line_columns, FLAG) {
-            return EntryText { first: in_red(summary), second: self.key_line(row_index, charge), is_time_below: true };
+            return LedgerEntryText {
+                first: in_red(summary),
+                second: self.key_line(row_index, charge),
+                is_time_below: true,
+            };
         }
 
         // Move the amount to the second line too, which leaves `ch_2 DUPLICATE`.
         let id_and_flag = format!("{} {FLAG}", self.scene.trace.effect_id(charge.id));
         if width(&id_and_flag) <= line_columns.into() {
             let second = Some(self.line_below_flag(row_index, charge));
-            return EntryText { first: in_red(id_and_flag), second, is_time_below: true };
+            return LedgerEntryText { first: in_red(id_and_flag), second, is_time_below: true };
         }
 
         // As a last resort, shorten the flag: `ch_2 $49 DUP`.
         let summary = self.summary_with_short_flag(charge, line_columns);
-        EntryText { first: in_red(summary), second: self.key_line(row_index, charge), is_time_below: true }
+        LedgerEntryText { first: in_red(summary), second: self.key_line(row_index, charge), is_time_below: true }
     }
 
     /// A duplicate's summary, followed by `flag`. `None` if the two do not fit in `columns`.
@@ -159,7 +170,7 @@ impl Stage<'_> {
         // An effect such as an e-mail has no amount. Its summary must at least have room for the name.
         let Some(amount) = values.amount() else {
             let value_columns = columns_beside(&id, summary_columns)?;
-            if !self.first_call_values(charge).fit_with_abbreviated_name(value_columns) {
+            if !self.first_call_values(charge).fits_with_abbreviated_name(value_columns) {
                 return None;
             }
             return Some(format!("{} {flag}", self.effect_summary(charge, summary_columns)));
@@ -194,7 +205,7 @@ impl Stage<'_> {
         let values = self.committed_values(charge);
         if let Some(amount) = values.amount() {
             let label = amount.add_to(self.empty_label());
-            if let Some(key) = charge.key { self.with_stored_key(label, row_index, key) } else { label }
+            if let Some(key) = charge.key { self.with_stored_key_chip(label, row_index, key) } else { label }
         } else if let Some(key_line) = self.key_line(row_index, charge) {
             key_line
         } else if let Some(name) = values.name() {
@@ -216,12 +227,12 @@ impl Stage<'_> {
         let is_caused_by_new_key = is_duplicate && !is_key_reused && is_known_to_honour_keys;
 
         let prefix: &[&str] = if is_caused_by_new_key { &["with new", "with"] } else { &["with"] };
-        let label = self.empty_label().with_optional(Rank::Medium, StyleRole::Text, prefix.iter().copied());
-        let label = self.with_stored_key(label, row_index, key);
+        let label = self.empty_label().with_optional(FieldRank::Medium, StyleRole::Text, prefix.iter().copied());
+        let label = self.with_stored_key_chip(label, row_index, key);
         Some(if self.is_known_to_ignore_keys() {
-            label.with_optional(Rank::Low, StyleRole::Text, ["ignored"])
+            label.with_optional(FieldRank::Low, StyleRole::Text, ["ignored"])
         } else if is_key_reused {
-            label.with_optional(Rank::Low, StyleRole::Text, ["again"])
+            label.with_optional(FieldRank::Low, StyleRole::Text, ["again"])
         } else {
             label
         })
@@ -233,7 +244,7 @@ impl Stage<'_> {
 
     /// Adds the chip of an entry's key. The chip has a solid background in two cases: while its row is the latest
     /// event, and once the service has recognised the key in a later request. Otherwise it is only coloured text.
-    fn with_stored_key(&self, label: Label, row_index: usize, key: Key) -> Label {
+    fn with_stored_key_chip(&self, label: Label, row_index: usize, key: Key) -> Label {
         let is_latest_event = self.is_row_in_focus(row_index) && !self.scene.is_finished();
         let is_recognised = self.rows_in_view().filter_map(|(_, row)| row.ledger).any(|cell| match cell.entry {
             LedgerEntry::Event(EventKind::Replayed { request, .. } | EventKind::Refused { request, .. }) => {
@@ -244,7 +255,7 @@ impl Stage<'_> {
 
         let solid = self.key_style(key);
         let style = if is_latest_event || is_recognised { solid } else { solid.remove_modifier(Modifier::REVERSED) };
-        label.with_styled(Rank::High, style, self.chip_forms(key))
+        label.with_styled(FieldRank::High, style, self.chip_forms(key))
     }
 }
 

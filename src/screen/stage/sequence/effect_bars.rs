@@ -24,7 +24,7 @@ use super::diagram::{LedgerEntry, Row};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::widgets::geometry::split_at_column;
-use crate::widgets::lines::{capped_u16, precise_duration, put, short_duration, write};
+use crate::widgets::lines::{capped_u16, precise_duration, short_duration, write_clipped, write_line};
 
 /// To colour the shared last bar, the effects above the view are searched for a duplicate. Only this many of the latest
 /// effects are searched, which limits the cost of a frame.
@@ -46,9 +46,9 @@ impl Stage<'_> {
             if let Some(effect) = self.revealed_effect(row) {
                 bars.add(effect);
             }
-            let line = self.line_of(area, index);
+            let line = self.row_area(area, index);
             for (x, role) in (line.x..).zip(&bars.roles) {
-                put(frame, (x, line.y), appearance.effect_bar(), 1, appearance.without_emphasis(*role));
+                write_clipped(frame, (x, line.y), appearance.effect_bar(), 1, appearance.without_emphasis(*role));
             }
         }
     }
@@ -81,14 +81,14 @@ impl Stage<'_> {
     }
 
     /// The number of effects up to and including a row. The row's text starts to the right of their bars.
-    pub(super) fn effects_until(&self, index: usize) -> usize {
+    pub(super) fn effect_count_through_row(&self, index: usize) -> usize {
         let before_diagram = self.diagram.totals_before_start.map_or(0, |totals| totals.effects);
         before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.revealed_effect(row)).count()
     }
 
     /// Draws a bar below each request on which the service is working, and says how long that has taken.
     pub(super) fn draw_service_work(&self, frame: &mut Frame<'_>) {
-        let last_row = self.last_reached_row().min(self.in_view().end);
+        let last_row = self.last_reached_row().min(self.row_indices_in_view().end);
         let mut running: Vec<Work> = Vec::new();
         // Start at the diagram's first row, because work may have begun above the view.
         for (index, row) in self.diagram.rows.iter().enumerate().take(last_row + 1) {
@@ -114,15 +114,21 @@ impl Stage<'_> {
         let bar_count = running.len().min(WORK_BARS_MAX);
         let [bar_area, label_area] = split_at_column(self.ledger_line(index), capped_u16(bar_count) + 1);
         let bars = appearance.line_symbol(Stroke::Heavy, UP | DOWN).repeat(bar_count);
-        put(frame, (bar_area.x, bar_area.y), &bars, bar_area.width.into(), appearance.line_style(StyleRole::Late));
+        write_clipped(
+            frame,
+            (bar_area.x, bar_area.y),
+            &bars,
+            bar_area.width.into(),
+            appearance.line_style(StyleRole::Late),
+        );
 
         // A row out of view has an empty area, so the label is left for a later row.
         if label_area.is_empty() {
             return;
         }
         let Some(work) = running.iter().find(|work| !work.is_labelled) else { return };
-        let label = self.empty_label().with(StyleRole::Late, work.words(now)).omitting_parts_that_overflow();
-        write(frame, label_area, &label.fit(label_area.width).line());
+        let label = self.empty_label().with_required(StyleRole::Late, work.words(now)).with_all_fields_optional();
+        write_line(frame, label_area, &label.fit_to_width(label_area.width).into_line());
 
         // One label serves all requests that have taken equally long.
         let duration = work.duration(now);

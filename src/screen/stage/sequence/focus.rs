@@ -13,7 +13,7 @@ use super::Stage;
 use super::arrows::starts_crossing_at;
 use super::diagram::{Diagram, Row};
 use super::label::Label;
-use crate::explain::causes::History;
+use crate::explain::causes::RunHistory;
 use crate::stage::scene::Scene;
 use crate::widgets::lines::row_cells;
 
@@ -84,12 +84,12 @@ impl Stage<'_> {
     fn rows_of_causes(&self) -> Option<Vec<usize>> {
         let Scene { trace, snapshot, causes, .. } = self.scene;
         // A scene lists its causes only if they are numbered on the stage. Otherwise they are worked out here.
-        let causes = if causes.is_empty() { History { trace, snapshot }.explain().causes } else { causes.to_vec() };
+        let causes = if causes.is_empty() { RunHistory { trace, snapshot }.explain().causes } else { causes.to_vec() };
         if causes.is_empty() {
             return None;
         }
 
-        let places = causes.iter().filter_map(|cause| self.locate(cause.place));
+        let places = causes.iter().filter_map(|cause| self.locate_anchor(cause.place));
         let mut focused_times: Vec<_> = places.map(|(index, _)| self.diagram.rows[index].at).collect();
         focused_times.extend(self.rows_in_view().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
         Some(self.event_rows(|_, row| focused_times.contains(&row.at)))
@@ -127,7 +127,7 @@ impl Stage<'_> {
         if self.scene.is_finished() {
             return;
         }
-        let band = self.line_of(columns, self.present_row).intersection(frame.area());
+        let band = self.row_area(columns, self.present_row).intersection(frame.area());
         for cell in row_cells(frame.buffer_mut(), band) {
             cell.set_style(self.scene.appearance.on_highlight_band(cell.style()));
         }

@@ -9,14 +9,14 @@
 //! ```
 //!
 //! Each list of `forms` has alternative texts, of which the longest that fits is drawn. If room is short, the optional
-//! parts of a row are dropped, lowest [`Rank`] first.
+//! parts of a row are dropped, lowest [`FieldRank`] first.
 
 use retryscope_core::internal::steps::{HarnessStep, RecordState, StepKind};
 use retryscope_core::model::AgentId;
 use retryscope_core::trace::Key;
 
 use super::Stage;
-use super::label::{Label, Rank};
+use super::label::{FieldRank, Label};
 use crate::theme::StyleRole;
 
 impl Stage<'_> {
@@ -34,14 +34,14 @@ impl Stage<'_> {
                 "asks".to_owned(),
             ]
         };
-        label.with(StyleRole::Title, ["model"]).with_optional(Rank::High, StyleRole::Text, forms)
+        label.with_required(StyleRole::Title, ["model"]).with_optional(FieldRank::High, StyleRole::Text, forms)
     }
 
     /// Adds the text of an attempt that mentions the record, such as `harness saves and sends`.
     ///
     /// `key` is `None` if the request carries no key. The harness still saves a record, by which it recognises a
     /// repeat.
-    pub(super) fn mentions_record_label(&self, label: Label, key: Option<Key>, is_record_new: bool) -> Label {
+    pub(super) fn with_record_text(&self, label: Label, key: Option<Key>, is_record_new: bool) -> Label {
         let shows_person = self.columns.person.is_some();
         let forms: &[&str] = if !is_record_new {
             &["finds it, resends", "resends"]
@@ -54,18 +54,18 @@ impl Stage<'_> {
         } else {
             &["saves the call, and sends", "saves it, sends", "sends"]
         };
-        self.with_harness_prefix(label).with(StyleRole::RECORD, forms.iter().copied())
+        self.with_harness_prefix(label).with_required(StyleRole::RECORD, forms.iter().copied())
     }
 
     /// A step after which the harness sends nothing, at least for now.
     pub(super) fn step_label(&self, label: Label, step: &HarnessStep) -> Label {
         let label = self.with_harness_prefix(label);
         // A blocked call decides the outcome of its run, so it gets a solid background, as `DUPLICATE` does.
-        let is_block = matches!(step.what, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
+        let is_block = matches!(step.kind, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
         let appearance = self.scene.appearance;
         let style =
             if is_block { appearance.filled(StyleRole::RECORD) } else { appearance.line_style(StyleRole::RECORD) };
-        match step.changed_argument(self.scene.trace) {
+        match step.changed_material_argument(self.scene.trace) {
             Some(name) => {
                 let forms = [
                     format!("BLOCKS it: \"{name}\" has changed"),
@@ -73,21 +73,21 @@ impl Stage<'_> {
                     format!("BLOCKS new \"{name}\""),
                     "BLOCKS it".to_owned(),
                 ];
-                label.with_styled(Rank::Required, style, forms)
+                label.with_styled(FieldRank::Required, style, forms)
             }
-            None => label.with_styled(Rank::Required, style, step_words(step.what).iter().copied()),
+            None => label.with_styled(FieldRank::Required, style, withheld_step_forms(step.kind).iter().copied()),
         }
     }
 
     pub(super) fn with_harness_prefix(&self, label: Label) -> Label {
         // With several agents, the row already starts with the agent's name, so the word `harness` matters less.
-        let rank = if self.scene.trace.agents().len() > 1 { Rank::Low } else { Rank::High };
+        let rank = if self.scene.trace.agents().len() > 1 { FieldRank::Low } else { FieldRank::High };
         label.with_optional(rank, StyleRole::Title, ["harness"])
     }
 }
 
 /// The forms for a step after which the harness sends nothing, longest first. Any other step has none.
-pub(super) const fn step_words(step: StepKind) -> &'static [&'static str] {
+pub(super) const fn withheld_step_forms(step: StepKind) -> &'static [&'static str] {
     match step {
         StepKind::Waits(_) => &["finds it in flight, and waits", "finds it, waits", "waits"],
         // The harness can find a completed record at two moments. `ReturnsStoredResult` is before it sends anything.

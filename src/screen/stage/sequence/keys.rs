@@ -23,9 +23,9 @@ use retryscope_core::trace::{Key, Message, Payload};
 
 use super::Stage;
 use super::diagram::{Highlight, Row};
-use super::label::{Label, Rank};
+use super::label::{FieldRank, Label};
 use super::messages::is_network_copy;
-use crate::runs::schedule::FRAME;
+use crate::runs::schedule::FRAME_INTERVAL;
 use crate::theme::StyleRole;
 
 /// The width of an In flight column in which even a long name, such as a lost request's, fits beside a key.
@@ -36,21 +36,21 @@ const SHORT_NAME_AND_KEY_WIDTH: u16 = 19;
 /// A row in which a request with a key crosses, leaves or lands.
 #[derive(Clone, Copy)]
 struct KeyRow<'a> {
-    index: usize,
+    row_index: usize,
     message: &'a Message,
     key: Key,
 }
 
 impl Stage<'_> {
     /// Whether the lesson page highlights keys or arguments, and shows the In flight column (`Pane::Wire`).
-    pub(super) fn compares_keys(&self) -> bool {
+    pub(super) fn compares_keys_or_arguments(&self) -> bool {
         self.highlight != Highlight::None && self.shows(Pane::Wire)
     }
 
     /// The key of a request on a page that compares keys.
     fn compared_key(&self, message: &Message) -> Option<Key> {
         match message.payload {
-            Payload::Request { key, .. } if self.compares_keys() => key,
+            Payload::Request { key, .. } if self.compares_keys_or_arguments() => key,
             _ => None,
         }
     }
@@ -71,7 +71,7 @@ impl Stage<'_> {
         }
 
         // The name is longer if it says that the request is lost or resent, or which agent sent it.
-        let is_resend = !is_network_copy(message) && names::is_repeat(trace, message.id);
+        let is_resend = !is_network_copy(message) && names::is_resend_or_copy(trace, message.id);
         let has_long_name = message.arrives_at().is_none() || is_resend || trace.agents().len() > 1;
         let is_crowded = has_long_name || self.diagram.lanes.len() > 1;
         let needed_columns = if is_crowded { LONG_NAME_AND_KEY_WIDTH } else { SHORT_NAME_AND_KEY_WIDTH };
@@ -90,23 +90,23 @@ impl Stage<'_> {
         }
         // The page plays the run, and stops just as the request in question leaves. Earlier requests leave while
         // playback is still going, and their keys stay visible.
-        let playback_time_left = self.scene.playback.map(|playback| playback.left);
-        let is_still_playing = playback_time_left.is_some_and(|time_left| time_left >= FRAME);
+        let playback_time_left = self.scene.playback_position.map(|playback| playback.remaining);
+        let is_still_playing = playback_time_left.is_some_and(|time_left| time_left >= FRAME_INTERVAL);
         let is_leaving_now = message.sent_at == self.scene.revealed_until();
         !is_still_playing && is_leaving_now && self.compared_key(message).is_some()
     }
 
     pub(super) fn withholds_a_key(&self) -> bool {
-        self.compares_keys() && self.key_rows().any(|row| self.is_key_withheld(row.message))
+        self.compares_keys_or_arguments() && self.key_rows().any(|row| self.is_key_withheld(row.message))
     }
 
     /// Alternative texts for how the harness makes an attempt's key, longest first. On a page that compares keys, the
     /// Agent column says this, because the key itself is on the arrow.
     pub(super) fn key_source_forms(&self, attempt: u32, key: Option<Key>) -> Option<&'static [&'static str]> {
-        if !self.compares_keys() {
+        if !self.compares_keys_or_arguments() {
             return None;
         }
-        let is_hashed = self.scene.trace.spec().key().is_hashed();
+        let is_hashed = self.scene.trace.spec().key_source().is_hashed();
         match key? {
             Key::Attempt(..) if attempt == 1 => Some(&["makes a key", "new key"]),
             Key::Attempt(..) => Some(&["makes a new key", "new key"]),
@@ -119,7 +119,7 @@ impl Stage<'_> {
     /// Adds two parts to the label of a request's arrow: the request's name and its key, as in `req 1  6E9C`.
     ///
     /// Each part has alternative texts, called *forms*. Both parts start in their shortest forms. Spare width then
-    /// lengthens the key first, because the key has the higher [`Rank`].
+    /// lengthens the key first, because the key has the higher [`FieldRank`].
     pub(super) fn keyed_label(&self, label: Label, message: &Message, key: Key, role: StyleRole) -> Label {
         if self.highlight == Highlight::LargeKeys {
             // A card covers the arrow, and names the request itself.
@@ -129,16 +129,16 @@ impl Stage<'_> {
         let in_flight_width = self.columns.in_flight.width;
         let style = self.key_style(key);
         // A page that compares keys shows them even in a column that has no room for the name as well.
-        if self.compares_keys() && in_flight_width < SHORT_NAME_AND_KEY_WIDTH {
-            return label.with_styled(Rank::Required, style, self.chip_forms(key));
+        if self.compares_keys_or_arguments() && in_flight_width < SHORT_NAME_AND_KEY_WIDTH {
+            return label.with_styled(FieldRank::Required, style, self.chip_forms(key));
         }
 
-        let label = label.with_optional(Rank::High, role, self.names_beside_key(message));
+        let label = label.with_optional(FieldRank::High, role, self.names_beside_key(message));
         if in_flight_width >= LONG_NAME_AND_KEY_WIDTH {
-            label.with_styled(Rank::Required, style, self.chip_forms(key))
+            label.with_styled(FieldRank::Required, style, self.chip_forms(key))
         } else {
             // The key's longest form, `key 6E9C`, would crowd out the name. Start with the next form, `6E9C`.
-            label.with_styled(Rank::Required, style, self.chip_forms(key).skip(1))
+            label.with_styled(FieldRank::Required, style, self.chip_forms(key).skip(1))
         }
     }
 
@@ -146,7 +146,7 @@ impl Stage<'_> {
     fn names_beside_key(&self, request: &Message) -> Vec<String> {
         const NAME_COLUMNS_MIN: usize = 4;
 
-        let mut names = self.message_words(request);
+        let mut names = self.message_name_forms(request);
         if is_network_copy(request) {
             // An abbreviation such as `1c` means nothing to an audience.
             names.retain(|name| name.contains("copy"));
@@ -161,9 +161,9 @@ impl Stage<'_> {
 
     /// The rows in view that have a compared key, from the top.
     fn key_rows(&self) -> impl Iterator<Item = KeyRow<'_>> {
-        self.rows_in_view().filter_map(|(index, row)| {
+        self.rows_in_view().filter_map(|(row_index, row)| {
             let message = self.scene.trace.message(self.diagram.message_in(row)?);
-            Some(KeyRow { index, message, key: self.compared_key(message)? })
+            Some(KeyRow { row_index, message, key: self.compared_key(message)? })
         })
     }
 }

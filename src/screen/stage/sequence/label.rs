@@ -10,7 +10,7 @@
 //! ```
 
 use ratatui::style::Style;
-use retryscope_core::internal::Argument;
+use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::text::width;
 
 use super::Stage;
@@ -36,12 +36,12 @@ struct Field {
     style: Style,
     /// Whether [`Label::faded`] turns the field grey.
     fades: bool,
-    rank: Rank,
+    rank: FieldRank,
 }
 
 /// The order in which fields get their room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Rank {
+pub(super) enum FieldRank {
     /// The field is always shown.
     Required,
     High,
@@ -49,7 +49,7 @@ pub(super) enum Rank {
     Low,
 }
 
-impl Rank {
+impl FieldRank {
     const fn demoted(self) -> Self {
         match self {
             Self::Required => Self::High,
@@ -65,14 +65,14 @@ impl Label {
     }
 
     /// Adds a field that is always shown, in the longest of its forms that fits.
-    pub(super) fn with(self, role: StyleRole, forms: impl IntoIterator<Item: Into<String>>) -> Self {
-        self.with_optional(Rank::Required, role, forms)
+    pub(super) fn with_required(self, role: StyleRole, forms: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.with_optional(FieldRank::Required, role, forms)
     }
 
     /// Adds a field that is shown if the more important fields leave room for it. Without any forms, nothing is added.
     pub(super) fn with_optional(
         self,
-        rank: Rank,
+        rank: FieldRank,
         role: StyleRole,
         forms: impl IntoIterator<Item: Into<String>>,
     ) -> Self {
@@ -82,13 +82,18 @@ impl Label {
     }
 
     /// Adds a field with a fixed style, which [`Label::faded`] leaves alone.
-    pub(super) fn with_styled(self, rank: Rank, style: Style, forms: impl IntoIterator<Item: Into<String>>) -> Self {
+    pub(super) fn with_styled(
+        self,
+        rank: FieldRank,
+        style: Style,
+        forms: impl IntoIterator<Item: Into<String>>,
+    ) -> Self {
         self.with_field(rank, style, false, forms)
     }
 
     fn with_field(
         mut self,
-        rank: Rank,
+        rank: FieldRank,
         style: Style,
         fades: bool,
         forms: impl IntoIterator<Item: Into<String>>,
@@ -117,7 +122,7 @@ impl Label {
     }
 
     /// Makes every field optional, so that one which does not fit is left out instead of being cut.
-    pub(super) fn omitting_parts_that_overflow(mut self) -> Self {
+    pub(super) fn with_all_fields_optional(mut self) -> Self {
         for field in &mut self.fields {
             field.rank = field.rank.demoted();
         }
@@ -130,7 +135,7 @@ impl Label {
     }
 
     /// As many fields as fit, each as long as possible. Only a required field is ever cut.
-    pub(super) fn fit(mut self, columns: u16) -> LineBuilder {
+    pub(super) fn fit_to_width(mut self, columns: u16) -> LineBuilder {
         let columns = usize::from(columns);
         self.use_last_resorts_if_needed(columns);
 
@@ -153,7 +158,7 @@ impl Label {
 
     /// The line without a limit on its width.
     pub(super) fn longest_line(self) -> LineBuilder {
-        self.fit(u16::MAX)
+        self.fit_to_width(u16::MAX)
     }
 
     /// Replaces fields with their last resorts, from the right, until the required fields fit.
@@ -170,7 +175,7 @@ impl Label {
     /// The width of the required fields in their shortest forms, with a space between them.
     pub(super) fn required_columns(&self) -> usize {
         let shortest =
-            self.fields.iter().filter(|field| field.rank == Rank::Required).filter_map(|field| field.forms.last());
+            self.fields.iter().filter(|field| field.rank == FieldRank::Required).filter_map(|field| field.forms.last());
         shortest.map(|text| width(text) + SEPARATOR_COLUMNS).sum::<usize>().saturating_sub(SEPARATOR_COLUMNS)
     }
 
@@ -187,7 +192,7 @@ impl Label {
             let Field { forms, rank, .. } = &self.fields[index];
             let shortest = forms.len() - 1;
             let needed = width(&forms[shortest]) + SEPARATOR_COLUMNS;
-            if *rank == Rank::Required || needed <= spare {
+            if *rank == FieldRank::Required || needed <= spare {
                 chosen[index] = Some(shortest);
                 spare = spare.saturating_sub(needed);
             }
@@ -235,11 +240,11 @@ pub(super) fn padded_forms(forms: &[String]) -> impl Iterator<Item = String> {
 
 /// The forms of an argument. A named one, such as `order 5521`, is never cut, because that would remove its value. It
 /// drops its name instead, if the value is recognisable alone: `5521` is, but `1` and `true` are not.
-pub(super) fn argument_forms(appearance: Appearance, argument: &Argument) -> Vec<String> {
+pub(super) fn argument_forms(appearance: Appearance, argument: &DisplayedArgument) -> Vec<String> {
     if argument.name.is_none() {
         return abbreviations(appearance, &argument.value);
     }
-    if argument.is_recognisable() {
+    if argument.is_useful_without_name() {
         vec![argument.to_string(), argument.value.clone()]
     } else {
         vec![argument.to_string()]
@@ -253,10 +258,10 @@ mod tests {
     fn fitted(columns: u16) -> String {
         let appearance = Appearance::default();
         let label = Label::new(appearance)
-            .with(StyleRole::Text, ["sm_1"])
-            .with_optional(Rank::Medium, StyleRole::Text, abbreviations(appearance, "Your parcel arrives today"))
-            .with_optional(Rank::High, StyleRole::Text, ["+15550100"]);
-        label.fit(columns).line().to_string()
+            .with_required(StyleRole::Text, ["sm_1"])
+            .with_optional(FieldRank::Medium, StyleRole::Text, abbreviations(appearance, "Your parcel arrives today"))
+            .with_optional(FieldRank::High, StyleRole::Text, ["+15550100"]);
+        label.fit_to_width(columns).into_line().to_string()
     }
 
     #[test]

@@ -27,7 +27,7 @@ use super::diagram::{LedgerEntry, Row};
 use super::label::Label;
 use super::numbers::CAUSE_NUMBER_COLUMNS;
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{capped_u16, put, replacing_modifiers, write};
+use crate::widgets::lines::{capped_u16, replacing_modifiers, write_clipped, write_line};
 
 /// The narrowest Ledger column that has room for exact times, such as `00:01.250`.
 const EXACT_TIME_WIDTH_MIN: u16 = 36;
@@ -35,14 +35,14 @@ const EXACT_TIME_WIDTH_MIN: u16 = 36;
 const SEEN_BEFORE_COLUMNS: u16 = 18;
 
 /// The text of an entry, in one or two lines.
-pub(super) struct EntryText {
+pub(super) struct LedgerEntryText {
     pub(super) first: Label,
     pub(super) second: Option<Label>,
     /// Whether the entry's time goes into the second line, for lack of room in the first.
     pub(super) is_time_below: bool,
 }
 
-impl EntryText {
+impl LedgerEntryText {
     pub(super) const fn one_line(first: Label) -> Self {
         Self { first, second: None, is_time_below: false }
     }
@@ -51,13 +51,13 @@ impl EntryText {
 impl Stage<'_> {
     pub(super) fn draw_ledger(&self, frame: &mut Frame<'_>) {
         // Start one row above the view, because the second line of that row's entry may be in view.
-        for index in self.first_row_in_view.saturating_sub(1)..self.in_view().end {
-            let Some(EntryText { first, second, is_time_below }) = self.ledger_entry(index) else { continue };
+        for index in self.first_row_in_view.saturating_sub(1)..self.row_indices_in_view().end {
+            let Some(LedgerEntryText { first, second, is_time_below }) = self.ledger_entry(index) else { continue };
             let time = self.entry_time(index);
             let (time_in_first_line, time_in_second_line) = if is_time_below { (None, time) } else { (time, None) };
             self.draw_first_line(frame, index, first, time_in_first_line);
 
-            let below = self.line_of(self.ledger_text_area(index), index + 1);
+            let below = self.row_area(self.ledger_text_area(index), index + 1);
             // A second line without words may still hold the time.
             let second = second.unwrap_or_else(|| self.empty_label());
             self.draw_second_line(frame, below, self.grey_unless_in_focus(second, index), time_in_second_line);
@@ -65,11 +65,11 @@ impl Stage<'_> {
     }
 
     /// The text of a row. `None` if the row has no entry, or the entry is still in the future.
-    fn ledger_entry(&self, index: usize) -> Option<EntryText> {
+    fn ledger_entry(&self, index: usize) -> Option<LedgerEntryText> {
         let row = self.diagram.rows.get(index)?;
         let Some(cell) = row.ledger else {
             // A run that was imported from a log may not record what a request did. The row then says so.
-            return self.unknown_effect_label(row).map(EntryText::one_line);
+            return self.unknown_effect_label(row).map(LedgerEntryText::one_line);
         };
         if cell.at > self.scene.revealed_until() {
             return None;
@@ -89,13 +89,13 @@ impl Stage<'_> {
             // `key 25D8 seen before`, and below it `no new charge`
             LedgerEntry::Event(event @ EventKind::Replayed { charge: Some(charge), request }) => {
                 let has_time = time_columns > 0;
-                Some(EntryText {
+                Some(LedgerEntryText {
                     first: self.service_decision_label(event),
                     second: Some(self.no_new_effect_label(cell.agent, request, charge)),
                     is_time_below: has_time && columns < SEEN_BEFORE_COLUMNS + time_columns,
                 })
             }
-            _ => self.non_effect_label(row).map(EntryText::one_line),
+            _ => self.non_effect_label(row).map(LedgerEntryText::one_line),
         }
     }
 
@@ -103,8 +103,8 @@ impl Stage<'_> {
         let line = self.ledger_line(index);
         let label = self.with_cause_numbers(self.grey_unless_in_focus(label, index), index, Pane::Ledger);
         let free_columns = self.draw_entry_time(frame, line, time, label.required_columns());
-        let words = label.fit(free_columns).line();
-        write(frame, Rect { width: free_columns, ..line }, &words);
+        let words = label.fit_to_width(free_columns).into_line();
+        write_line(frame, Rect { width: free_columns, ..line }, &words);
 
         // The whole line of a duplicate is red, except for the number that marks it as a cause of the outcome.
         if self.is_duplicate(&self.diagram.rows[index]) && !line.is_empty() {
@@ -122,27 +122,27 @@ impl Stage<'_> {
     fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
         if let Some(time) = &time {
             // The words are shortened to make room for `00:33`, but never just to make room for `at`.
-            let words = label.clone().fit(line.width.saturating_sub(capped_u16(time.len()) + 1));
+            let words = label.clone().fit_to_width(line.width.saturating_sub(capped_u16(time.len()) + 1));
             let gap = if words.width() > 0 { " " } else { "" };
             let dated = words.text(StyleRole::Dim, format!("{gap}at {time}"));
             if dated.width() <= line.width.into() {
-                return write(frame, line, &dated.line());
+                return write_line(frame, line, &dated.into_line());
             }
         }
 
         // Otherwise `00:33` goes at the right edge: `no new charge  00:33`.
         let free_columns = self.draw_entry_time(frame, line, time, 0);
-        write(frame, Rect { width: free_columns, ..line }, &label.fit(free_columns).line());
+        write_line(frame, Rect { width: free_columns, ..line }, &label.fit_to_width(free_columns).into_line());
     }
 
     /// The line for a row's text in the Ledger column. Empty if the row is out of view.
     pub(super) fn ledger_line(&self, index: usize) -> Rect {
-        self.line_of(self.ledger_text_area(index), index)
+        self.row_area(self.ledger_text_area(index), index)
     }
 
     /// The Ledger column without the bars at its left, which stand for the effects up to this row.
     fn ledger_text_area(&self, index: usize) -> Rect {
-        self.columns.ledger_text(self.effects_until(index))
+        self.columns.ledger_text(self.effect_count_through_row(index))
     }
 
     /// Draws a time at the right end of a line, and returns the columns that remain before it. The time is shortened if
@@ -152,7 +152,13 @@ impl Stage<'_> {
         let is_too_long = needed + 1 + time.len() > usize::from(line.width);
         let time = if is_too_long { self.shortened_time(time) } else { time };
         let x = line.right().saturating_sub(capped_u16(width(&time))).max(line.x);
-        put(frame, (x, line.y), &time, (line.right() - x).into(), self.scene.appearance.style(StyleRole::Dim));
+        write_clipped(
+            frame,
+            (x, line.y),
+            &time,
+            (line.right() - x).into(),
+            self.scene.appearance.style(StyleRole::Dim),
+        );
         (x - line.x).saturating_sub(1)
     }
 

@@ -1,17 +1,17 @@
 //! The labels and colours of arrows. The names in them come from [`names`].
 //!
 //! For example, a request reads `req 1 no key`, and its response `charged: ch_1`. Each text is a [`Label`] with several
-//! *forms*, of which the longest that fits is drawn. If room is short, the parts of lower [`Rank`] are dropped first.
+//! *forms*, of which the longest that fits is drawn. If room is short, the parts of lower [`FieldRank`] are dropped first.
 //!
 //! A slow message has two rows: its `Arrow::Departure` and its `Arrow::Landing`. An *outbound* message goes from the
 //! agent to the service.
 
-use retryscope_core::internal::names::{self, Names};
+use retryscope_core::internal::names::{self, MessageNames};
 use retryscope_core::trace::{Key, Message, Payload, Response, Trace};
 
 use super::Stage;
 use super::diagram::Arrow;
-use super::label::{Label, Rank};
+use super::label::{FieldRank, Label};
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 
@@ -95,22 +95,22 @@ impl Stage<'_> {
         }
         // On a phone, the key may replace the name: `25D8`
         if let Some(key) = self.key_in_place_of_name(message) {
-            return self.with_key_chip(label, Rank::Required, key);
+            return self.with_key_chip(label, FieldRank::Required, key);
         }
 
         let words = if self.is_unread(message) && !matches!(arrow, Arrow::Departure(_)) {
             ["response unread", "unread"].map(str::to_owned).into()
         } else {
-            self.message_words(message)
+            self.message_name_forms(message)
         };
-        let label = label.with(role, words);
+        let label = label.with_required(role, words);
 
         let is_keyless = matches!(message.payload, Payload::Request { key: None, copy_of: None, .. });
         // A slow request has already said `no key` in the row where it left.
         let is_first_row = !matches!(arrow, Arrow::Landing(_));
         if is_keyless && is_first_row && self.scene.mentions_keys && self.arrow_has_place_for_key(message) {
             let remark_role = if role == StyleRole::Dim { StyleRole::Dim } else { StyleRole::Text };
-            label.with_optional(Rank::High, remark_role, ["no key"])
+            label.with_optional(FieldRank::High, remark_role, ["no key"])
         } else {
             label
         }
@@ -125,8 +125,8 @@ impl Stage<'_> {
                 return self.empty_label();
             }
             // A request repeats the name. Unlike a number, an ID can be long, so it is repeated only if there is room.
-            if let Some(id) = self.id_naming_agent(message.agent) {
-                return self.empty_label().with_optional(Rank::High, StyleRole::Text, [id]);
+            if let Some(id) = self.operation_id_as_agent_name(message.agent) {
+                return self.empty_label().with_optional(FieldRank::High, StyleRole::Text, [id]);
             }
         }
         self.label_with_agent_name(message.agent)
@@ -150,13 +150,13 @@ impl Stage<'_> {
     }
 
     /// The forms of a message's name, longest first, such as `charged: ch_1`, `charged` and `ch_1`.
-    pub(super) fn message_words(&self, message: &Message) -> Vec<String> {
+    pub(super) fn message_name_forms(&self, message: &Message) -> Vec<String> {
         let trace = self.scene.trace;
         if is_lost(trace, message) {
             return names::loss_captions(trace, message).into();
         }
         let effect = trace.task_of(message.agent).effect();
-        let Names { long, short, .. } = names::of_message(message.payload);
+        let MessageNames { long, short, .. } = names::of_message_content(message.payload);
         match message.payload {
             Payload::Request { .. } | Payload::Lookup { .. } => names::label_forms(trace, message),
             Payload::Response { answer: Response::Success { charge: Some(charge), replayed }, .. } => {

@@ -18,7 +18,7 @@
 //! | *Drift* | The strategy | New values for any arguments, even the amount | A chosen attempt and later |
 //!
 //! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn. For example,
-//! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`Rank`] are dropped.
+//! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`FieldRank`] are dropped.
 
 mod arguments;
 mod call_text;
@@ -34,7 +34,7 @@ use retryscope_core::trace::Trace;
 use super::Stage;
 use super::calls::{FIELDS_MAX, forms_showing_difference};
 use super::diagram::ModelCall;
-use super::label::{Label, Rank, padded_forms};
+use super::label::{FieldRank, Label, padded_forms};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::lines::first_fitting;
 
@@ -58,7 +58,11 @@ impl Stage<'_> {
     /// The row above a call's wording, such as `model retries in other words`.
     pub(super) fn call_heading_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
         let forms = if call.attempt == 1 { self.first_call_verbs(agent, call) } else { self.retry_verbs(agent, call) };
-        label.with(StyleRole::Title, [MODEL]).with_optional(Rank::High, StyleRole::Text, forms.iter().copied())
+        label.with_required(StyleRole::Title, [MODEL]).with_optional(
+            FieldRank::High,
+            StyleRole::Text,
+            forms.iter().copied(),
+        )
     }
 
     fn first_call_verbs(&self, agent: AgentId, call: ModelCall) -> &'static [&'static str] {
@@ -95,26 +99,30 @@ impl Stage<'_> {
                 Some(tool) => self.whole_call_forms(tool, text, call.attempt),
                 None => ArgumentText::parse(text).forms(self.scene.appearance, self.compared_value(agent, text)),
             };
-            return self.differs_sign_if(is_changed).with(role, forms);
+            return self.differs_sign_if(is_changed).with_required(role, forms);
         }
 
         // Some lesson pages compare the keys of a call and its retry. They show only the value: `"March invoice"`.
-        if self.compares_keys() {
+        if self.compares_keys_or_arguments() {
             return self.append_wording(self.empty_label(), role, &self.wording_forms(agent, call));
         }
 
         // List the arguments that the model can change. The first is always drawn, and the others if they fit.
         let mut label = self.differs_sign_if(is_changed);
-        let arguments = arguments::changeable(self.scene.trace, agent, call.args).take(FIELDS_MAX);
-        for (index, ChangeableArgument { name, value, compared_value, .. }) in arguments.enumerate() {
+        let arguments = arguments::changeable_arguments(self.scene.trace, agent, call.args).take(FIELDS_MAX);
+        for (index, ChangeableArgument { name, value, other_value, .. }) in arguments.enumerate() {
             let forms = match &value {
                 Some(value) => {
-                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, compared_value.as_deref())
+                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, other_value.as_deref())
                 }
                 // The model adds this argument only in a later call.
                 None => vec![format!("no {name} yet"), format!("no {name}")],
             };
-            label = if index == 0 { label.with(role, forms) } else { label.with_optional(Rank::High, role, forms) };
+            label = if index == 0 {
+                label.with_required(role, forms)
+            } else {
+                label.with_optional(FieldRank::High, role, forms)
+            };
         }
         label
     }
@@ -122,7 +130,7 @@ impl Stage<'_> {
     /// A label that starts with `≠` if the wording has changed and the column is wide enough. Otherwise it is empty.
     fn differs_sign_if(&self, is_changed: bool) -> Label {
         if is_changed && self.columns.agent_text().width >= DIFFERS_SIGN_WIDTH_MIN {
-            self.empty_label().with(StyleRole::Title, [self.scene.appearance.glyph(Glyph::Differs)])
+            self.empty_label().with_required(StyleRole::Title, [self.scene.appearance.glyph(Glyph::Differs)])
         } else {
             self.empty_label()
         }
@@ -145,7 +153,7 @@ impl Stage<'_> {
     pub(super) fn rest_of_call_label(&self, agent: AgentId) -> Option<Label> {
         let (_, second_row) = split_call(self.script(agent).first()?)?;
         let forms = ArgumentText::parse(second_row).forms(self.scene.appearance, None);
-        Some(self.empty_label().with(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
+        Some(self.empty_label().with_required(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
     }
 
     /// A call's heading and wording in one row: `model writes "March invoice"`. This is used if the stage also draws
@@ -153,31 +161,35 @@ impl Stage<'_> {
     ///
     /// If room is short, `writes` is dropped first, and then the wording is shortened.
     pub(super) fn one_row_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
-        let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
+        let label = self.label_with_agent_name(agent).with_required(StyleRole::Title, [MODEL]);
         let form = self.longest_fitting_wording(agent, call, label.required_columns() + " ".len());
 
         let is_changed = self.differs_from_original(agent, call);
         let verbs: &[&str] = if is_changed { &REWORDING_VERBS } else { &["writes"] };
-        let label = label.with_optional(Rank::Medium, StyleRole::Text, verbs.iter().copied());
+        let label = label.with_optional(FieldRank::Medium, StyleRole::Text, verbs.iter().copied());
         self.append_wording(label, wording_role(is_changed), form.as_slice())
     }
 
     /// The row `model writes "Bill for March" ignored`, if the harness resends the call that it stored instead. The
     /// wording is struck out too, but not every terminal draws that.
     pub(super) fn ignored_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
-        let label = self.label_with_agent_name(agent).with(StyleRole::Title, [MODEL]);
+        let label = self.label_with_agent_name(agent).with_required(StyleRole::Title, [MODEL]);
         // A phone has no room for the word `ignored`. Without that word, the new text would look as if it were sent. So
         // the row only says `model rewords`.
         if self.columns.is_for_phone {
-            return label.with(StyleRole::Text, ["rewords", "edits"]);
+            return label.with_required(StyleRole::Text, ["rewords", "edits"]);
         }
 
         let appearance = self.scene.appearance;
         let form = self.longest_fitting_wording(agent, call, label.required_columns() + IGNORED.len() + 2 * " ".len());
         label
-            .with_optional(Rank::Medium, StyleRole::Text, REWORDING_VERBS)
-            .with_styled(Rank::Required, appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT), form)
-            .with(StyleRole::Lost, [IGNORED])
+            .with_optional(FieldRank::Medium, StyleRole::Text, REWORDING_VERBS)
+            .with_styled(
+                FieldRank::Required,
+                appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT),
+                form,
+            )
+            .with_required(StyleRole::Lost, [IGNORED])
             // If even that is too wide, `ignored` becomes `×`.
             .or_as_last_resort(appearance.glyph(Glyph::Failed))
     }
@@ -201,25 +213,25 @@ impl Stage<'_> {
             );
         }
 
-        let Some(argument) = arguments::changeable(self.scene.trace, agent, call.args).next() else {
+        let Some(argument) = arguments::changeable_arguments(self.scene.trace, agent, call.args).next() else {
             return Vec::new();
         };
-        let ChangeableArgument { name, value, compared_value, needs_name } = argument;
+        let ChangeableArgument { name, value, other_value, needs_name } = argument;
         match &value {
             Some(value) if needs_name => {
-                ArgumentText { name: Some(&name), value }.forms(appearance, compared_value.as_deref())
+                ArgumentText { name: Some(&name), value }.forms(appearance, other_value.as_deref())
             }
-            Some(value) => forms_showing_difference(appearance, value, compared_value.as_deref()),
+            Some(value) => forms_showing_difference(appearance, value, other_value.as_deref()),
             None => vec![format!("no {name}")],
         }
     }
 
     /// On a page that compares keys, the wording has a solid background, like the key that is made from it.
     fn append_wording(&self, label: Label, role: StyleRole, forms: &[String]) -> Label {
-        if self.compares_keys() {
-            label.with_styled(Rank::Required, self.scene.appearance.filled(role), padded_forms(forms))
+        if self.compares_keys_or_arguments() {
+            label.with_styled(FieldRank::Required, self.scene.appearance.filled(role), padded_forms(forms))
         } else {
-            label.with(role, forms)
+            label.with_required(role, forms)
         }
     }
 
@@ -229,9 +241,12 @@ impl Stage<'_> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
         let error = first_fitting(TIMEOUT_ERRORS, room)?;
 
-        let label =
-            label.clone().with_optional(Rank::High, StyleRole::Unknown, [self.scene.appearance.glyph(Glyph::TimedOut)]);
-        Some(label.with(StyleRole::Title, [MODEL]).with(StyleRole::Unknown, [error]))
+        let label = label.clone().with_optional(
+            FieldRank::High,
+            StyleRole::Unknown,
+            [self.scene.appearance.glyph(Glyph::TimedOut)],
+        );
+        Some(label.with_required(StyleRole::Title, [MODEL]).with_required(StyleRole::Unknown, [error]))
     }
 
     /// Whether the model, and not the harness, reads this attempt's timeout and writes the next attempt.

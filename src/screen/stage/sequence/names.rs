@@ -9,7 +9,7 @@
 use retryscope_core::model::AgentId;
 use retryscope_core::model::text::width;
 
-use super::label::{Label, Rank};
+use super::label::{FieldRank, Label};
 use super::{STAGE_WIDTH_MIN, Stage};
 use crate::explain::wording::distinguishing_operation_id;
 use crate::theme::{Glyph, StyleRole};
@@ -31,12 +31,12 @@ impl Stage<'_> {
             return self.empty_label();
         }
         let number = format!("#{}", agent.index() + 1);
-        let Some(id) = self.id_naming_agent(agent) else {
+        let Some(id) = self.operation_id_as_agent_name(agent) else {
             let name = if self.has_full_agent_names() { format!("{agent}:") } else { number };
-            return self.empty_label().with(StyleRole::Text, [name]);
+            return self.empty_label().with_required(StyleRole::Text, [name]);
         };
 
-        let mut label = self.empty_label().with(StyleRole::Text, [id]);
+        let mut label = self.empty_label().with_required(StyleRole::Text, [id]);
         for columns in ID_ENDING_WIDTHS {
             let ending = self.shortened_id_if_unique(agent, columns).unwrap_or_else(|| number.clone());
             label = label.or_as_last_resort(ending);
@@ -49,7 +49,7 @@ impl Stage<'_> {
     }
 
     /// The operation ID that names an agent. `None` if IDs cannot tell the agents apart in the available width.
-    pub(super) fn id_naming_agent(&self, agent: AgentId) -> Option<String> {
+    pub(super) fn operation_id_as_agent_name(&self, agent: AgentId) -> Option<String> {
         let trace = self.scene.trace;
         let each_has_own_operation = distinguishing_operation_id(trace, agent).is_some();
         // In one of several runs side by side, an ID would be cut to a fragment.
@@ -96,9 +96,9 @@ impl Stage<'_> {
     pub(super) fn with_operation_id(&self, label: Label, agent: AgentId) -> Label {
         let trace = self.scene.trace;
         let has_several_operations = trace.agents().any(|other| trace.task_id_of(other) != trace.task_id_of(agent));
-        if !has_several_operations || self.id_naming_agent(agent).is_some() {
+        if !has_several_operations || self.operation_id_as_agent_name(agent).is_some() {
             return label;
         }
-        label.with_optional(Rank::Medium, StyleRole::Text, [trace.task_of(agent).id.to_string()])
+        label.with_optional(FieldRank::Medium, StyleRole::Text, [trace.task_of(agent).id.to_string()])
     }
 }

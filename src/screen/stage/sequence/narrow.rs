@@ -36,21 +36,21 @@ use retryscope_core::model::Time;
 use retryscope_core::trace::OutcomeKind;
 
 use super::axis::{self, MARGINS_FROM_WIDTH};
-use super::columns::Columns;
-use super::diagram::{Aligned, Diagram};
+use super::columns::ColumnAreas;
+use super::diagram::{AlignedDiagrams, Diagram};
 use super::{ROWS_AHEAD, Stage, row_options};
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::theme::symbols::UP;
 use crate::widgets::geometry::split_at_column;
-use crate::widgets::lines::{best_fit, capped_u16, put, skip_rows, write_centered};
+use crate::widgets::lines::{best_fit, capped_u16, skip_rows, write_centered, write_clipped};
 use crate::widgets::outcome::{WITH_CAVEAT, is_wrong, merge_duplicate_kinds, outcome_style, result_bar_style};
-use crate::widgets::pane::{Border, fill};
+use crate::widgets::pane::{PaneBorder, fill};
 
 /// The width of a run, with its borders.
 const COLUMNS_MIN: u16 = 13;
 const COLUMNS_MAX: u16 = 40;
-/// [`capacity`] assumes the narrowest gutter. A wider gutter may squeeze the runs, but only down to this width.
+/// [`runs_that_fit`] assumes the narrowest gutter. A wider gutter may squeeze the runs, but only down to this width.
 const SQUEEZED_COLUMNS_MIN: u16 = COLUMNS_MIN - 2;
 /// The two corners of a run's top border, and a space on each side of its title.
 const AROUND_TITLE_COLUMNS: usize = 4;
@@ -64,14 +64,14 @@ const FULL_MARGINS_FROM_WIDTH: u16 = 100;
 const FRAME_ROWS: u16 = 4;
 const ROWS_MAX: u16 = 46;
 
-pub(crate) struct Run<'a> {
+pub(crate) struct NarrowRun<'a> {
     /// Alternative titles, longest first.
     pub(crate) titles: Vec<String>,
     pub(crate) is_selected: bool,
     pub(crate) scene: Scene<'a>,
 }
 
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[NarrowRun<'_>]) {
     let Some(longest) = runs.iter().map(|run| &run.scene).max_by_key(|scene| scene.picture_end) else { return };
     let area = Rect { height: area.height.min(ROWS_MAX), ..area };
     let height = usize::from(area.height.saturating_sub(FRAME_ROWS));
@@ -79,7 +79,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
         return;
     }
 
-    let Aligned { axis, runs: diagrams } = aligned_diagrams(runs, height, longest.snapshot.at);
+    let AlignedDiagrams { axis, runs: diagrams } = aligned_diagrams(runs, height, longest.snapshot.at);
     let top = first_row_in_view(&axis, height, longest.snapshot.at);
 
     let gutter_columns = gutter_columns(&axis, longest, area.width);
@@ -97,7 +97,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     //         2 charges
     let stage_area = Rect { y: area.y + 1, height: area.height - 2, ..area };
     let is_scrolled = top > 0 || axis.starts_midway;
-    let axis_stage = Stage::from_diagram(axis, top, Columns::new(stage_area, gutter_columns), longest);
+    let axis_stage = Stage::from_diagram(axis, top, ColumnAreas::new(stage_area, gutter_columns), longest);
 
     let [_, mut remaining] = split_at_column(area, gutter_columns);
     for (run, diagram) in runs.iter().zip(diagrams) {
@@ -111,7 +111,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
         let inside = draw_frame(frame, run_area, run);
 
         // A run has no gutter of its own.
-        let columns = Columns::new(Rect { y: stage_area.y, height: stage_area.height, ..inside }, 0);
+        let columns = ColumnAreas::new(Rect { y: stage_area.y, height: stage_area.height, ..inside }, 0);
         let stage = Stage::from_diagram(diagram, top, columns, &run.scene);
         stage.draw_narrow_rows(frame);
         stage.dim_future(frame);
@@ -125,7 +125,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[Run<'_>]) {
     axis_stage.mark_present_row(frame, Rect { width: total_columns, ..axis_stage.columns.content_area() });
     if is_scrolled {
         let appearance = longest.appearance;
-        put(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));
+        write_clipped(frame, (area.x + 2, area.y), appearance.arrowhead(UP), 1, appearance.style(StyleRole::Text));
     }
 }
 
@@ -141,25 +141,25 @@ fn gutter_columns(axis: &Diagram, longest: &Scene<'_>, area_width: u16) -> u16 {
 }
 
 /// How many runs fit side by side.
-pub(crate) const fn capacity(columns: u16) -> u16 {
+pub(crate) const fn runs_that_fit(columns: u16) -> u16 {
     columns.saturating_sub(GUTTER_MIN) / COLUMNS_MIN
 }
 
 /// Whether every effect is still in view when the runs have ended.
-pub(crate) fn shows_every_effect(rows: u16, runs: &[Run<'_>]) -> bool {
+pub(crate) fn shows_every_effect(rows: u16, runs: &[NarrowRun<'_>]) -> bool {
     let height = usize::from(rows.min(ROWS_MAX).saturating_sub(FRAME_ROWS));
     let Some(end) = runs.iter().map(|run| run.scene.picture_end).max() else { return true };
     if height == 0 {
         return false;
     }
-    let Aligned { axis, runs: diagrams } = aligned_diagrams(runs, height, end);
+    let AlignedDiagrams { axis, runs: diagrams } = aligned_diagrams(runs, height, end);
     let top = first_row_in_view(&axis, height, end);
     diagrams.iter().all(|diagram| diagram.totals_above_row(top).is_none_or(|totals| totals.effects == 0))
 }
 
-fn aligned_diagrams(runs: &[Run<'_>], height: usize, now: Time) -> Aligned {
+fn aligned_diagrams(runs: &[NarrowRun<'_>], height: usize, now: Time) -> AlignedDiagrams {
     let traces_and_options: Vec<_> = runs.iter().map(|run| (run.scene.trace, row_options(&run.scene))).collect();
-    Aligned::fitted(&traces_and_options, height, now)
+    AlignedDiagrams::fitted(&traces_and_options, height, now)
 }
 
 /// Scrolls so that the clock stays near the bottom of the view, but not beyond the end of the runs.
@@ -170,21 +170,21 @@ fn first_row_in_view(axis: &Diagram, height: usize, now: Time) -> usize {
 }
 
 /// Draws the border, the title and the names of the two sides. Returns the area inside the border.
-fn draw_frame(frame: &mut Frame<'_>, area: Rect, run: &Run<'_>) -> Rect {
+fn draw_frame(frame: &mut Frame<'_>, area: Rect, run: &NarrowRun<'_>) -> Rect {
     let appearance = run.scene.appearance;
     let title = best_fit(appearance, &run.titles, usize::from(area.width) - AROUND_TITLE_COLUMNS);
-    let inside = Border::new(appearance, &title).draw(frame, Rect { height: area.height - 1, ..area });
+    let inside = PaneBorder::new(appearance, &title).draw(frame, Rect { height: area.height - 1, ..area });
     if run.is_selected {
         let tab = format!("[{title}]");
-        put(frame, (inside.x, area.y), &tab, inside.width.into(), appearance.style(StyleRole::HIGHLIGHT));
+        write_clipped(frame, (inside.x, area.y), &tab, inside.width.into(), appearance.style(StyleRole::HIGHLIGHT));
     }
 
     let text = inside.inner(Margin::new(rows::padding(inside), 0));
     let agent = if usize::from(text.width) >= "Agent Ledger".len() { "Agent" } else { "" };
     let ledger = "Ledger";
     let style = appearance.style(StyleRole::Dim);
-    put(frame, (text.x, text.y), agent, agent.len(), style);
-    put(frame, (text.right() - capped_u16(ledger.len()), text.y), ledger, ledger.len(), style);
+    write_clipped(frame, (text.x, text.y), agent, agent.len(), style);
+    write_clipped(frame, (text.right() - capped_u16(ledger.len()), text.y), ledger, ledger.len(), style);
     inside
 }
 
@@ -214,13 +214,13 @@ fn draw_count(frame: &mut Frame<'_>, row: Rect, scene: &Scene<'_>) {
         (count_forms_with_caveat(scene, caveat), appearance.style(WITH_CAVEAT.role))
     } else {
         // `1 charge`
-        (count_forms(scene), appearance.style(StyleRole::Title))
+        (effect_count_forms(scene), appearance.style(StyleRole::Title))
     };
     write_centered(frame, row, &best_fit(*appearance, &forms, row.width.into()), style);
 }
 
 /// The ways to say how many effects there are so far, longest first.
-fn count_forms(scene: &Scene<'_>) -> Vec<String> {
+fn effect_count_forms(scene: &Scene<'_>) -> Vec<String> {
     // If one operation has a duplicate and another has no effect, the total could look right.
     if let Some(forms) = scene.uneven_counts() {
         return forms;
@@ -242,11 +242,11 @@ fn count_forms(scene: &Scene<'_>) -> Vec<String> {
 
 /// The ways to say the count after the symbol of the run's outcome, such as `✓ 1 charge`.
 fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String> {
-    let mut forms = count_forms(scene);
+    let mut forms = effect_count_forms(scene);
     // `1 charge` looks right even if the agent reported "failed", so such an outcome is named too.
     if kind != OutcomeKind::Right && !scene.snapshot.is_duplicate() {
         let longest = &forms[0];
-        let words = outcome::of_outcome(kind);
+        let words = outcome::outcome_words(kind);
         let labelled = [words.label, words.short_label].map(|label| format!("{longest}: {label}"));
         forms.splice(..0, labelled);
     }
@@ -256,7 +256,7 @@ fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String>
 }
 
 fn count_forms_with_caveat(scene: &Scene<'_>, caveat: Caveat) -> Vec<String> {
-    let longest_count = &count_forms(scene)[0];
+    let longest_count = &effect_count_forms(scene)[0];
     let [long, short] = caveat.long_and_short_label();
     let forms = [
         format!("{longest_count}: {long}"),

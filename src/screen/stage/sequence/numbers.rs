@@ -14,10 +14,10 @@ use retryscope_core::trace::{Event, EventKind};
 
 use super::Stage;
 use super::diagram::{AgentEntry, LedgerEntry};
-use super::label::{Label, Rank};
+use super::label::{FieldRank, Label};
 use crate::explain::causes::StageAnchor;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{capped_u16, put};
+use crate::widgets::lines::{capped_u16, write_clipped};
 
 /// The columns of a number with its padding.
 pub(super) const CAUSE_NUMBER_COLUMNS: u16 = 3;
@@ -45,7 +45,7 @@ impl Stage<'_> {
 
     fn append_badges(&self, label: Label, numbers: impl Iterator<Item = usize>) -> Label {
         let style = self.scene.appearance.filled(BADGE_COLOUR);
-        numbers.fold(label, |label, number| label.with_styled(Rank::Required, style, [format!(" {number} ")]))
+        numbers.fold(label, |label, number| label.with_styled(FieldRank::Required, style, [format!(" {number} ")]))
     }
 
     fn has_decision_in_person_column(&self, row_index: usize) -> bool {
@@ -66,24 +66,28 @@ impl Stage<'_> {
             // theme's normal background.
             let normal_background = appearance.dimmed().bg;
             let style = Style { bg: normal_background, ..appearance.filled(BADGE_COLOUR) };
-            put(frame, (x, line.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
+            write_clipped(frame, (x, line.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
         }
     }
 
     fn numbers_in(&self, row_index: usize, pane: Pane) -> impl Iterator<Item = usize> {
         let causes = self.scene.causes.iter().zip(1..);
-        causes.filter(move |(cause, _)| self.locate(cause.place) == Some((row_index, pane))).map(|(_, number)| number)
+        causes
+            .filter(move |(cause, _)| self.locate_anchor(cause.place) == Some((row_index, pane)))
+            .map(|(_, number)| number)
     }
 
     /// The index of the row that shows a place, and its pane. `None` if the diagram does not include the place.
-    pub(super) fn locate(&self, place: StageAnchor) -> Option<(usize, Pane)> {
+    pub(super) fn locate_anchor(&self, place: StageAnchor) -> Option<(usize, Pane)> {
         let mut rows = self.diagram.rows.iter();
         let row_index = match place {
             StageAnchor::Arrow(id) => rows.position(|row| self.diagram.message_in(row) == Some(id)),
             StageAnchor::Agent(event) => self.row_of_agent_event(&event),
             // An action of the harness or a person, such as `harness BLOCKS the repeat`.
             StageAnchor::Step(step) => rows.position(|row| match row.agent_entry() {
-                Some(AgentEntry::Step(other) | AgentEntry::PersonDecides { step: other, .. }) => other == step,
+                Some(AgentEntry::HarnessWithholds(other) | AgentEntry::PersonDecides { step: other, .. }) => {
+                    other == step
+                }
                 _ => false,
             }),
             // The agent's entry from which a request leaves, such as `attempt 2`.

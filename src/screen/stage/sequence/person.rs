@@ -23,34 +23,38 @@ use retryscope_core::trace::{EventKind, Report, Trace};
 use super::Stage;
 use super::columns::text_area;
 use super::diagram::{AgentEntry, Row, RowKind, Wait};
-use super::label::{Label, Rank, padded_forms};
+use super::label::{FieldRank, Label, padded_forms};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::widgets::lines::{precise_duration, put, write};
-use crate::widgets::pane::Border;
+use crate::widgets::lines::{precise_duration, write_clipped, write_line};
+use crate::widgets::pane::PaneBorder;
 
-pub(super) const ROLE: StyleRole = StyleRole::Unknown;
+pub(super) const PERSON_STYLE_ROLE: StyleRole = StyleRole::Unknown;
 const WAIT_LINE_INDENT: u16 = 2;
 
 /// Whether a person would be asked about an unknown outcome. They resolve the record of a pinned key, so
 /// some agent must have such a key.
 pub(super) fn takes_part(trace: &Trace) -> bool {
     let spec = trace.spec();
-    spec.person_waits().is_some() && trace.agents().any(|agent| spec.key_of(agent).pin().is_some())
+    spec.person_wait_time().is_some() && trace.agents().any(|agent| spec.key_source_of(agent).pin_options().is_some())
 }
 
 impl Stage<'_> {
     pub(super) fn draw_person(&self, frame: &mut Frame<'_>) {
         let Some(column) = self.columns.person else { return };
-        Border { role: ROLE, ..Border::new(self.scene.appearance, "Person") }.draw(frame, column);
+        PaneBorder { role: PERSON_STYLE_ROLE, ..PaneBorder::new(self.scene.appearance, "Person") }.draw(frame, column);
 
         let appearance = self.scene.appearance;
         let text = text_area(column);
         for (index, row) in self.rows_in_view() {
-            let line = self.line_of(text, index);
+            let line = self.row_area(text, index);
             if let Some(label) = self.person_label(row) {
                 // On the Why screen, a decision that caused the outcome gets its number from the list of causes.
-                write(frame, line, &self.with_person_cause_numbers(label, index).fit(text.width).line());
+                write_line(
+                    frame,
+                    line,
+                    &self.with_person_cause_numbers(label, index).fit_to_width(text.width).into_line(),
+                );
                 if let Some(target) = self.target_of_person_arrow(row) {
                     self.draw_arrow_of_person(
                         frame,
@@ -59,7 +63,13 @@ impl Stage<'_> {
                 }
             } else if row.at <= self.scene.revealed_until() && self.is_person_waiting(row.at) {
                 let dashes = appearance.line_symbol(Stroke::Dashed, UP | DOWN);
-                put(frame, (line.x + WAIT_LINE_INDENT, line.y), dashes, 1, appearance.line_style(ROLE));
+                write_clipped(
+                    frame,
+                    (line.x + WAIT_LINE_INDENT, line.y),
+                    dashes,
+                    1,
+                    appearance.line_style(PERSON_STYLE_ROLE),
+                );
             }
         }
     }
@@ -85,17 +95,19 @@ impl Stage<'_> {
         match cell.entry {
             AgentEntry::Event(EventKind::Reported(Report::UnknownEscalate)) => {
                 let is_asked =
-                    steps::at(trace, cell.agent, cell.at).any(|step| matches!(step.what, StepKind::WaitsForPerson(_)));
-                is_asked.then(|| self.empty_label().with(ROLE, ["is asked to check", "is asked", "asked"]))
+                    steps::at(trace, cell.agent, cell.at).any(|step| matches!(step.kind, StepKind::WaitsForPerson(_)));
+                is_asked.then(|| {
+                    self.empty_label().with_required(PERSON_STYLE_ROLE, ["is asked to check", "is asked", "asked"])
+                })
             }
             AgentEntry::PersonLooks(_) => {
-                Some(self.empty_label().with(StyleRole::Text, action_forms(trace, cell.entry)))
+                Some(self.empty_label().with_required(StyleRole::Text, action_forms(trace, cell.entry)))
             }
             AgentEntry::PersonDecides { .. } => {
                 let forms = action_forms(trace, cell.entry);
                 Some(self.empty_label().with_styled(
-                    Rank::Required,
-                    self.scene.appearance.filled(ROLE),
+                    FieldRank::Required,
+                    self.scene.appearance.filled(PERSON_STYLE_ROLE),
                     padded_forms(&forms),
                 ))
             }
@@ -117,7 +129,7 @@ impl Stage<'_> {
 
         // The whole length is shown before the wait is over. The person chose it in advance, so it gives nothing away.
         let duration = precise_duration(wait.end.since(wait.start));
-        Some(self.empty_label().with(StyleRole::Title, [format!("waits {duration}"), duration]))
+        Some(self.empty_label().with_required(StyleRole::Title, [format!("waits {duration}"), duration]))
     }
 
     /// Between two events, the stage sets one row aside for a duration. This is the first such row in view after the
@@ -133,7 +145,7 @@ impl Stage<'_> {
 
     /// When each wait of a person starts and ends.
     fn waits_of_person(&self) -> impl Iterator<Item = Range<Time>> {
-        steps::all(self.scene.trace).iter().filter_map(|step| match step.what {
+        steps::all(self.scene.trace).iter().filter_map(|step| match step.kind {
             StepKind::WaitsForPerson(until) => Some(step.at..until),
             _ => None,
         })
@@ -145,7 +157,9 @@ impl Stage<'_> {
         // On a phone, say `person reruns it`, because `person chooses "failed"` would shrink to `person failed`.
         if self.columns.is_for_phone && runs_again {
             return Some(
-                self.empty_label().with(StyleRole::Title, ["person"]).with(ROLE, ["reruns it", "reruns", "redo"]),
+                self.empty_label()
+                    .with_required(StyleRole::Title, ["person"])
+                    .with_required(PERSON_STYLE_ROLE, ["reruns it", "reruns", "redo"]),
             );
         }
         if self.columns.person.is_none() {
@@ -156,27 +170,31 @@ impl Stage<'_> {
         if !runs_again {
             return None;
         }
-        Some(self.empty_label().with(ROLE, ["runs the operation again", "runs it again", "again"]))
+        Some(
+            self.empty_label().with_required(PERSON_STYLE_ROLE, ["runs the operation again", "runs it again", "again"]),
+        )
     }
 
     /// Draws an arrow from the person's border to the start of `span`. It passes behind the borders, and behind the
     /// vertical lines of slow messages.
     fn draw_arrow_of_person(&self, frame: &mut Frame<'_>, span: Rect) {
         let appearance = self.scene.appearance;
-        let style = appearance.line_style(ROLE);
+        let style = appearance.line_style(PERSON_STYLE_ROLE);
         for x in span.x + 1..span.right() {
             if frame.buffer_mut().cell((x, span.y)).is_some_and(|cell| cell.symbol() == " ") {
-                put(frame, (x, span.y), appearance.line_symbol(Stroke::Dashed, LEFT | RIGHT), 1, style);
+                write_clipped(frame, (x, span.y), appearance.line_symbol(Stroke::Dashed, LEFT | RIGHT), 1, style);
             }
         }
-        put(frame, (span.x, span.y), appearance.arrowhead(LEFT), 1, style);
-        put(frame, (span.right(), span.y), appearance.tee(Stroke::Light, LEFT), 1, style);
+        write_clipped(frame, (span.x, span.y), appearance.arrowhead(LEFT), 1, style);
+        write_clipped(frame, (span.right(), span.y), appearance.side_tee_symbol(Stroke::Light, LEFT), 1, style);
     }
 }
 
 /// Adds words such as `person finds ch_1` to a label outside the Person column.
 pub(super) fn with_action(label: Label, trace: &Trace, entry: AgentEntry) -> Label {
-    label.with_optional(Rank::High, StyleRole::Title, ["person"]).with(ROLE, action_forms(trace, entry))
+    label
+        .with_optional(FieldRank::High, StyleRole::Title, ["person"])
+        .with_required(PERSON_STYLE_ROLE, action_forms(trace, entry))
 }
 
 /// The words for a person's look or decision, longest first.
@@ -188,7 +206,7 @@ fn action_forms(trace: &Trace, entry: AgentEntry) -> Vec<String> {
         }
         AgentEntry::PersonLooks(None) => ["finds nothing", "finds none", "looks"].map(str::to_owned).into(),
         AgentEntry::PersonDecides {
-            step: HarnessStep { what: StepKind::PersonDecides { found, is_accepted }, .. },
+            step: HarnessStep { kind: StepKind::PersonDecides { found, is_accepted }, .. },
             ..
         } => {
             // `found` is the effect that the person saw. The record does not accept every decision. For example, it

@@ -14,18 +14,18 @@
 //!
 //! A call's *wording* is the argument that the model rewords, here "March invoice". [`drawing`] adds the box.
 //!
-//! Each row is a [`Label`], to which `with` appends a part. A part has alternative texts, its *forms*, longest first.
-//! The first form that fits is drawn. If room is short, optional parts are dropped, lowest [`Rank`] first.
+//! Each row is a [`Label`], to which `with_required` appends a part. A part has alternative texts, its *forms*, longest first.
+//! The first form that fits is drawn. If room is short, optional parts are dropped, lowest [`FieldRank`] first.
 
 mod drawing;
 
-use retryscope_core::internal::Argument;
+use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::task::Args;
 use retryscope_core::model::text::width;
 use retryscope_core::model::{AgentId, ArgsId, Time};
 
 use super::diagram::{AgentEntry, AttemptText, ModelCall, RecordRow};
-use super::label::{Label, Rank, argument_forms};
+use super::label::{FieldRank, Label, argument_forms};
 use super::{Stage, row_options};
 use crate::theme::StyleRole;
 use crate::widgets::lines::first_fitting;
@@ -42,7 +42,7 @@ const BOX_COLUMNS_MAX: u16 = 56;
 impl Stage<'_> {
     /// Whether this lesson page is about the record. Such a page highlights the requests' keys, and draws the box.
     pub(super) fn is_about_record(&self) -> bool {
-        self.compares_keys() && row_options(self.scene).draws_record_box
+        self.compares_keys_or_arguments() && row_options(self.scene).draws_record_box
     }
 
     /// The text of a row of the box, or of the model's call.
@@ -52,12 +52,12 @@ impl Stage<'_> {
                 self.ignored_call_label(agent, call)
             }
             RecordRow::Call(call) => self.one_row_call_label(agent, call),
-            RecordRow::Top(_) => self.empty_label().with(StyleRole::Title, ["harness saves", "saves"]),
+            RecordRow::Top(_) => self.empty_label().with_required(StyleRole::Title, ["harness saves", "saves"]),
             RecordRow::Saved(args) => self.saved_arguments_label(agent, args),
             RecordRow::Bottom => {
                 let id = self.fitted_operation_id(agent);
                 self.empty_label()
-                    .with(StyleRole::Text, [format!("in its database, under {id}"), format!("under {id}"), id])
+                    .with_required(StyleRole::Text, [format!("in its database, under {id}"), format!("under {id}"), id])
             }
         }
     }
@@ -82,9 +82,9 @@ impl Stage<'_> {
     pub(super) fn sends_boxed_record_label(&self, label: Label, was_just_saved: bool) -> Label {
         let label = self.with_harness_prefix(label);
         if was_just_saved {
-            label.with(StyleRole::Text, ["then sends it", "sends"])
+            label.with_required(StyleRole::Text, ["then sends it", "sends"])
         } else {
-            label.with(StyleRole::Title, ["resends the saved call", "resends"])
+            label.with_required(StyleRole::Title, ["resends the saved call", "resends"])
         }
     }
 
@@ -101,7 +101,7 @@ impl Stage<'_> {
         let wording_forms = self.wording_forms(agent, ModelCall { attempt: 1, args });
 
         // If the ledger shows the wording too, it must not be listed twice.
-        let mut arguments = Argument::all(trace.task_of(agent).effect(), saved);
+        let mut arguments = DisplayedArgument::all_for(trace.task_of(agent).effect(), saved);
         if let Some(wording) = wording_forms.first() {
             arguments.retain(|argument| !is_same_text(wording, &argument.value));
         }
@@ -115,16 +115,16 @@ impl Stage<'_> {
             {
                 first_argument_columns = width(shortest) + " ".len();
             }
-            label = label.with_optional(Rank::High, StyleRole::Text, forms);
+            label = label.with_optional(FieldRank::High, StyleRole::Text, forms);
         }
 
         // The wording is always drawn, because it is what the retry changes. But a long wording could fill the whole
         // box, so it is shortened to leave room for the first argument, here `acme`.
-        label.with(StyleRole::RECORD, self.fitted_wording(&wording_forms, first_argument_columns))
+        label.with_required(StyleRole::RECORD, self.fitted_wording(&wording_forms, first_argument_columns))
     }
 
     /// The usual forms of an argument, and also `$49` for `$49.00`.
-    fn saved_argument_forms(&self, argument: &Argument, saved: &Args) -> Vec<String> {
+    fn saved_argument_forms(&self, argument: &DisplayedArgument, saved: &Args) -> Vec<String> {
         let mut forms = argument_forms(self.scene.appearance, argument);
         if saved.amount_cents().is_some()
             && let Some(without_cents) = argument.value.strip_suffix(".00")
@@ -146,7 +146,7 @@ impl Stage<'_> {
 }
 
 /// Whether a wording and an argument's value are the same text, although either may be quoted or cut. The stage ends a
-/// cut wording with `…`, while [`Argument`] ends a cut value with `...`.
+/// cut wording with `…`, while [`DisplayedArgument`] ends a cut value with `...`.
 fn is_same_text(wording: &str, value: &str) -> bool {
     let wording = wording.trim_matches(['"', '…']);
     let value = value.trim_matches('"');

@@ -28,7 +28,7 @@ use super::label::Label;
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::geometry::split_at_column;
-use crate::widgets::lines::{LineBuilder, capped_u16, precise_duration, put, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, precise_duration, write_clipped, write_line};
 
 const WAIT_ROLE: StyleRole = StyleRole::Unknown;
 const DEADLINE_LABEL: &str = "timeout";
@@ -67,15 +67,15 @@ impl Stage<'_> {
     /// The part of a row of the Agent column that is to the right of the waits' bars.
     pub(super) fn beside_wait_bars(&self, index: usize) -> Rect {
         let bars = capped_u16(self.scene.trace.agents().len().min(BARS_MAX));
-        let [_bars_and_gap, beside] = split_at_column(self.line_of(self.columns.agent_text(), index), bars + 1);
+        let [_bars_and_gap, beside] = split_at_column(self.row_area(self.columns.agent_text(), index), bars + 1);
         beside
     }
 
     fn draw_bar_cell(&self, frame: &mut Frame<'_>, index: usize, agent: AgentId, stroke: Stroke) {
         let appearance = self.scene.appearance;
-        let line = self.line_of(self.columns.agent_text(), index);
+        let line = self.row_area(self.columns.agent_text(), index);
         let x = line.x + capped_u16(agent.index().min(BARS_MAX - 1));
-        put(
+        write_clipped(
             frame,
             (x, line.y),
             appearance.line_symbol(stroke, UP | DOWN),
@@ -125,7 +125,7 @@ impl Stage<'_> {
         {
             self.countdown(label, attempt, columns)
         } else {
-            label.fit(columns)
+            label.fit_to_width(columns)
         }
     }
 
@@ -135,16 +135,16 @@ impl Stage<'_> {
         let time_columns = precise_duration(attempt.timeout()).len();
         let time = format!(" {:>time_columns$}", precise_duration(attempt.deadline.since(self.scene.snapshot.at)));
         if label.required_columns() + width(&time) > usize::from(columns) {
-            return label.fit(columns);
+            return label.fit_to_width(columns);
         }
 
         // The label normally gets its width first, and the gauge takes what remains. But on a page that compares keys,
         // the label and the time would read as one phrase: `makes a new key 18 s`. Such a page reserves room for a
         // gauge between the two: `new key ▰▰▱ 18 s`.
-        let reserved_for_gauge = if self.compares_keys() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
+        let reserved_for_gauge = if self.compares_keys_or_arguments() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
         let before_time = usize::from(columns) - width(&time);
         let label_columns = before_time.saturating_sub(reserved_for_gauge).max(label.required_columns());
-        let line = label.fit(capped_u16(label_columns));
+        let line = label.fit_to_width(capped_u16(label_columns));
 
         let spare_columns = before_time.saturating_sub(line.width() + " ".len());
         line.styled_text(
@@ -181,13 +181,13 @@ impl Stage<'_> {
 
         // Each status takes the next free row, from the clock's row down.
         let mut free_rows =
-            (self.present_row..self.in_view().end).filter(|index| !self.has_agent_text(*index)).peekable();
+            (self.present_row..self.row_indices_in_view().end).filter(|index| !self.has_agent_text(*index)).peekable();
         let mut row_below_statuses = self.present_row + 1;
         for agent in self.scene.trace.agents() {
             let Some(&index) = free_rows.peek() else { break };
             let line = self.beside_wait_bars(index);
             if let Some(status) = self.wait_status(agent, line.width) {
-                write(frame, line, &status.line());
+                write_line(frame, line, &status.into_line());
                 free_rows.next();
                 row_below_statuses = index + 1;
             }
@@ -240,7 +240,7 @@ impl Stage<'_> {
                 None => time_waited_forms(now.since(snapshot.last_attempt_of(agent)?.started_at)),
             },
         };
-        Some(label.with(StyleRole::Text, forms).fit(columns))
+        Some(label.with_required(StyleRole::Text, forms).fit_to_width(columns))
     }
 }
 

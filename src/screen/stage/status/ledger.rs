@@ -74,7 +74,13 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
     }
     // One operation has a duplicate and another has no effect, so the total could look right.
     if let Some(texts) = scene.uneven_counts() {
-        return StatusBar { banner_texts: texts.clone(), texts, role: StyleRole::Bad, is_final: true, is_wrong: true };
+        return StatusBar {
+            banner_texts: texts.clone(),
+            texts,
+            role: StyleRole::Bad,
+            is_final: true,
+            shows_problem: true,
+        };
     }
 
     let state = CountState::of(scene);
@@ -106,7 +112,7 @@ pub(super) fn status_bar(scene: &Scene<'_>, placement: Placement) -> StatusBar {
         CountState::Settled => settled_texts(scene),
     };
     let banner_texts = if is_final || has_charges { banner_texts(scene, state) } else { Vec::new() };
-    StatusBar { texts, banner_texts, role, is_final, is_wrong: role == StyleRole::Bad }
+    StatusBar { texts, banner_texts, role, is_final, shows_problem: role == StyleRole::Bad }
 }
 
 /// The count in three lengths: `3 charges for 2 operations`, `3 charges` and `3`.
@@ -205,14 +211,14 @@ fn banner_texts(scene: &Scene<'_>, state: CountState) -> Vec<String> {
 fn total_amount(scene: &Scene<'_>) -> Option<String> {
     // Skip the entries from before the run, which come first.
     let charges = &scene.snapshot.ledger[scene.snapshot.ledger.len() - scene.snapshot.charged()..];
-    let currency = Currency::of(scene.trace.args_of(charges.first()?));
+    let currency = Currency::of_call(scene.trace.args_of(charges.first()?));
 
     let mut total_cents = 0_u64;
     // A long run has many equal charges, whose arguments are read only once.
     for equal_charges in charges.chunk_by(|one, next| one.args == next.args) {
         let args = scene.trace.args_of(&equal_charges[0]);
         let cents = args.amount_cents()?;
-        if Currency::of(args) != currency {
+        if Currency::of_call(args) != currency {
             return None;
         }
         total_cents = total_cents.checked_add(cents.checked_mul(equal_charges.len() as u64)?)?;

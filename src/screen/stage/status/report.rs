@@ -29,16 +29,17 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
     let reports: Vec<Option<Report>> =
         scene.agents_so_far().map(|agent| scene.snapshot.report_of(agent).map(|(_, report)| report)).collect();
     let missing = missing_report_text(scene);
-    let short_reports = join_values(reports.iter().map(|report| report.map_or(missing, names::of_report).to_owned()));
+    let short_reports = join_values(reports.iter().map(|report| report.map_or(missing, names::status_word).to_owned()));
     let first_report = reports.iter().flatten().next();
     // "failed" and "unknown" are both worse than "completed". `None` if no agent has reported.
     let worst = reports.iter().flatten().rfind(|report| **report != Report::Completed).or(first_report);
     let choice = choice_of_person(scene);
 
     // Only a false "failed" is flagged here. A duplicate or a missing effect is flagged in the ledger's bar.
-    let is_wrong = scene.outcome() == Some(OutcomeKind::FalseFailure) && !scene.staging.hide.contains(&Pane::Ledger);
-    let (role, texts) = if is_wrong {
-        let outcome::Words { label, short_label, .. } = outcome::of_outcome(OutcomeKind::FalseFailure);
+    let shows_problem =
+        scene.outcome() == Some(OutcomeKind::FalseFailure) && !scene.staging.hide.contains(&Pane::Ledger);
+    let (role, texts) = if shows_problem {
+        let outcome::OutcomeWords { label, short_label, .. } = outcome::outcome_words(OutcomeKind::FalseFailure);
         let texts = vec![
             format!("Reported: {short_reports}, {label}"),
             format!("{short_reports}, {label}"),
@@ -62,7 +63,7 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
         Some(Report::Failed | Report::FailedBecause(_)) => &[&short_reports, "failed", "fail"],
     };
     let banner_texts = banner_texts.iter().map(|text| (*text).to_owned()).collect();
-    StatusBar { texts, banner_texts, role, is_final: worst.is_some(), is_wrong }
+    StatusBar { texts, banner_texts, role, is_final: worst.is_some(), shows_problem }
 }
 
 fn missing_report_text(scene: &Scene<'_>) -> &'static str {
@@ -109,7 +110,7 @@ fn texts_with_operation_ids(scene: &Scene<'_>, missing: &str) -> Option<Vec<Stri
     let mut made = Vec::new();
     for agent in scene.agents_so_far() {
         let id = distinguishing_operation_id(scene.trace, agent)?;
-        let report = scene.snapshot.report_of(agent).map(|(_, report)| names::of_report(report));
+        let report = scene.snapshot.report_of(agent).map(|(_, report)| names::status_word(report));
         all.push(format!("{id} {}", report.unwrap_or(missing)));
         made.extend(report.map(|report| format!("{id} {report}")));
     }
@@ -122,8 +123,8 @@ fn texts_with_operation_ids(scene: &Scene<'_>, missing: &str) -> Option<Vec<Stri
 fn choice_of_person(scene: &Scene<'_>) -> Option<&'static str> {
     for agent in scene.trace.agents() {
         if let Some((reported_at, Report::UnknownEscalate)) = scene.snapshot.report_of(agent)
-            && let Some(decision) = steps::latest_person_decision(scene.trace, agent, scene.settled_until())
-            && let StepKind::PersonDecides { found: effect_in_ledger, is_accepted: true } = decision.what
+            && let Some(decision) = steps::latest_person_decision(scene.trace, agent, scene.all_events_shown_until())
+            && let StepKind::PersonDecides { found: effect_in_ledger, is_accepted: true } = decision.kind
             && reported_at <= decision.at
         {
             return Some(if effect_in_ledger.is_some() { "completed" } else { "failed" });

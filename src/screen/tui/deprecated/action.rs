@@ -10,7 +10,7 @@ use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection;
 use crate::keys::{self, Context, ControlFlow, Direction};
 use crate::runs::message_faults::WhatIf;
-use crate::screens::search_map::state::search::{Search, Setting};
+use crate::screens::search_map::state::search::{Search, SearchSetting};
 
 /// An action for [`App::update`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub enum Action {
     Speed(StepDirection),
     /// Selects a strategy, answer, row or tab by its index.
     Nth(usize),
-    /// Selects another fault. On the Search tab, it changes the outcome to look for (`Setting::Forbidden`).
+    /// Selects another fault. On the Search tab, it changes the outcome to look for (`SearchSetting::Forbidden`).
     Fault(StepDirection),
     /// Shows or hides future events.
     Future,
@@ -182,9 +182,9 @@ impl App {
         if self.is_page_unfinished() && !self.has_popup() && matches!(action, None | Some(Action::PageForward)) {
             self.finish_playback();
         }
-        let Some(action) = action else { return self.apply(None) };
+        let Some(action) = action else { return self.apply_action(None) };
 
-        let is_searching = self.context() == Context::Search && self.overlay.is_none();
+        let is_searching = self.layer_key_context() == Context::Search && self.overlay.is_none();
         let map_has_fine_cells = self.evidence.heat.fine;
         let internal = match action {
             // These change a setting of the search directly, which leaves no internal action to apply.
@@ -198,12 +198,12 @@ impl App {
             Action::Grain if map_has_fine_cells => Some(keys::Action::MapResolution(StepDirection::Back)),
             _ => action.to_internal(),
         };
-        let flow = self.apply(internal);
+        let flow = self.apply_action(internal);
 
         // Callers expect `WhatIf` to show the faults of one message. The screen opens on its list of questions, so go
         // on to the next tab.
         if action == Action::WhatIf && !self.has_popup() && self.screen == Screen::WhatIf {
-            self.apply(Some(keys::Action::Tab(StepDirection::Forward)));
+            self.apply_action(Some(keys::Action::Tab(StepDirection::Forward)));
         }
         if action == Action::Odds {
             self.told = Some(StatusMessage::News("For probabilities, run retryscope odds.".to_owned()));
@@ -217,9 +217,9 @@ impl Search {
     pub fn act(&mut self, action: Action) -> bool {
         match action {
             Action::Play => self.restart_or_stop(),
-            Action::Calls(step) => self.change(Setting::Calls, step),
-            Action::Faults(step) => self.change(Setting::Faults, step),
-            Action::Fault(step) => self.change(Setting::Forbidden, step),
+            Action::Calls(step) => self.change(SearchSetting::Calls, step),
+            Action::Faults(step) => self.change(SearchSetting::Faults, step),
+            Action::Fault(step) => self.change(SearchSetting::Forbidden, step),
             _ => return false,
         }
         true

@@ -17,11 +17,11 @@ use retryscope_core::model::text::width;
 
 use crate::widgets::lines::capped_u16;
 
-/// Marks the cells of a headline until [`take_marked`] removes it. ratatui has no use for this bit.
+/// Marks the cells of a headline until [`take_headline_area`] removes it. ratatui has no use for this bit.
 pub(super) const MARK: Modifier = Modifier::from_bits_retain(1 << 15);
 
 /// Removes the marks from a frame, and returns the area of its headline.
-pub(crate) fn take_marked(buffer: &mut Buffer) -> Option<Rect> {
+pub(crate) fn take_headline_area(buffer: &mut Buffer) -> Option<Rect> {
     let mut headline: Option<Rect> = None;
     for (position, cell) in buffer.area.positions().zip(&mut buffer.content) {
         if cell.modifier.contains(MARK) {

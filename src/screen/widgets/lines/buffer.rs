@@ -16,7 +16,7 @@ const ELLIPSIS: &str = "\u{2026}";
 const ELLIPSIS_AND_SPACE: &str = "\u{2026} ";
 
 /// Writes a line into the first row of an area, with an ellipsis if it is too long.
-pub(crate) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
+pub(crate) fn write_line(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
     let row = row.intersection(frame.area());
     if row.is_empty() {
         return;
@@ -26,7 +26,7 @@ pub(crate) fn write(frame: &mut Frame<'_>, row: Rect, line: &Line<'_>) {
     for span in line {
         let max_columns = row.right() - x;
         let style = line.style.patch(span.style);
-        x += put(frame, (x, row.y), &span.content, max_columns.into(), style);
+        x += write_clipped(frame, (x, row.y), &span.content, max_columns.into(), style);
         // One column can stay unused, if the next character is wide.
         let is_row_full = x + 1 >= row.right();
         if is_row_full && width(span.content.trim_end()) > max_columns.into() {
@@ -40,9 +40,9 @@ pub(super) fn end_with_ellipsis(frame: &mut Frame<'_>, row: Rect, style: Style) 
     let last = row.right() - 1;
     let ends_with_wide_character = last > row.x && width(frame.buffer_mut()[(last - 1, row.y)].symbol()) > 1;
     if ends_with_wide_character {
-        put(frame, (last - 1, row.y), ELLIPSIS_AND_SPACE, 2, style);
+        write_clipped(frame, (last - 1, row.y), ELLIPSIS_AND_SPACE, 2, style);
     } else {
-        put(frame, (last, row.y), ELLIPSIS, 1, style);
+        write_clipped(frame, (last, row.y), ELLIPSIS, 1, style);
     }
 }
 
@@ -55,7 +55,13 @@ pub(crate) const fn replacing_modifiers(style: Style) -> Style {
 /// Writes at most `max_columns` columns of text and returns how many it used.
 ///
 /// Grapheme segmentation would dominate a frame's cost, so text with one column per character takes a fast path.
-pub(crate) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str, max_columns: usize, style: Style) -> u16 {
+pub(crate) fn write_clipped(
+    frame: &mut Frame<'_>,
+    (x, y): (u16, u16),
+    text: &str,
+    max_columns: usize,
+    style: Style,
+) -> u16 {
     let buffer = frame.buffer_mut();
     let style = replacing_modifiers(style);
     let Some(columns) = plain_width(text) else {
@@ -74,7 +80,7 @@ pub(crate) fn put(frame: &mut Frame<'_>, (x, y): (u16, u16), text: &str, max_col
     used_columns
 }
 
-/// The slow path of [`put`], for text that may have wide or combining characters.
+/// The slow path of [`write_clipped`], for text that may have wide or combining characters.
 fn put_graphemes(buffer: &mut Buffer, (x, y): (u16, u16), text: &str, max_columns: usize, style: Style) -> u16 {
     let (end_x, _) = buffer.set_stringn(x, y, text, max_columns, style);
     let used_columns = end_x.saturating_sub(x);

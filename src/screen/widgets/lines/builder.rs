@@ -67,7 +67,14 @@ impl LineBuilder {
     }
 
     /// Appends a progress bar that is `permille` thousandths full.
-    pub(crate) fn bar(self, role: StyleRole, columns: usize, permille: u64, full: Glyph, empty: Glyph) -> Self {
+    pub(crate) fn progress_bar(
+        self,
+        role: StyleRole,
+        columns: usize,
+        permille: u64,
+        full: Glyph,
+        empty: Glyph,
+    ) -> Self {
         let filled = usize::try_from(permille.min(1_000) * columns as u64 / 1_000).unwrap_or(columns);
         let full = self.appearance.glyph(full).repeat(filled);
         let empty = self.appearance.glyph(empty).repeat(columns - filled);
@@ -80,7 +87,7 @@ impl LineBuilder {
             .text(StyleRole::HIGHLIGHT, if is_selected { appearance.glyph(Glyph::Chosen) } else { " " })
     }
 
-    pub(crate) fn line(self) -> Line<'static> {
+    pub(crate) fn into_line(self) -> Line<'static> {
         Line::from(self.spans)
     }
 }

@@ -229,7 +229,7 @@ fn approval(policy: &Value) -> Option<Vec<(&'static str, Option<u64>)>> {
     let spec = RunSpec::from_json(&policy.to_string()).ok().filter(SpecAdvice::is_affordable)?;
     let advice = SpecAdvice::judge(&spec, &NEVER);
     let named = advice.results().is_safe().then(|| advice.assumptions().relied_on)?;
-    Some(named.iter().map(|one| (one.kind.name(), one.limit.map(retryscope::model::SimDuration::as_ms))).collect())
+    Some(named.iter().map(|one| (one.kind.name(), one.time_limit.map(retryscope::model::SimDuration::as_ms))).collect())
 }
 
 #[test]

@@ -11,7 +11,7 @@ use retryscope::model::text::escape_markup;
 use retryscope::model::{Scenario, Time, gallery};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope_core::internal::recipe;
-use retryscope_screen::internal::{Pace, Schedule, Span, offers_next_steps};
+use retryscope_screen::internal::{Pace, PlaybackSchedule, Span, offers_next_steps};
 use serde_json::{Value, json};
 
 use super::{run, scenario};
@@ -306,7 +306,7 @@ fn the_summary_counts_the_sixteen_runs() {
 #[test]
 fn the_summary_closes_with_the_recipe_and_one_next_step() {
     let (_, ending) = main_summary().1.split_once("class=\"ending\"").expect("an ending");
-    assert!(shows(ending, recipe::SUMMARY) && shows(ending, recipe::STARTER_HINT), "{ending}");
+    assert!(shows(ending, recipe::PINNING_SUMMARY) && shows(ending, recipe::STARTER_HINT), "{ending}");
     assert_eq!(ending.matches("<code>").count(), 1, "{ending}");
 }
 
@@ -317,11 +317,14 @@ fn each_cell_of_the_summary_opens_every_tick_of_its_run_and_leads_back() {
     assert_eq!(sections.len(), 16);
     for (section, scenario) in sections.into_iter().zip(Scenario::presets()) {
         let run = run(&scenario);
-        assert!(shows(between(section, "<h2", "</h2>"), &retryscope_core::internal::names::of_run(&run)), "{section}");
+        assert!(
+            shows(between(section, "<h2", "</h2>"), &retryscope_core::internal::names::run_title(&run)),
+            "{section}"
+        );
         assert_eq!(between(section, "class=\"return\" href=\"#", "\""), between(summary, "id=\"", "\""));
         let steps = LESSON.steps(section);
         let ticks = steps.iter().filter(|step| step.get("isBetweenTicks").is_none()).map(|step| step["atMs"].clone());
-        let schedule = Schedule::new(&[&run], Pace::RUN, Span::between(Time::ZERO, run.end()));
+        let schedule = PlaybackSchedule::new(&[&run], Pace::RUN, Span::between(Time::ZERO, run.end()));
         for step in steps.iter().filter(|step| step["isEvent"] == true) {
             let at = Time::from_ms(step["atMs"].as_u64().expect("a time"));
             assert_eq!(step["startMs"], json!(schedule.playing_time(at).as_millis()), "the terminal's pace");

@@ -97,7 +97,7 @@ fn a_duplicate_leads_to_the_recipe_and_its_name_is_explained() {
         (&["--faults", "lost-ack", "--format", "markdown"], "A quiet duplicate is one"),
     ] {
         let run = Run::of(options, &policy);
-        for phrase in [recipe::SUMMARY, recipe::STARTER_HINT, definition] {
+        for phrase in [recipe::PINNING_SUMMARY, recipe::STARTER_HINT, definition] {
             run.expect(1, phrase);
         }
     }

@@ -36,7 +36,7 @@ fn the_timeout_and_the_record_outlast_another_service_and_a_question() {
         // A rewording adds the hashed key.
         assert_eq!(runs.len(), 5 + usize::from(runs[0].spec().rewording().is_some()), "{keys}");
         assert!(runs.iter().all(|run| run.scenario().strategy.timeout == SimDuration::secs(3)), "{keys}");
-        assert!(runs[3].spec().key().pin().is_some(), "{keys}");
+        assert!(runs[3].spec().key_source().pin_options().is_some(), "{keys}");
     }
 }
 

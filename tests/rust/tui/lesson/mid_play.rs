@@ -6,14 +6,14 @@ use retryscope::lesson::Talk;
 use retryscope::tui::app::{App, Medium};
 use retryscope::tui::lesson::LessonState;
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::{Schedule, page_schedule, show_position};
+use retryscope_screen::internal::{PlaybackSchedule, page_schedule, show_position};
 use serde_json::{Value, json};
 
 use crate::tui::paint::{find, paint, text};
 
 struct PlayingPage {
     app: App,
-    schedule: Schedule,
+    schedule: PlaybackSchedule,
 }
 
 impl PlayingPage {

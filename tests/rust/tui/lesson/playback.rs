@@ -7,7 +7,7 @@ use retryscope::tui::app::{App, Screen};
 use retryscope::tui::keys::KeyContext;
 use retryscope::tui::lesson::PageKind;
 use retryscope::tui::theme::Appearance;
-use retryscope_screen::internal::{start_motion, timed_key};
+use retryscope_screen::internal::{enable_animation, timed_key};
 use serde_json::json;
 
 use super::{first_question, is_question, lesson, page, play_out, present, question};
@@ -125,7 +125,7 @@ fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_six_keys() {
 fn the_opening_page_plays_and_turns_at_the_first_press() {
     let mut app = lesson();
     let finished = screen(&app);
-    start_motion(&mut app);
+    enable_animation(&mut app);
     assert_ne!(screen(&app), finished);
     app.advance(3 * SECOND);
     assert_eq!(screen(&app), finished);
@@ -177,7 +177,7 @@ fn a_held_key_stops_on_the_outcome_and_at_the_question_of_a_room() {
 fn a_move_of_a_game_travels_for_less_than_a_second_and_delays_no_key() {
     let mut still = opened();
     let mut moving = opened();
-    start_motion(&mut moving);
+    enable_animation(&mut moving);
     for keys in ["j Enter Enter", "1 Enter"] {
         for app in [&mut still, &mut moving] {
             press_unchecked(app, keys);

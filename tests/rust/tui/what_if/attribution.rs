@@ -56,7 +56,7 @@ fn source(run: &Trace, request: &Message) -> Source {
 
     let mut steps = steps::all(run).iter().filter(|step| (start + 1..=end).contains(&(step.events_before as usize)));
     let between = || events[start..end].iter().filter(|event| event.agent == request.agent).map(|event| event.what);
-    if steps.any(|step| step.agent == request.agent && step.what == StepKind::RunsAgain) {
+    if steps.any(|step| step.agent == request.agent && step.kind == StepKind::RunsAgain) {
         Source::Person
     } else if between().any(|event| matches!(event, EventKind::HarnessResumed { progress_kept: false, .. })) {
         Source::Restart

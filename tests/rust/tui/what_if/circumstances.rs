@@ -24,7 +24,8 @@ fn restarts(run: &Trace) -> bool {
 /// The answer that the reworded retry makes a second charge.
 fn reworded_retry() -> App {
     page_where(|lesson| {
-        lesson.page().kind == PageKind::Answer && Policy::of(lesson.beat().scenario.strategy.clone()).key.is_hashed()
+        lesson.page().kind == PageKind::Answer
+            && Policy::from_strategy(lesson.beat().scenario.strategy.clone()).key.is_hashed()
     })
 }
 
@@ -48,12 +49,12 @@ fn the_lessons_rewording_happens_to_every_strategy() {
 #[test]
 fn the_pinned_keys_page_keeps_its_rewording_although_nothing_new_is_sent() {
     let mut app = lesson();
-    while app.trace().spec().key().pin().is_none() || app.trace().tally().timeouts == 0 {
+    while app.trace().spec().key_source().pin_options().is_none() || app.trace().tally().timeouts == 0 {
         press(&mut app, "→");
     }
     press_unchecked(&mut app, "> <");
     press(&mut app, "Esc 5");
-    assert!(*app.trace().spec().key() == KeySource::Hashed);
+    assert!(*app.trace().spec().key_source() == KeySource::Hashed);
     assert_eq!(charges(&app), [2]);
 }
 
@@ -111,7 +112,7 @@ fn the_hashed_key_loses_a_second_purchase() {
     ask(&mut app, 6);
     assert_eq!(charges(&app), [2]);
     press(&mut app, "5");
-    assert_eq!(app.trace().spec().key(), &KeySource::Hashed);
+    assert_eq!(app.trace().spec().key_source(), &KeySource::Hashed);
     assert_eq!(app.trace().charge_counts_text(), "2/0");
 }
 
@@ -120,11 +121,13 @@ fn a_rewording_goes_by_the_fields_of_a_strategy_and_not_by_its_name() {
     let lost_response = RunSpec::from_scenario(case("plain-retry"));
     let [.., pinned] = Strategy::presets();
     let pinned = lost_response.with_strategy_adding_record(&pinned).policy();
-    for (mut policy, name, charges) in [(pinned, "hashed-key", 1), (Policy::hashed(), "pinned-intent-key", 2)] {
+    for (mut policy, name, charges) in
+        [(pinned, "hashed-key", 1), (Policy::hashed_key_preset(), "pinned-intent-key", 2)]
+    {
         policy.strategy.name = Text::new(name);
-        let reworded = lost_response.with(|parts| {
+        let reworded = lost_response.edited(|parts| {
             parts.set_policy(policy);
-            parts.add(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario));
+            parts.add_circumstance(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario));
         });
         assert_eq!(open_spec(&reworded).trace().ledger().len(), charges, "{name}");
     }

@@ -54,7 +54,7 @@ fn columns() -> [RunSpec; 5] {
     let first = RunSpec::from_scenario(Scenario::presets().next().expect("a run"));
     let [naive, verify, new_key, pinned] =
         Strategy::presets().map(|strategy| first.with_strategy_adding_record(&strategy));
-    [naive, verify, new_key, first.with(|parts| parts.set_policy(Policy::hashed())), pinned]
+    [naive, verify, new_key, first.edited(|parts| parts.set_policy(Policy::hashed_key_preset())), pinned]
 }
 
 #[test]

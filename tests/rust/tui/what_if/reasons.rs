@@ -7,7 +7,7 @@ use retryscope::model::strategy::Attempts;
 use retryscope::trace::{EventKind, Trace};
 use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::{HasSpec as _, Parts};
+use retryscope_core::internal::spec::{HasSpec as _, SpecParts};
 use retryscope_core::internal::steps::{self, StepKind};
 
 use super::questions::answer;
@@ -24,8 +24,8 @@ fn effects(run: &Trace) -> usize {
     run.ledger().iter().filter(|effect| effect.task == operation).count()
 }
 
-fn effects_after(run: &Trace, change: impl FnOnce(&mut Parts)) -> usize {
-    effects(&run.spec().with(change).simulate().expect("a short run"))
+fn effects_after(run: &Trace, change: impl FnOnce(&mut SpecParts)) -> usize {
+    effects(&run.spec().edited(change).simulate().expect("a short run"))
 }
 
 fn key_helps(_: &Trace, run: &Trace) -> bool {
@@ -33,7 +33,7 @@ fn key_helps(_: &Trace, run: &Trace) -> bool {
 }
 
 fn retry_acts(_: &Trace, run: &Trace) -> bool {
-    let send_once = |parts: &mut Parts| {
+    let send_once = |parts: &mut SpecParts| {
         let others = parts.base_scenario.others.iter_mut().filter_map(|other| other.strategy.as_mut());
         for strategy in others.chain([&mut parts.base_scenario.strategy]) {
             strategy.max_attempts = Attempts::new(1);
@@ -44,12 +44,12 @@ fn retry_acts(_: &Trace, run: &Trace) -> bool {
 }
 
 fn restart_harms(_: &Trace, run: &Trace) -> bool {
-    let without = |parts: &mut Parts| parts.circumstances.retain(|one| one.kind() != CircumstanceKind::Restart);
+    let without = |parts: &mut SpecParts| parts.circumstances.retain(|one| one.kind() != CircumstanceKind::Restart);
     effects_after(run, without) < effects(run)
 }
 
 fn resends(_: &Trace, run: &Trace) -> bool {
-    let sends = steps::all(run).iter().filter(|step| matches!(step.what, StepKind::Sends(..)));
+    let sends = steps::all(run).iter().filter(|step| matches!(step.kind, StepKind::Sends(..)));
     let operations: Vec<_> = sends.map(|step| &run.task_of(step.agent).id).collect();
     (1..operations.len()).any(|index| operations[..index].contains(&operations[index]))
 }

@@ -108,7 +108,7 @@ fn follow_in_client(fix: &str, strategy: &mut Value) {
 /// The settings of a run without their names and material arguments, after making the changes that `fix` describes.
 fn followed(run: &RunSpec, fix: &str) -> (Vec<Policy>, Contract) {
     let scenario = run.settings();
-    let mut file = run.flattened().to_expanded_json();
+    let mut file = run.with_circumstances_inlined().to_expanded_json();
     let mut strategies = vec![file["strategy"].take()];
     strategies
         .extend(file["others"].as_array().into_iter().flatten().filter_map(|other| other.get("strategy").cloned()));

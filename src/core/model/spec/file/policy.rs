@@ -19,7 +19,7 @@
 use serde::{Deserialize, Deserializer};
 
 use crate::model::by_name::{Preset as _, present, unnamed};
-use crate::model::spec::{KeySource, Parts, Pin, Policy};
+use crate::model::spec::{KeySource, PinOptions, Policy, SpecParts};
 use crate::model::strategy::{
     Attempts, Backoff, Crash, Drift, OnExhausted, Reaction, SuccessCache, Transport, Verify, default_backoff,
     default_max_attempts, default_timeout,
@@ -105,8 +105,8 @@ impl From<StrategyFile> for ParsedPolicy {
     fn from(file: StrategyFile) -> Self {
         let misplaced_pin_option = file.misplaced_pin_option();
 
-        let pin = Pin {
-            key_lifetime: file.key_lifetime.unwrap_or(Pin::KEY_LIFETIME),
+        let pin = PinOptions {
+            key_lifetime: file.key_lifetime.unwrap_or(PinOptions::DEFAULT_KEY_LIFETIME),
             material: file.material.map(|names| names.into_iter().collect()),
         };
         let strategy = Strategy {
@@ -153,7 +153,7 @@ impl<'de> Deserialize<'de> for ParsedPolicy {
 impl ParsedPolicy {
     /// The key for the run that `parts` describes. A preset cannot know the names of a task's arguments, so its pinned
     /// key gets `material` from the run. A strategy object states its own.
-    pub(super) fn key_in(&self, parts: &Parts) -> KeySource {
+    pub(super) fn key_source_in(&self, parts: &SpecParts) -> KeySource {
         if self.is_preset { parts.key_for_this_run(&self.policy) } else { self.policy.key.clone() }
     }
 }

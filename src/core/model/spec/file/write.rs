@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::built_in_policy;
 use crate::model::Strategy;
 use crate::model::circumstance::WhatIfEntry;
-use crate::model::spec::{KeySource, Pin, RunSpec};
+use crate::model::spec::{KeySource, PinOptions, RunSpec};
 
 impl Serialize for RunSpec {
     /// Writes a scenario file that gives exactly this run.
@@ -42,10 +42,12 @@ impl RunSpec {
 
     fn add_keys_and_what_if(&self, mut document: Value) -> Value {
         let Some(parts) = self.parts() else { return document };
-        let agents_with_pinned_or_hashed_key =
-            parts.agents_with_own_policy().into_iter().filter(|agent| !parts.key_of(*agent).fits_in_strategy());
+        let agents_with_pinned_or_hashed_key = parts
+            .agents_with_own_policy()
+            .into_iter()
+            .filter(|agent| !parts.key_source_of(*agent).is_expressible_in_strategy());
         for agent in agents_with_pinned_or_hashed_key {
-            *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), parts.key_of(agent));
+            *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), parts.key_source_of(agent));
         }
         if !parts.circumstances.is_empty() {
             // A circumstance with default options is written as only its name, such as "agent-restarts".
@@ -67,7 +69,7 @@ fn strategy_field(document: &mut Value, agent: usize) -> &mut Value {
 fn strategy_json(strategy: &Strategy, key: &KeySource) -> Value {
     let mut object = json!(strategy);
     object["key"] = json!(key);
-    if let Some(pin) = key.pin() {
+    if let Some(pin) = key.pin_options() {
         object["keyLifetime"] = json!(pin.key_lifetime);
         if let Some(material) = &pin.material {
             object["material"] = json!(material);
@@ -77,7 +79,7 @@ fn strategy_json(strategy: &Strategy, key: &KeySource) -> Value {
 }
 
 /// Like [`strategy_json`], without the name and the fields that have their default, for a user to paste.
-pub(crate) fn short_strategy_json(strategy: &Strategy, pin: Pin) -> Value {
+pub(crate) fn short_strategy_json(strategy: &Strategy, pin: PinOptions) -> Value {
     let default_policy = built_in_policy(r#"{"key": "pinned"}"#);
     let defaults = strategy_json(&default_policy.strategy, &default_policy.key);
 

@@ -12,14 +12,14 @@
 use super::PINNED_INTENT_KEY_INDEX;
 use crate::model::Strategy;
 use crate::model::by_name::Preset;
-use crate::model::spec::{KeySource, Parts, Pin, Policy, RunSpec};
+use crate::model::spec::{KeySource, PinOptions, Policy, RunSpec, SpecParts};
 
 fn is_pinned_intent_key(strategy: &Strategy) -> bool {
     *strategy == Strategy::known()[PINNED_INTENT_KEY_INDEX]
 }
 
-// `Parts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
-impl Parts {
+// `SpecParts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
+impl SpecParts {
     /// If the model rewords its call, gives a record to each agent that runs `pinned-intent-key`.
     pub(in crate::model::spec) fn upgrade_pinned_intent_key_if_reworded(&mut self) {
         if self.rewording().is_none() {
@@ -27,9 +27,9 @@ impl Parts {
         }
         // Agents without a policy of their own share the first agent's strategy and key.
         for agent in self.agents_with_own_policy() {
-            let lacks_record = *self.key_of(agent) == KeySource::PerIntent;
+            let lacks_record = *self.key_source_of(agent) == KeySource::PerIntent;
             if lacks_record && is_pinned_intent_key(self.strategy_of(agent)) {
-                self.set_key_of(agent, KeySource::Pinned(Pin::for_run(self)));
+                self.set_key_of(agent, KeySource::Pinned(PinOptions::recommended_for(self)));
             }
         }
     }
@@ -41,14 +41,14 @@ impl RunSpec {
         let run = self.with_strategy_and_its_key(strategy);
         // Under either name, the column "pinned key" shows a run with a record. `pin_key` gives a record to
         // `pinned-intent-key`. It does no harm to `pinned-key`, which has a record already.
-        if Policy::is_pinned_key_preset(strategy) { run.with(Parts::pin_key) } else { run }
+        if Policy::is_pinned_key_preset(strategy) { run.edited(SpecParts::pin_key) } else { run }
     }
 }
 
 impl Policy {
     /// Whether a strategy is one of the presets `pinned-key` and `pinned-intent-key`.
     pub fn is_pinned_key_preset(strategy: &Strategy) -> bool {
-        let pinned_key_preset = Self::recipe();
+        let pinned_key_preset = Self::pinned_key_preset();
         *strategy == pinned_key_preset.strategy || is_pinned_intent_key(strategy)
     }
 

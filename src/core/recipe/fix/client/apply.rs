@@ -1,24 +1,24 @@
-//! Makes a [`ClientChange`] in the editable [`Parts`] of a run, so that the advice can be simulated.
+//! Makes a [`ClientChange`] in the editable [`SpecParts`] of a run, so that the advice can be simulated.
 //!
-//! A [`Pin`] holds the options of a pinned key, such as the *lifetime* for which the key may be resent.
+//! A [`PinOptions`] holds the options of a pinned key, such as the *lifetime* for which the key may be resent.
 
 use super::ClientChange;
 use super::material::{keep_arguments, treat_rewording_as_retry};
-use crate::model::spec::{KeySource, Parts, Pin};
+use crate::model::spec::{KeySource, PinOptions, SpecParts};
 use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::{SimDuration, Strategy};
 use crate::recipe::fix::person;
 
 impl ClientChange {
     /// Makes this change for every agent that has the defect which it corrects. Other agents stay as they are.
-    pub(crate) fn apply(self, parts: &mut Parts) {
+    pub(crate) fn apply(self, parts: &mut SpecParts) {
         match self {
             Self::PinKey => pin_keys(parts),
             Self::SendOnce => send_once(parts),
-            Self::ShortenLifetime(lifetime) => {
-                change_pins(parts, |pin| pin.key_lifetime = pin.key_lifetime.min(lifetime));
+            Self::ShortenKeyLifetime(lifetime) => {
+                change_pin_options(parts, |pin| pin.key_lifetime = pin.key_lifetime.min(lifetime));
             }
-            Self::Resend(lifetime) => change_pins(parts, |pin| {
+            Self::AllowResendsFor(lifetime) => change_pin_options(parts, |pin| {
                 if pin.sends_once() {
                     pin.key_lifetime = lifetime;
                 }
@@ -61,26 +61,26 @@ impl ClientChange {
             Self::ReportRefusalAsFailed if strategy.on_refused == Reaction::Completed => {
                 strategy.on_refused = Reaction::Fail;
             }
-            Self::EscalateAtEnd => strategy.on_exhausted = OnExhausted::Escalate,
+            Self::EscalateAfterLastAttempt => strategy.on_exhausted = OnExhausted::Escalate,
             // The `if` of an arm above was false, so this strategy does not have the defect.
             _ => {}
         }
     }
 }
 
-fn pin_keys(parts: &mut Parts) {
-    let recommended_pin = Pin::for_run(parts);
+fn pin_keys(parts: &mut SpecParts) {
+    let recommended_pin = PinOptions::recommended_for(parts);
     parts.change_policies(|strategy, key| {
-        if key.pin().is_none() {
+        if key.pin_options().is_none() {
             pin_key(strategy, key, &recommended_pin);
         }
     });
 }
 
-fn send_once(parts: &mut Parts) {
-    let recommended_pin = Pin::for_run(parts);
+fn send_once(parts: &mut SpecParts) {
+    let recommended_pin = PinOptions::recommended_for(parts);
     parts.change_policies(|strategy, key| {
-        if key.pin().is_none() {
+        if key.pin_options().is_none() {
             pin_key(strategy, key, &recommended_pin);
             // The edit has to match the advice that the user reads. A client without a pinned key is told to send once
             // and then ask a person. A client with a pinned key is told only to change the lifetime.
@@ -94,7 +94,7 @@ fn send_once(parts: &mut Parts) {
 }
 
 /// Replaces a policy's `key` by a pinned key. The model may still change the arguments, but the key stays the same.
-fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
+fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &PinOptions) {
     *key = KeySource::Pinned(pin.clone());
     // `KeyPolicy` has no variant for a pinned key, and `PerIntent` is the closest.
     strategy.key = KeyPolicy::PerIntent;
@@ -116,7 +116,7 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &Pin) {
 }
 
 /// Edits the options of every key that is already pinned.
-pub(super) fn change_pins(parts: &mut Parts, change: impl Fn(&mut Pin)) {
+pub(super) fn change_pin_options(parts: &mut SpecParts, change: impl Fn(&mut PinOptions)) {
     parts.change_policies(|_strategy, key| {
         if let KeySource::Pinned(pin) = key {
             change(pin);

@@ -4,7 +4,7 @@
 
 use super::sends_stable_keys;
 use crate::model::SimDuration;
-use crate::model::spec::{Pin, RunSpec};
+use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe;
 use crate::recipe::fix::guess::GuessedReportFix;
 
@@ -15,10 +15,10 @@ pub(crate) enum ClientChange {
     /// Pins the key with a lifetime of zero.
     SendOnce,
     /// Shortens the lifetime to this, so that the last resend arrives before the service forgets the key.
-    ShortenLifetime(SimDuration),
+    ShortenKeyLifetime(SimDuration),
     /// Raises the lifetime from zero to this duration. In the advice, this step follows the step that makes the service
     /// keep keys.
-    Resend(SimDuration),
+    AllowResendsFor(SimDuration),
     /// Raises the timeout to this, because even a request without faults outlasts the current one.
     RaiseTimeout(SimDuration),
     /// Stops a retry from changing a material argument, such as the amount from $49 to $99.
@@ -48,32 +48,32 @@ pub(crate) enum ClientChange {
     /// Reports "failed" instead of "completed" after such a refusal.
     ReportRefusalAsFailed,
     /// Reports unknown and asks a person, if the last attempt does not succeed.
-    EscalateAtEnd,
+    EscalateAfterLastAttempt,
     /// Makes a person wait this long, so that they read the ledger only after the slowest request has taken effect.
     LetPersonWait(SimDuration),
 }
 
 impl ClientChange {
     pub(crate) fn sentence(self, run: &RunSpec) -> String {
-        let has_record = run.agents().all(|agent| run.key_of(agent).pin().is_some());
+        let has_record = run.agent_ids().all(|agent| run.key_source_of(agent).pin_options().is_some());
         match self {
             // This client already resends one key, and lacks only the record.
             Self::PinKey if sends_stable_keys(run) => {
                 "Pin your key and the first arguments to the operation ID.".into()
             }
-            Self::PinKey => recipe::SUMMARY.into(),
+            Self::PinKey => recipe::PINNING_SUMMARY.into(),
             Self::SendOnce if has_record => "State the key lifetime: it is 0 s here, so the harness sends once.".into(),
             Self::SendOnce => {
                 let [.., ask_step] = recipe::STEPS;
                 format!("Save the call under its operation ID, and send it once. {ask_step}")
             }
-            Self::ShortenLifetime(lifetime) => {
+            Self::ShortenKeyLifetime(lifetime) => {
                 format!("State the key lifetime: after {}, the harness asks a person instead.", lifetime.human())
             }
-            // "That" is the previous step, in which the service starts to keep keys. `KEY_LIFETIME` is the default, and
+            // "That" is the previous step, in which the service starts to keep keys. `DEFAULT_KEY_LIFETIME` is the default, and
             // needs no mention.
-            Self::Resend(Pin::KEY_LIFETIME) => "Only after that, resend the pinned key.".into(),
-            Self::Resend(lifetime) => {
+            Self::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME) => "Only after that, resend the pinned key.".into(),
+            Self::AllowResendsFor(lifetime) => {
                 format!("Only after that, resend the pinned key for up to {}.", lifetime.human())
             }
             Self::RaiseTimeout(timeout) => raise_timeout_sentence(run, timeout),
@@ -93,7 +93,7 @@ impl ClientChange {
             Self::EscalateFailedLookup => "If the lookup fails, report unknown.".into(),
             Self::StopRetryingRefusal => "Stop if the key or the arguments are refused.".into(),
             Self::ReportRefusalAsFailed => "Report a refusal as \"failed\".".into(),
-            Self::EscalateAtEnd => "After the last attempt, report unknown.".into(),
+            Self::EscalateAfterLastAttempt => "After the last attempt, report unknown.".into(),
         }
     }
 }

@@ -7,19 +7,19 @@
 //! | "Invoice for March" | The description should not be material. | [`treat_rewording_as_retry`] |
 //! | $99 | The client should not change the amount. | [`keep_arguments`] |
 //!
-//! Each fix edits the [`Parts`] of a copy of the user's spec, which is then simulated to see whether the fix works.
+//! Each fix edits the [`SpecParts`] of a copy of the user's spec, which is then simulated to see whether the fix works.
 
 use serde_json::Value;
 
-use super::apply::change_pins;
+use super::apply::change_pin_options;
 use crate::model::Task;
 use crate::model::circumstance::Rewording;
-use crate::model::spec::{Parts, Pin};
+use crate::model::spec::{PinOptions, SpecParts};
 
-/// Edits each [`Pin`] (the options of a pinned key), so that a call in other words counts as a retry.
-pub(super) fn treat_rewording_as_retry(parts: &mut Parts) {
+/// Edits each [`PinOptions`] (the options of a pinned key), so that a call in other words counts as a retry.
+pub(super) fn treat_rewording_as_retry(parts: &mut SpecParts) {
     // These are the options that retryscope recommends. They treat the amount as material, but not the description.
-    let recommended_pin = Pin::for_run(parts);
+    let recommended_pin = PinOptions::recommended_for(parts);
 
     let mut wording_arguments: Vec<String> = Vec::new();
     if let Some(rewording) = parts.rewording() {
@@ -39,7 +39,7 @@ pub(super) fn treat_rewording_as_retry(parts: &mut Parts) {
     // A scenario may "reword" even the amount, which has to stay material.
     wording_arguments.retain(|name| !recommended_pin.is_material(name));
 
-    change_pins(parts, |current_pin| {
+    change_pin_options(parts, |current_pin| {
         let treats_wording_as_material = wording_arguments.iter().any(|name| current_pin.is_material(name));
         if treats_wording_as_material {
             match &mut current_pin.material {
@@ -54,7 +54,7 @@ pub(super) fn treat_rewording_as_retry(parts: &mut Parts) {
 /// Stops the client's retries from changing an argument that identifies the operation, such as the amount.
 ///
 /// A strategy lists the new values of its retries in its `drift`: `{"amountCents": 9900}`.
-pub(super) fn keep_arguments(parts: &mut Parts) {
+pub(super) fn keep_arguments(parts: &mut SpecParts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };

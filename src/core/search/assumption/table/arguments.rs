@@ -1,21 +1,21 @@
 //! What a client has to assume about the arguments of its calls, such as that no retry changes them.
 //!
 //! The verdict of `explore` names the conditions under which the user's client is safe: "Safe, if …". Each rule here
-//! returns one such condition as a [`Row`], if this client needs it.
+//! returns one such condition as a [`AssumptionRow`], if this client needs it.
 //!
-//! A [`Profile`] holds the settings of one client and its service. `profile.pin()` is `None` unless the key is pinned.
+//! A [`AgentProfile`] holds the settings of one client and its service. `profile.pin()` is `None` unless the key is pinned.
 
-use super::Row;
+use super::AssumptionRow;
 use crate::model::Text;
 use crate::model::spec::KeySource;
 use crate::model::strategy::Reaction;
 use crate::model::strategy::habit::Setback;
 use crate::model::text::truncated_name;
 use crate::search::assumption::AssumptionKind;
-use crate::search::assumption::profile::Profile;
+use crate::search::assumption::profile::AgentProfile;
 
 /// The assumption that every retry has exactly the arguments of the first call.
-pub(super) fn same_arguments(profile: &Profile) -> Option<Row> {
+pub(super) fn same_arguments(profile: &AgentProfile) -> Option<AssumptionRow> {
     if !profile.uses_keys() {
         return None;
     }
@@ -35,37 +35,37 @@ pub(super) fn same_arguments(profile: &Profile) -> Option<Row> {
         KeySource::AfterFirst => profile.key_follows_arguments() || reports_changed_retry_as_failed(profile),
     };
     let clause = "every retry has the first call's exact arguments, also after a restart";
-    is_needed.then(|| Row::new(AssumptionKind::SameArguments, clause))
+    is_needed.then(|| AssumptionRow::new(AssumptionKind::SameArguments, clause))
 }
 
 /// Whether the service refuses a known key with changed arguments, and the client then reports "failed". That report
 /// is false if an earlier request has charged.
-fn reports_changed_retry_as_failed(profile: &Profile) -> bool {
+fn reports_changed_retry_as_failed(profile: &AgentProfile) -> bool {
     profile.service.refuses_other_arguments && profile.client.reactions.contains(&(Setback::Rejection, Reaction::Fail))
 }
 
 /// The assumption that a changed retry is what the user wants. If request 1 is lost and the retry has another amount,
 /// the only charge has that other amount.
-pub(super) fn change_intended(profile: &Profile) -> Option<Row> {
+pub(super) fn change_intended(profile: &AgentProfile) -> Option<AssumptionRow> {
     let changed = profile.changes_beyond_wording();
     if changed.is_empty() {
         return None;
     }
     // A client with a pinned key can send a material change, if it knows that no earlier request had an effect. But it
     // never sends a change to other arguments alone, because the harness resends the saved values.
-    if profile.pin().is_some_and(|pin| !profile.changes_material_argument(pin)) {
+    if profile.pin_options().is_some_and(|pin| !profile.changes_material_argument(pin)) {
         return None;
     }
 
     let names: Vec<&str> = changed.into_iter().map(String::as_str).collect();
     let names = truncated_name(&Text::new(&names.join(", ")));
-    Some(Row::new(AssumptionKind::ChangeIntended, format!("a retry that changes {names} is meant to do so")))
+    Some(AssumptionRow::new(AssumptionKind::ChangeIntended, format!("a retry that changes {names} is meant to do so")))
 }
 
 /// The assumption that no other operation has the same arguments. A client needs it if its lookup, cache or key
 /// identifies an operation by the arguments alone. That client would mistake a second, equal order for a repeat.
-pub(super) fn unique_arguments(profile: &Profile) -> Option<Row> {
+pub(super) fn unique_arguments(profile: &AgentProfile) -> Option<AssumptionRow> {
     let key_is_arguments = *profile.key_source() == KeySource::Hashed && profile.uses_keys();
     (profile.client.compares_arguments || key_is_arguments)
-        .then(|| Row::new(AssumptionKind::UniqueArguments, "no other operation has the same arguments"))
+        .then(|| AssumptionRow::new(AssumptionKind::UniqueArguments, "no other operation has the same arguments"))
 }

@@ -1,5 +1,5 @@
 //! What an agent with a pinned key has to assume about requests that cannot connect. `explore` states such an
-//! assumption in its verdict: "Safe, if …". Each assumption is returned as a [`Row`], if the agent needs it.
+//! assumption in its verdict: "Safe, if …". Each assumption is returned as a [`AssumptionRow`], if the agent needs it.
 //!
 //! A request that cannot connect has had no effect. The harness then marks the key's record as *ready*, which means
 //! that any worker may send the operation as if it were new. After a timeout or an error response, the record is
@@ -8,38 +8,39 @@
 //! There is one exception. An agent that *sends once* knows that its service takes no keys, and retries only if its
 //! record is ready. So that it can retry after a rate limit, it also marks the record as ready after a 429.
 
-use super::Row;
-use super::reports::{Occasion, occasions_for};
-use crate::model::spec::Pin;
+use super::AssumptionRow;
+use super::reports::{ReportOccasion, occasions_for};
+use crate::model::spec::PinOptions;
 use crate::model::strategy::Reaction;
 use crate::model::strategy::habit::Setback;
 use crate::search::assumption::AssumptionKind;
-use crate::search::assumption::profile::Profile;
+use crate::search::assumption::profile::AgentProfile;
 
 /// Assumes that nobody runs the operation after this agent has reported "failed".
 ///
 /// Suppose that the agent cannot connect, and correctly reports "failed". Its record is still ready, so a second worker
 /// may send the operation. If that worker succeeds, the report becomes false.
-pub(super) fn failed_is_final(agent: &Profile) -> Option<Row> {
+pub(super) fn failed_is_final(agent: &AgentProfile) -> Option<AssumptionRow> {
     let clause = "no other worker runs the operation after a report of \"failed\"";
-    reports_failed_while_ready(agent).then(|| Row::new(AssumptionKind::FailedIsFinal, clause))
+    reports_failed_while_ready(agent).then(|| AssumptionRow::new(AssumptionKind::FailedIsFinal, clause))
 }
 
 /// Assumes that if an SDK resends a request on its own, the resend can connect.
 ///
 /// Suppose that an SDK's first request charges, the response is lost, and the SDK's own resend cannot connect. The
 /// harness sees only that last error, and marks the record as ready although the customer was charged.
-pub(super) fn resends_connect(agent: &Profile) -> Option<Row> {
-    let pin = agent.pin()?;
+pub(super) fn resends_connect(agent: &AgentProfile) -> Option<AssumptionRow> {
+    let pin = agent.pin_options()?;
     let sdk = agent.client.sdk?;
     let is_needed = sdk.may_resend_after_effect && is_harmed_if_wrongly_ready(agent, pin);
 
     let errors = if agent.sends_once() { "a refused connection or a 429" } else { "a refused connection" };
-    is_needed.then(|| Row::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {errors}")))
+    is_needed
+        .then(|| AssumptionRow::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {errors}")))
 }
 
 /// Whether a record that is ready despite a charge can lead to a duplicate or a false report.
-fn is_harmed_if_wrongly_ready(agent: &Profile, pin: &Pin) -> bool {
+fn is_harmed_if_wrongly_ready(agent: &AgentProfile, pin: &PinOptions) -> bool {
     // If the next call changes a material argument, a ready record pins a new key, which charges again.
     if agent.changes_material_argument(pin) || is_wording_material(agent, pin) {
         return true;
@@ -54,13 +55,13 @@ fn is_harmed_if_wrongly_ready(agent: &Profile, pin: &Pin) -> bool {
 }
 
 /// Whether new words would change a material argument. A model may reword a retry even if the scenario does not say so.
-fn is_wording_material(agent: &Profile, pin: &Pin) -> bool {
+fn is_wording_material(agent: &AgentProfile, pin: &PinOptions) -> bool {
     agent.rewording_or_default().retry_arguments().iter().any(|(argument, _new_value)| pin.is_material(argument))
 }
 
 /// Whether the agent has a record, and can report "failed" while that record is ready.
-fn reports_failed_while_ready(agent: &Profile) -> bool {
-    if agent.pin().is_none() {
+fn reports_failed_while_ready(agent: &AgentProfile) -> bool {
+    if agent.pin_options().is_none() {
         return false;
     }
     // A strategy says on which *occasions* the agent reports "failed": after a certain kind of bad result (a
@@ -68,14 +69,16 @@ fn reports_failed_while_ready(agent: &Profile) -> bool {
     #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
     occasions_for(agent, Reaction::Fail).any(|occasion| match occasion {
         // The request may have failed to connect.
-        Occasion::After(Setback::ConnectionError) => true,
+        ReportOccasion::After(Setback::ConnectionError) => true,
         // A request cannot connect, and the agent's lookup then gets no answer. The record is still ready.
-        Occasion::After(Setback::InconclusiveLookup) => true,
+        ReportOccasion::After(Setback::InconclusiveLookup) => true,
         // Every attempt may have failed to connect.
-        Occasion::OutOfAttempts => true,
+        ReportOccasion::OutOfAttempts => true,
         // The response may be a 429.
-        Occasion::After(Setback::Unavailable) => agent.sends_once(),
+        ReportOccasion::After(Setback::Unavailable) => agent.sends_once(),
         // A timeout or any other error response does not make the record ready.
-        Occasion::After(Setback::Timeout | Setback::ServerError | Setback::Conflict | Setback::Rejection) => false,
+        ReportOccasion::After(Setback::Timeout | Setback::ServerError | Setback::Conflict | Setback::Rejection) => {
+            false
+        }
     })
 }

@@ -1,7 +1,7 @@
 //! What an agent has to assume if the service cannot recognise every repeat of its request.
 //!
 //! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
-//! returns one such condition as a [`Row`], if this agent needs it.
+//! returns one such condition as a [`AssumptionRow`], if this agent needs it.
 //! That depends on the agent's `key_scope`, which says which requests share a key:
 //!
 //! | Scope | One key for | Covers copies of a request | Covers all attempts | Covers a second worker |
@@ -16,11 +16,11 @@
 //!
 //! An agent *sends once* if it knows that the service takes no keys. Its record then blocks any retry after a timeout.
 
-use super::Row;
+use super::AssumptionRow;
 use crate::search::assumption::AssumptionKind;
-use crate::search::assumption::profile::{KeyScope, Profile};
+use crate::search::assumption::profile::{AgentProfile, KeyScope};
 
-pub(super) fn no_hidden_effect(agent: &Profile) -> Option<Row> {
+pub(super) fn no_hidden_effect(agent: &AgentProfile) -> Option<AssumptionRow> {
     // Suppose that request 1 charges, and its response is lost. A repeat charges again unless it has the same key.
     let retries = agent.client.attempts > 1 && !agent.sends_once();
     let has_unrecognised_retry = retries && !agent.key_scope.covers_all_attempts();
@@ -29,27 +29,28 @@ pub(super) fn no_hidden_effect(agent: &Profile) -> Option<Row> {
         agent.client.sdk.is_some_and(|sdk| !sdk.repeats_key || !agent.key_scope.covers_copies());
 
     let is_needed = has_unrecognised_retry || has_unrecognised_resend;
-    is_needed.then(|| Row::new(AssumptionKind::NoHiddenEffect, "a request without a clear response had no effect"))
+    is_needed
+        .then(|| AssumptionRow::new(AssumptionKind::NoHiddenEffect, "a request without a clear response had no effect"))
 }
 
-pub(super) fn started_once(agent: &Profile) -> Option<Row> {
+pub(super) fn started_once(agent: &AgentProfile) -> Option<AssumptionRow> {
     // A second start is harmless if it sends the same key, or if the record of an agent that sends once blocks it.
     if agent.key_scope == KeyScope::Operation || agent.sends_once() {
         return None;
     }
     let clause = "no second worker, repeated turn or restart without saved state starts the operation again";
-    Some(Row::new(AssumptionKind::StartedOnce, clause))
+    Some(AssumptionRow::new(AssumptionKind::StartedOnce, clause))
 }
 
-pub(super) fn no_copies(agent: &Profile) -> Option<Row> {
+pub(super) fn no_copies(agent: &AgentProfile) -> Option<AssumptionRow> {
     let service_recognises_copies = agent.key_scope.covers_copies();
     if service_recognises_copies {
         return None;
     }
-    Some(Row::new(AssumptionKind::NoCopies, "the network never delivers a request twice"))
+    Some(AssumptionRow::new(AssumptionKind::NoCopies, "the network never delivers a request twice"))
 }
 
-pub(super) fn one_key_source(agent: &Profile) -> Option<Row> {
+pub(super) fn one_key_source(agent: &AgentProfile) -> Option<AssumptionRow> {
     let clause = "workers that make their keys differently never run the same operation";
-    agent.other_worker_makes_key_differently.then(|| Row::new(AssumptionKind::OneKeySource, clause))
+    agent.other_worker_makes_key_differently.then(|| AssumptionRow::new(AssumptionKind::OneKeySource, clause))
 }

@@ -4,7 +4,7 @@
 //! lost, and the model retries with "Invoice for March", the retry gets a new key and charges again.
 //!
 //! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
+//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
 //! request, even a resend by an SDK, and calls count from 1.
 //!
 //! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
@@ -13,27 +13,28 @@
 use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, with_restart};
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::KeySource;
-use crate::search::assumption::profile::Profile;
-use crate::search::assumption::witness::Injection::{
+use crate::search::assumption::profile::AgentProfile;
+use crate::search::assumption::witness::InjectedFault::{
     ErrorAfterEffect, LateRequest, LostRequest, LostResponse, ResetResponse,
 };
 use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
-use crate::search::extra::ordinary::usual_delay;
+use crate::search::extra::ordinary::late_message_delay;
 
 /// The runs in which the first arguments take effect unnoticed, and a retry then sends other arguments.
-pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
+pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
     let mut all = Vec::new();
     // A `drift` is a change that the strategy itself makes in a later attempt, such as a new timestamp.
     if profile.client.drift.is_some() {
         for failing_call_count in call_counts_before_change(profile) {
             all.extend(
-                FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of(profile).on_calls(1..=failing_call_count, fault)),
+                FAULTS_THAT_HIDE_AN_EFFECT
+                    .map(|fault| Witness::of_profile(profile).with_fault_on_calls(1..=failing_call_count, fault)),
             );
         }
     }
 
-    let reworded = reworded_retries(profile, Witness::of(profile));
+    let reworded = reworded_retries(profile, Witness::of_profile(profile));
     if profile.stated_rewording.is_some() {
         // The user's scenario says that the model rewords, so the policy has to survive that.
         all.extend(reworded);
@@ -52,21 +53,21 @@ pub(super) fn changed_retries(profile: &Profile) -> Vec<Witness> {
     // A `PerIntent` key is meant to be the same on all attempts, but it is not saved in a record. The real client may
     // therefore compute it from the arguments. Illustrate that risk by repeating the runs with a hashed key.
     if *profile.key_source() == KeySource::PerIntent {
-        let with_hashed_key = Witness::of(profile).with_key(KeySource::Hashed);
+        let with_hashed_key = Witness::of_profile(profile).with_key(KeySource::Hashed);
         all.extend(reworded_retries(profile, with_hashed_key).map(Witness::for_illustration_only));
     }
     all
 }
 
 /// The runs in which the model has a reason to repeat its call, and does so in other words.
-fn reworded_retries(profile: &Profile, faultless_run: Witness) -> impl Iterator<Item = Witness> {
-    let delay = usual_delay(faultless_run.settings());
-    let run = faultless_run.with(Circumstance::Rewording(profile.rewording_or_default()));
+fn reworded_retries(profile: &AgentProfile, faultless_run: Witness) -> impl Iterator<Item = Witness> {
+    let delay = late_message_delay(faultless_run.settings());
+    let run = faultless_run.edited(Circumstance::Rewording(profile.rewording_or_default()));
 
     // The first attempt seems to fail, because its effect is hidden or its request is still on the way.
     let first_attempt = 1..=profile.client.requests_per_attempt();
     let faults = [LostResponse, LateRequest(delay), ErrorAfterEffect, ResetResponse];
-    let mut all = Vec::from(faults.map(|fault| run.clone().on_calls(first_attempt.clone(), fault)));
+    let mut all = Vec::from(faults.map(|fault| run.clone().with_fault_on_calls(first_attempt.clone(), fault)));
 
     // The agent crashes before the first response, and starts again.
     all.push(with_restart(run.clone(), profile));
@@ -78,17 +79,17 @@ fn reworded_retries(profile: &Profile, faultless_run: Witness) -> impl Iterator<
 
 /// The runs in which only a changed retry takes effect. For example, a request for $49 is lost, and the retry asks for
 /// $99. The customer is charged once, but the wrong amount.
-pub(super) fn only_changed_retry_takes_effect(profile: &Profile) -> Vec<Witness> {
-    let mut run = Witness::of(profile);
+pub(super) fn only_changed_retry_takes_effect(profile: &AgentProfile) -> Vec<Witness> {
+    let mut run = Witness::of_profile(profile);
     if let Some(rewording) = &profile.stated_rewording {
-        run = run.with(Circumstance::Rewording(rewording.clone()));
+        run = run.edited(Circumstance::Rewording(rewording.clone()));
     }
 
     let mut all = Vec::new();
     for failing_call_count in call_counts_before_change(profile) {
-        all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| run.clone().on_calls(1..=failing_call_count, fault)));
+        all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| run.clone().with_fault_on_calls(1..=failing_call_count, fault)));
     }
-    all.push(with_restart(run, profile).on_call(1, LostRequest));
+    all.push(with_restart(run, profile).with_fault_on_call(1, LostRequest));
     all
 }
 
@@ -97,7 +98,7 @@ pub(super) fn only_changed_retry_takes_effect(profile: &Profile) -> Vec<Witness>
 /// Suppose that attempt 3 changes the arguments, so two attempts must fail first. That takes 2 calls if the SDK does
 /// not resend, and 4 calls if it resends once in each attempt. An SDK resends only after some faults, so both numbers
 /// are returned.
-fn call_counts_before_change(profile: &Profile) -> Vec<u32> {
+fn call_counts_before_change(profile: &AgentProfile) -> Vec<u32> {
     let per_attempt = profile.client.requests_per_attempt();
     let mut counts = Vec::new();
     // A rewording changes the arguments after one attempt.

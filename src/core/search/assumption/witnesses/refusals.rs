@@ -13,7 +13,7 @@
 //! 2. The refused request was not an SDK's resend of a request that had already charged.
 //!
 //! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
+//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
 //! request, even a resend by an SDK, and calls count from 1.
 //!
 //! A duplicate or a false report in a witness makes the verdict "Not safe". But not every system has a second worker,
@@ -24,12 +24,12 @@ use super::{
     with_second_worker_at,
 };
 use crate::model::circumstance::Circumstance;
-use crate::search::assumption::profile::Profile;
-use crate::search::assumption::witness::Injection::{self, CopyAfter, RateLimit, RefusedConnection};
+use crate::search::assumption::profile::AgentProfile;
+use crate::search::assumption::witness::InjectedFault::{self, CopyAfter, RateLimit, RefusedConnection};
 use crate::search::assumption::witness::Witness;
 
 /// Breaks assumption 1: the agent is refused until it reports "failed", and a second worker then succeeds.
-pub(super) fn workers_after_failure(profile: &Profile) -> Vec<Witness> {
+pub(super) fn second_workers_after_failure(profile: &AgentProfile) -> Vec<Witness> {
     // Calls are numbered across both workers. All of the agent's calls must be refused, and the second worker's call
     // must succeed. The number of the agent's calls is not known in advance, so try each possibility. With up to
     // 2 attempts, and an SDK that sends up to 3 requests in each, there are four:
@@ -41,7 +41,8 @@ pub(super) fn workers_after_failure(profile: &Profile) -> Vec<Witness> {
     let mut all = Vec::new();
     for &refusal in trusted_refusals(profile) {
         // Lookups are lost too, because some agents report "failed" only after a lookup that gets no answer.
-        let refused = counts.map(|calls| Witness::of(profile).on_calls(1..=calls, refusal).with_lost_lookups());
+        let refused = counts
+            .map(|calls| Witness::of_profile(profile).with_fault_on_calls(1..=calls, refusal).with_lost_lookups());
         all.extend(refused.map(|run| with_second_worker_at(run, longest_run_duration(profile))));
     }
     all
@@ -49,12 +50,13 @@ pub(super) fn workers_after_failure(profile: &Profile) -> Vec<Witness> {
 
 /// Breaks assumption 2: call 1 takes effect unnoticed, and the SDK's resend is refused. The SDK passes on only that
 /// refusal, so the record is ready despite the charge. That can do harm in three ways, one for each `then_` function.
-pub(super) fn refused_resends(profile: &Profile) -> Vec<Witness> {
+pub(super) fn refused_resends(profile: &AgentProfile) -> Vec<Witness> {
     let mut unnoticed_effects =
-        Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of(profile).on_call(1, fault)));
+        Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of_profile(profile).with_fault_on_call(1, fault)));
     // The network copies call 1, and the copy gets a 409 because the original is still being processed. The SDK sees
     // that 409 first and resends, while the original goes on to charge.
-    unnoticed_effects.push(slow_service(profile, processing_within_timeout(profile)).on_call(1, CopyAfter(ONE_MS)));
+    unnoticed_effects
+        .push(slow_service(profile, processing_within_timeout(profile)).with_fault_on_call(1, CopyAfter(ONE_MS)));
 
     let rewording = Circumstance::Rewording(profile.rewording_or_default());
 
@@ -70,20 +72,25 @@ pub(super) fn refused_resends(profile: &Profile) -> Vec<Witness> {
 }
 
 /// Every later call is refused, and no lookup reveals the charge, so the agent may report "failed".
-fn then_false_failure(run: &Witness, refusal: Injection) -> Witness {
+fn then_false_failure(run: &Witness, refusal: InjectedFault) -> Witness {
     run.clone().on_calls_from(2, refusal).with_lost_lookups()
 }
 
 /// The rest of attempt 1 is refused. If the next attempt changes a material argument, it gets a new key, and charges
 /// again.
-fn then_new_key(run: &Witness, refusal: Injection, rewording: &Circumstance, profile: &Profile) -> Vec<Witness> {
+fn then_new_key(
+    run: &Witness,
+    refusal: InjectedFault,
+    rewording: &Circumstance,
+    profile: &AgentProfile,
+) -> Vec<Witness> {
     let mut all = Vec::new();
     // Attempt 1 ends with call 2 if the SDK stops at a refusal. Otherwise, it ends with the SDK's last resend.
     for last_call in fewest_and_most(2, profile.client.requests_per_attempt()) {
         // Some strategies change an argument themselves, such as a timestamp. That needs no further set-up.
-        let refused = run.clone().on_calls(2..=last_call, refusal);
+        let refused = run.clone().with_fault_on_calls(2..=last_call, refusal);
         // The model may reword its retry.
-        let reworded = refused.clone().with(rewording.clone());
+        let reworded = refused.clone().edited(rewording.clone());
         // Even if the agent never retries, a second worker may use other words. It starts once attempt 1 is over.
         let reworded_by_worker = with_second_worker_at(reworded.clone(), profile.client.timeout + ONE_MS);
         all.extend([refused, reworded, reworded_by_worker]);
@@ -93,7 +100,7 @@ fn then_new_key(run: &Witness, refusal: Injection, rewording: &Circumstance, pro
 
 /// All attempts end in a refusal, so the record stays ready. Much later, a second worker reuses the saved key. The
 /// service keeps keys only for its `retention`, so it has forgotten the key, and charges again.
-fn then_expired_key(run: &Witness, refusal: Injection, profile: &Profile) -> Vec<Witness> {
+fn then_expired_key(run: &Witness, refusal: InjectedFault, profile: &AgentProfile) -> Vec<Witness> {
     let Some(retention) = profile.service.retention else { return Vec::new() };
     let after_expiry = retention + profile.client.timeout;
 
@@ -104,7 +111,7 @@ fn then_expired_key(run: &Witness, refusal: Injection, profile: &Profile) -> Vec
     //   the SDK resends              calls 1-3    calls 4-6    2-6
     let calls_if_sdk_stops = profile.client.attempts + 1;
     fewest_and_most(calls_if_sdk_stops, calls_in_all_attempts(profile))
-        .map(|last_call| with_second_worker_at(run.clone().on_calls(2..=last_call, refusal), after_expiry))
+        .map(|last_call| with_second_worker_at(run.clone().with_fault_on_calls(2..=last_call, refusal), after_expiry))
         .collect()
 }
 
@@ -112,11 +119,11 @@ fn then_expired_key(run: &Witness, refusal: Injection, profile: &Profile) -> Vec
 ///
 /// A 429 normally counts as an unclear result. But a harness that *sends once*, because its service takes no keys,
 /// cannot retry after an unclear result. Every rate limit would need a person, so that harness trusts a 429 too.
-fn trusted_refusals(profile: &Profile) -> &'static [Injection] {
+fn trusted_refusals(profile: &AgentProfile) -> &'static [InjectedFault] {
     if profile.sends_once() { &[RefusedConnection, RateLimit(ONE_SECOND)] } else { &[RefusedConnection] }
 }
 
-fn calls_in_all_attempts(profile: &Profile) -> u32 {
+fn calls_in_all_attempts(profile: &AgentProfile) -> u32 {
     profile.client.attempts * profile.client.requests_per_attempt()
 }
 

@@ -4,7 +4,7 @@
 //! its response is lost, the retry charges again.
 //!
 //! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
+//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
 //! request, even a resend by an SDK, and calls count from 1.
 //!
 //! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
@@ -16,22 +16,22 @@ use super::{
 };
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
-use crate::search::assumption::profile::Profile;
-use crate::search::assumption::witness::Injection::{CopyAfter, LateRequest, LostResponse};
+use crate::search::assumption::profile::AgentProfile;
+use crate::search::assumption::witness::InjectedFault::{CopyAfter, LateRequest, LostResponse};
 use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
-use crate::search::extra::ordinary::usual_delay;
+use crate::search::extra::ordinary::late_message_delay;
 
 /// Stands for the longest delay that `explore` searches. The safety check replaces this value with its actual limit.
 const LONGEST_SEARCHED_DELAY: SimDuration = SimDuration::MAX;
 
 /// The runs in which a request takes effect, but the client does not learn that in time.
-pub(super) fn hidden_effects(profile: &Profile) -> Vec<Witness> {
-    let run = || Witness::of(profile);
+pub(super) fn hidden_effects(profile: &AgentProfile) -> Vec<Witness> {
+    let run = || Witness::of_profile(profile);
 
     // Call 1 gets no clear response, arrives late, or is processed slowly.
-    let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_call(1, fault)));
-    all.push(run().on_call(1, LateRequest(usual_delay(profile.spec_of_agent_alone.settings()))));
+    let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_on_call(1, fault)));
+    all.push(run().with_fault_on_call(1, LateRequest(late_message_delay(profile.spec_of_agent_alone.settings()))));
     all.push(slow_service(profile, longest_plausible_processing(profile)));
 
     // No call gets a clear response, and a lookup cannot prevent the retry by finding the effect.
@@ -43,31 +43,35 @@ pub(super) fn hidden_effects(profile: &Profile) -> Vec<Witness> {
     // 2. Call 2 takes effect, and is repeated. For example, its response is lost, or the network copies the request.
     for first_fault in FAULTS_WITHOUT_EFFECT {
         let second_faults = FAULTS_THAT_HIDE_AN_EFFECT.into_iter().chain([CopyAfter(ONE_SECOND)]);
-        all.extend(second_faults.map(|second_fault| run().on_call(1, first_fault).on_call(2, second_fault)));
+        all.extend(
+            second_faults
+                .map(|second_fault| run().with_fault_on_call(1, first_fault).with_fault_on_call(2, second_fault)),
+        );
     }
     all
 }
 
 /// The runs in which a restart or a second worker starts the operation again.
-pub(super) fn second_starts(profile: &Profile) -> Vec<Witness> {
-    let restart = with_restart(Witness::of(profile), profile);
-    let two_workers = with_second_worker_at(Witness::of(profile), ONE_MS);
-    let second_worker_overtakes = two_workers.clone().on_call(1, LateRequest(profile.client.timeout));
+pub(super) fn second_starts(profile: &AgentProfile) -> Vec<Witness> {
+    let restart = with_restart(Witness::of_profile(profile), profile);
+    let two_workers = with_second_worker_at(Witness::of_profile(profile), ONE_MS);
+    let second_worker_overtakes = two_workers.clone().with_fault_on_call(1, LateRequest(profile.client.timeout));
     vec![restart, two_workers, second_worker_overtakes]
 }
 
 /// The runs with all of the scenario's agents. It is called only if two of them make different keys for one operation.
-pub(super) fn workers_with_different_keys(profile: &Profile) -> Vec<Witness> {
+pub(super) fn workers_with_different_keys(profile: &AgentProfile) -> Vec<Witness> {
     let run = Witness::of_spec(profile.spec_with_all_agents.clone());
-    vec![run.clone(), run.on_call(1, LostResponse)]
+    vec![run.clone(), run.with_fault_on_call(1, LostResponse)]
 }
 
 /// The runs in which every request is late. The agent reports "unknown", and a person waits, say, 1 h. They find no
 /// charge in the ledger and have the operation run again, and then the late requests arrive.
-pub(super) fn requests_after_person_decides(profile: &Profile) -> Vec<Witness> {
-    let Some(wait) = profile.person_waits else { return Vec::new() };
-    let late_by =
-        |delay| Witness::of(profile).with(Circumstance::PersonDecides(wait)).on_calls_from(1, LateRequest(delay));
+pub(super) fn requests_after_person_decides(profile: &AgentProfile) -> Vec<Witness> {
+    let Some(wait) = profile.person_wait_time else { return Vec::new() };
+    let late_by = |delay| {
+        Witness::of_profile(profile).edited(Circumstance::PersonDecides(wait)).on_calls_from(1, LateRequest(delay))
+    };
 
     // These requests are timed to arrive just after the person has decided, however long the person waits. No policy
     // could pass such a test, so the run is only an illustration.

@@ -5,7 +5,7 @@
 //! if one order's request is lost, a lookup by arguments can find the other's charge.
 //!
 //! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
+//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
 //! request, even a resend by an SDK, and calls count from 1.
 //!
 //! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
@@ -14,19 +14,19 @@
 use super::{FAULTS_WITHOUT_EFFECT, ONE_MS, ONE_SECOND, round_trip};
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
-use crate::search::assumption::profile::Profile;
-use crate::search::assumption::witness::Injection::{self, RateLimit};
+use crate::search::assumption::profile::AgentProfile;
+use crate::search::assumption::witness::InjectedFault::{self, RateLimit};
 use crate::search::assumption::witness::{Witness, capped_to_max_duration};
 use crate::search::extra::Trigger;
 
 /// The runs in which a second operation has the same arguments as the first.
-pub(super) fn with_same_arguments(profile: &Profile) -> Vec<Witness> {
+pub(super) fn with_same_arguments(profile: &AgentProfile) -> Vec<Witness> {
     let mut all = Vec::from(without_faults(profile));
     all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| first_operation_fails(profile, fault)));
 
-    // A new effect stays invisible to lookups for the service's `lag`. In the remaining runs, one operation's lookup is
+    // A new effect stays invisible to lookups for the service's `read_lag`. In the remaining runs, one operation's lookup is
     // put off until the other operation's effect is visible.
-    let visible_at = round_trip(profile) + profile.service.lag + ONE_SECOND;
+    let visible_at = round_trip(profile) + profile.service.read_lag + ONE_SECOND;
     // The `horizon` is the time for which a run awaits late messages. A longer wait counts as far-fetched.
     let is_plausible = visible_at <= profile.spec_of_agent_alone.settings().horizon;
 
@@ -43,9 +43,9 @@ pub(super) fn with_same_arguments(profile: &Profile) -> Vec<Witness> {
 
 /// The second operation starts long after the first, right after it, or at the same time. The earlier starts collide
 /// even if the service keeps keys only briefly.
-fn without_faults(profile: &Profile) -> [Witness; 3] {
+fn without_faults(profile: &AgentProfile) -> [Witness; 3] {
     // The "What if" screen also starts its second operation after four timeouts.
-    let four_timeouts = profile.client.timeout.times_fraction(4, 1);
+    let four_timeouts = profile.client.timeout.scaled_and_rounded(4, 1);
     let long_after = four_timeouts + profile.service.processing;
 
     let label = if profile.key_source().is_hashed() {
@@ -64,21 +64,21 @@ fn without_faults(profile: &Profile) -> [Witness; 3] {
 /// - Call 1 belongs to the first operation, and fails.
 /// - Call 2 belongs to the second operation, which starts 1 ms later. It succeeds.
 /// - From call 3 on, the SDK resends call 1. Each resend fails too.
-fn first_operation_fails(profile: &Profile, fault: Injection) -> Witness {
+fn first_operation_fails(profile: &AgentProfile, fault: InjectedFault) -> Witness {
     let resends = profile.client.requests_per_attempt() - 1;
     let resends_of_call_1 = 3..3 + resends;
-    with_second_operation(profile, ONE_MS).on_call(1, fault).on_calls(resends_of_call_1, fault)
+    with_second_operation(profile, ONE_MS).with_fault_on_call(1, fault).with_fault_on_calls(resends_of_call_1, fault)
 }
 
 /// The second operation's attempt fails, and its lookup may find the first operation's effect.
 ///
 /// - Call 1 belongs to the first operation, and succeeds.
 /// - Call 2 belongs to the second operation. It fails, and so do the SDK's resends.
-fn second_operation_fails(profile: &Profile, starts_at: SimDuration, fault: Injection) -> Witness {
+fn second_operation_fails(profile: &AgentProfile, starts_at: SimDuration, fault: InjectedFault) -> Witness {
     let calls_of_attempt = 2..2 + profile.client.requests_per_attempt();
-    with_second_operation(profile, starts_at).on_calls(calls_of_attempt, fault)
+    with_second_operation(profile, starts_at).with_fault_on_calls(calls_of_attempt, fault)
 }
 
-fn with_second_operation(profile: &Profile, starts_at: SimDuration) -> Witness {
-    Witness::of(profile).with(Circumstance::SecondOperation(capped_to_max_duration(starts_at)))
+fn with_second_operation(profile: &AgentProfile, starts_at: SimDuration) -> Witness {
+    Witness::of_profile(profile).edited(Circumstance::SecondOperation(capped_to_max_duration(starts_at)))
 }

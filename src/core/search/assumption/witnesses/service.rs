@@ -4,7 +4,7 @@
 //! agent crashes after a charge and resends its key a day later, the service charges again.
 //!
 //! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`Profile`] (the settings) of the user's agent and service. A *call* is one
+//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
 //! request, even a resend by an SDK, and calls count from 1.
 //!
 //! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
@@ -18,8 +18,8 @@ use super::{
     with_restart, with_restart_after_downtime, with_second_worker_at,
 };
 use crate::model::{AgentId, SimDuration};
-use crate::search::assumption::profile::{Locking, Profile};
-use crate::search::assumption::witness::Injection::{CopyAfter, LateRequest, ServiceCrash};
+use crate::search::assumption::profile::{AgentProfile, KeyLocking};
+use crate::search::assumption::witness::InjectedFault::{CopyAfter, LateRequest, ServiceCrash};
 use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
 
@@ -28,11 +28,11 @@ const RESEND_LEAD: SimDuration = SimDuration::secs(2);
 
 /// The runs in which a request arrives after the service has forgotten its key. The service keeps a key for its
 /// *retention*, and the harness resends a pinned key for its *lifetime*.
-pub(super) fn expired_keys(profile: &Profile) -> Vec<Witness> {
+pub(super) fn expired_keys(profile: &AgentProfile) -> Vec<Witness> {
     let Some(retention) = profile.service.retention else { return Vec::new() };
     let mut all = Vec::from(restarts_after_expiry(profile, retention));
     // The network delivers a second copy of call 1 after the key has expired.
-    all.push(Witness::of(profile).on_call(1, CopyAfter(retention + profile.service.processing)));
+    all.push(Witness::of_profile(profile).with_fault_on_call(1, CopyAfter(retention + profile.service.processing)));
     all.extend(expiry_during_last_resend(profile, retention));
     all
 }
@@ -41,8 +41,8 @@ pub(super) fn expired_keys(profile: &Profile) -> Vec<Witness> {
 ///
 /// Such a long downtime is normally far-fetched. It affects the verdict only if the lifetime exceeds the retention,
 /// because the harness is then set up to resend a forgotten key.
-fn restarts_after_expiry(profile: &Profile, retention: SimDuration) -> [Witness; 2] {
-    let lifetime_exceeds_retention = profile.pin().is_some_and(|pin| pin.key_lifetime > retention);
+fn restarts_after_expiry(profile: &AgentProfile, retention: SimDuration) -> [Witness; 2] {
+    let lifetime_exceeds_retention = profile.pin_options().is_some_and(|pin| pin.key_lifetime > retention);
 
     // With this downtime, the resend arrives just as the service forgets the key. That exposes even a lifetime that is
     // only slightly too long.
@@ -50,7 +50,7 @@ fn restarts_after_expiry(profile: &Profile, retention: SimDuration) -> [Witness;
     // A round number, such as 24 h, is easier for the user to read, so it is tried first.
     let round_downtime = retention;
     [round_downtime, shortest_downtime].map(|downtime| {
-        with_restart_after_downtime(Witness::of(profile), profile, downtime)
+        with_restart_after_downtime(Witness::of_profile(profile), profile, downtime)
             .with_trigger(Trigger::LateRestart(AgentId::default()))
             .affects_verdict_if(lifetime_exceeds_retention)
     })
@@ -66,8 +66,8 @@ fn restarts_after_expiry(profile: &Profile, retention: SimDuration) -> [Witness;
 /// 23 h                  The lifetime ends.
 /// 24 h + latency        The retention ends, and call 2 arrives.
 /// ```
-fn expiry_during_last_resend(profile: &Profile, retention: SimDuration) -> Option<Witness> {
-    let pin = profile.pin()?;
+fn expiry_during_last_resend(profile: &AgentProfile, retention: SimDuration) -> Option<Witness> {
+    let pin = profile.pin_options()?;
     // This harness never resends a request that may have had an effect.
     if pin.sends_once() {
         return None;
@@ -78,32 +78,32 @@ fn expiry_during_last_resend(profile: &Profile, retention: SimDuration) -> Optio
     }
 
     let downtime = saturating_sub(pin.key_lifetime, time_until_agent_crash(profile) + RESEND_LEAD);
-    let restart = with_restart_after_downtime(Witness::of(profile), profile, downtime);
+    let restart = with_restart_after_downtime(Witness::of_profile(profile), profile, downtime);
 
     let margin = saturating_sub(retention, pin.key_lifetime);
     let delay = margin + profile.latency() + RESEND_LEAD;
     // The resend takes about as long as the margin. A request that takes an hour is far-fetched, but one that does not
     // even time out is to be expected.
     let is_plausible = margin < profile.client.timeout;
-    Some(restart.on_call(2, LateRequest(delay)).affects_verdict_if(is_plausible))
+    Some(restart.with_fault_on_call(2, LateRequest(delay)).affects_verdict_if(is_plausible))
 }
 
 /// The service locks a key while it processes the request, say for at most 60 s. In this run, the work takes 61 s, and
 /// a copy of the request arrives after 60 s.
-pub(super) fn expired_locks(profile: &Profile) -> Vec<Witness> {
-    let Locking::For(lock_duration) = profile.service.locking else { return Vec::new() };
-    let run = slow_service(profile, lock_duration + ONE_SECOND).on_call(1, CopyAfter(lock_duration));
+pub(super) fn expired_locks(profile: &AgentProfile) -> Vec<Witness> {
+    let KeyLocking::For(lock_duration) = profile.service.locking else { return Vec::new() };
+    let run = slow_service(profile, lock_duration + ONE_SECOND).with_fault_on_call(1, CopyAfter(lock_duration));
     // The run is far-fetched if, for example, the contract says that the work takes 5 s.
     let is_plausible = longest_plausible_processing(profile) > lock_duration;
     vec![run.affects_verdict_if(is_plausible)]
 }
 
 /// The runs in which the service crashes during call 1. A retry, a copy, a restart or a worker then repeats the call.
-pub(super) fn service_crashes(profile: &Profile) -> Vec<Witness> {
-    let crash = || Witness::of(profile).on_call(1, ServiceCrash);
+pub(super) fn service_crashes(profile: &AgentProfile) -> Vec<Witness> {
+    let crash = || Witness::of_profile(profile).with_fault_on_call(1, ServiceCrash);
     vec![
         crash().with_trigger(Trigger::ServiceCrash),
-        crash().on_call(1, CopyAfter(profile.service.processing + ONE_SECOND)),
+        crash().with_fault_on_call(1, CopyAfter(profile.service.processing + ONE_SECOND)),
         with_restart(crash(), profile),
         with_second_worker_at(crash(), round_trip(profile) + ONE_MS),
     ]

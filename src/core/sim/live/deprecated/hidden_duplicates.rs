@@ -38,7 +38,7 @@ impl Live {
         let mut is_repeated = false;
         // A task can be identified by its key, and also by its arguments. Each is a *name* of the task, and the
         // response is remembered under every name.
-        for task_name in self.task_names(call) {
+        for task_name in self.task_identities(call) {
             let is_new = self.heuristics.response_hashes.insert((task_name, response_hash));
             is_repeated |= !is_new;
         }

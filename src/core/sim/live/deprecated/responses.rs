@@ -17,7 +17,7 @@
 //! | `Refused`, `Failed` | A rejection, an error or no response | No |
 
 use super::late_effects::{Candidate, Reason};
-use crate::sim::live::{Entry, Live, TaskName, UpstreamOutcome};
+use crate::sim::live::{Entry, Live, TaskIdentity, UpstreamOutcome};
 use crate::trace::{ChargeId, MessageId};
 
 const FAILURE_MAY_HAVE_EFFECT: &str = "A request failed or got no response, but may have taken effect.";
@@ -157,6 +157,6 @@ impl Live {
     }
 
     fn has_charged_key(&self, call: u32) -> bool {
-        self.sent_call(call).key.is_some_and(|key| self.grouping.charged_tasks.contains_key(&TaskName::Key(key)))
+        self.sent_call(call).key.is_some_and(|key| self.grouping.charged_tasks.contains_key(&TaskIdentity::Key(key)))
     }
 }

@@ -8,23 +8,23 @@
 //! 3. The service replayed some other earlier response, such as one from before this run.
 //! 4. The service did write, and the lab's count missed it.
 
-use super::Absence;
+use super::AbsenceReason;
 use crate::evidence::ledger::judge::Judge;
-use crate::evidence::ledger::links::Link;
+use crate::evidence::ledger::links::LinkRule;
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    pub(super) fn explain_success_without_effect(&self, task: usize) -> Absence {
+    pub(super) fn explain_success_without_effect(&self, task: usize) -> AbsenceReason {
         let shares_key = self.ledger.tasks.any_other_task_has_same_key(task);
 
         // The mock reports every effect, so the task is lost. A shared idempotency key is the likely cause.
         if self.ledger.is_service_mock() {
-            return if shares_key { Absence::MistakenForOtherTask } else { Absence::Missing };
+            return if shares_key { AbsenceReason::MistakenForOtherTask } else { AbsenceReason::Missing };
         }
 
         // 1. The request writes nothing that is counted.
         if self.looks_like_read(task) {
-            return Absence::LikelyRead;
+            return AbsenceReason::LikelyRead;
         }
 
         // 2. The service took it for another task. This can end in calling the task lost, so the lab must first have
@@ -36,11 +36,11 @@ impl Judge<'_> {
 
         // 3. The service replayed some other response.
         if self.got_only_marked_replays(task) {
-            return Absence::Unknown(self.doubt_about_replays(task));
+            return AbsenceReason::Unknown(self.doubt_about_replays(task));
         }
 
         // 4. The count missed the write.
-        Absence::Unknown(Doubt::CountIncomplete)
+        AbsenceReason::Unknown(Doubt::CountIncomplete)
     }
 
     fn looks_like_read(&self, task: usize) -> bool {
@@ -58,30 +58,30 @@ impl Judge<'_> {
     ///
     /// But the service may be right. If a client changes its request for a retry, the lab lists one operation as two
     /// tasks. The same can happen if the client repeats an operation that is already complete.
-    fn explain_confusion_with_other_task(&self, task: usize) -> Absence {
+    fn explain_confusion_with_other_task(&self, task: usize) -> AbsenceReason {
         if self.may_be_changed_retry(task) || self.may_be_original_of_changed_retry(task) {
-            return Absence::Unknown(Doubt::PossibleRetry);
+            return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
         // An equal request took effect, and the client's job may then have run again.
         if self.is_rerun_of_task_with_effect(task) {
-            return Absence::Unknown(Doubt::PossibleRepeat);
+            return AbsenceReason::Unknown(Doubt::PossibleRepeat);
         }
         // The client may have resent a completed request with the same key and payload, even to another URL.
         if self.has_key_and_payload_of_task_with_effect(task) {
-            return Absence::Unknown(Doubt::PossibleRepeat);
+            return AbsenceReason::Unknown(Doubt::PossibleRepeat);
         }
-        Absence::MistakenForOtherTask
+        AbsenceReason::MistakenForOtherTask
     }
 
     /// For example, an order for "a book" timed out, and this task orders "one book".
     fn may_be_changed_retry(&self, task: usize) -> bool {
         // A name, such as an order number, identifies the operation. The original must have the same name.
-        if self.ledger.identity(task).name.is_some() {
-            return self.links.possible_original_took_effect(task, Link::SameName);
+        if self.ledger.task_identity(task).task_name.is_some() {
+            return self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameTaskName);
         }
         // There is no name to compare, so any task for which the client had no success could be the original.
         self.ledger.tasks.all[task].began_after_unresolved_failure
-            || self.links.possible_original_took_effect(task, Link::AnyTask)
+            || self.retry_links.linked_failed_task_took_effect(task, LinkRule::AnyTask)
     }
 
     /// For example, this task orders "a book" and is delayed. The client times out, and "one book" takes effect first.
@@ -90,8 +90,12 @@ impl Judge<'_> {
         if !self.ledger.failed_for_client(task) {
             return false;
         }
-        let link = if self.ledger.identity(task).name.is_some() { Link::SameName } else { Link::AnyTask };
-        self.links.later_match_took_effect(task, link)
+        let link = if self.ledger.task_identity(task).task_name.is_some() {
+            LinkRule::SameTaskName
+        } else {
+            LinkRule::AnyTask
+        };
+        self.retry_links.later_match_took_effect(task, link)
     }
 
     /// A task got only replays. The doubt depends on where their original response came from.

@@ -2,7 +2,7 @@
 //! requests at the service) that may have caused it.
 //!
 //! For example, the count rises by one while one order succeeds and another gets a 500. The success has the better
-//! [`Claim`], so it gets the effect. The other stays a candidate, in case the count rises again.
+//! [`CandidateRank`], so it gets the effect. The other stays a candidate, in case the count rises again.
 //!
 //! Deliveries that overlap in time form a *batch*. A batch ends when the lab counts while no request is in flight. A
 //! delivery of an earlier batch can only be the cause if the service wrote after it responded.
@@ -14,7 +14,7 @@ use crate::evidence::{Fingerprint, Outcome};
 
 /// How well a delivery explains an effect, best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Claim {
+pub(super) enum CandidateRank {
     /// Its task has no effect yet, and the service reported success or accepted it.
     FirstSuccess,
     /// Its task has no effect yet, and it ended ambiguously.
@@ -24,16 +24,16 @@ pub(super) enum Claim {
     /// Its task already has an effect. Either it is in the current batch, or the service has queued it.
     Repeat,
     /// It is in the current batch, but its response denies an effect.
-    DeniedByResponse,
+    ResponseDeniesEffect,
     /// It succeeded in an earlier batch and its endpoint has never had an effect, as with a login.
     LikelyRead,
     /// Its task already has an effect, and it finished in an earlier batch.
-    OldRepeat,
+    RepeatInEarlierBatch,
     /// It has an effect already, or cannot be the cause.
     RuledOut,
 }
 
-impl Claim {
+impl CandidateRank {
     /// The number of claims other than `RuledOut`.
     const RANKS: usize = Self::RuledOut.rank();
 
@@ -46,7 +46,7 @@ impl Claim {
 /// The finished deliveries without an effect.
 #[derive(Debug, Default)]
 pub(super) struct Candidates {
-    by_rank: [VecDeque<DeliveryId>; Claim::RANKS],
+    by_rank: [VecDeque<DeliveryId>; CandidateRank::RANKS],
     /// The candidates whose endpoint, such as `PUT /orders/ID`, has had no effect so far.
     awaiting_endpoint_effect: HashMap<Fingerprint, Vec<DeliveryId>>,
 }
@@ -71,9 +71,9 @@ impl Ledger {
     /// Takes the delivery with the best claim. A claim can weaken while it waits, as when another delivery of the same
     /// task gets an effect. Such a candidate moves to a later queue.
     pub(super) fn take_best_candidate(&mut self) -> Option<DeliveryId> {
-        for rank in 0..Claim::RANKS {
+        for rank in 0..CandidateRank::RANKS {
             while let Some(id) = self.attribution.candidates.by_rank[rank].pop_front() {
-                let claim_still_holds = self.claim(id).rank() <= rank;
+                let claim_still_holds = self.candidate_rank(id).rank() <= rank;
                 if claim_still_holds {
                     return Some(id);
                 }
@@ -84,18 +84,18 @@ impl Ledger {
     }
 
     fn enqueue(&mut self, id: DeliveryId) {
-        let claim = self.claim(id);
-        if claim != Claim::RuledOut {
+        let claim = self.candidate_rank(id);
+        if claim != CandidateRank::RuledOut {
             self.attribution.candidates.by_rank[claim.rank()].push_back(id);
         }
     }
 
-    pub(super) fn claim(&self, id: DeliveryId) -> Claim {
+    pub(super) fn candidate_rank(&self, id: DeliveryId) -> CandidateRank {
         let delivery = &self.deliveries[id];
         let outcome = delivery.response.outcome;
         let is_in_current_batch = id >= self.attribution.batch_start;
         if delivery.effects > 0 {
-            return Claim::RuledOut;
+            return CandidateRank::RuledOut;
         }
 
         // If task B reuses task A's key and receives A's response, the service has only replayed that response.
@@ -103,23 +103,27 @@ impl Ledger {
             && self.tasks.any_other_task_has_same_key(delivery.task);
         let response_denies_effect = outcome.rules_out_effect() || is_replay_from_other_task;
         if response_denies_effect {
-            return if is_in_current_batch { Claim::DeniedByResponse } else { Claim::RuledOut };
+            return if is_in_current_batch { CandidateRank::ResponseDeniesEffect } else { CandidateRank::RuledOut };
         }
 
         let is_queued_by_service = outcome == Outcome::Accepted;
         if self.has_effect(delivery.task) {
             if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
-                return Claim::NewObject;
+                return CandidateRank::NewObject;
             }
-            return if is_in_current_batch || is_queued_by_service { Claim::Repeat } else { Claim::OldRepeat };
+            return if is_in_current_batch || is_queued_by_service {
+                CandidateRank::Repeat
+            } else {
+                CandidateRank::RepeatInEarlierBatch
+            };
         }
 
         if outcome == Outcome::Ambiguous {
-            Claim::AmbiguousError
+            CandidateRank::AmbiguousError
         } else if is_in_current_batch || is_queued_by_service || self.endpoint_has_credited_effect(delivery.task) {
-            Claim::FirstSuccess
+            CandidateRank::FirstSuccess
         } else {
-            Claim::LikelyRead
+            CandidateRank::LikelyRead
         }
     }
 }

@@ -26,7 +26,7 @@ impl Ledger {
             // The response shows nothing, but a retry without its original key probably wrote again.
             ReturnedObject::Unknown => !self.tasks.calls[call].reuses_first_calls_key,
         };
-        self.has_expect_option() && self.attribution.is_task_alone() && looks_like_second_write
+        self.has_expect_option() && self.attribution.has_one_possible_writer() && looks_like_second_write
     }
 
     /// The only delivery since the lab last counted an idle service, if it should get the remaining effects too.

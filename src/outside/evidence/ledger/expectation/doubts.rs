@@ -127,6 +127,6 @@ impl Judge<'_> {
     fn is_count_reliable(&self) -> bool {
         let ledger = self.ledger;
         let may_lag = ledger.attribution.service_writes_late && !ledger.is_settled;
-        !may_lag && !ledger.task_results.iter().any(|task_result| task_result.has_guessed_effect)
+        !may_lag && !ledger.task_results.iter().any(|task_result| task_result.was_credited_by_guess)
     }
 }

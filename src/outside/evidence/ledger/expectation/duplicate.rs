@@ -44,8 +44,8 @@ impl Judge<'_> {
     pub(super) fn has_duplicate_within_one_operation(&self) -> bool {
         let Ledger { tasks, task_results, .. } = self.ledger;
         tasks.all.iter().zip(task_results).any(|(task, task_result)| {
-            let is_one_operation = task_result.has_duplicate_under_one_call_or_key || task.identity.is_named_by_user();
-            task_result.is_duplicated && is_one_operation && !task_result.has_guessed_effect
+            let is_one_operation = task_result.has_duplicate_under_one_call_or_key || task.identity.has_task_field();
+            task_result.is_duplicated && is_one_operation && !task_result.was_credited_by_guess
         })
     }
 
@@ -55,7 +55,7 @@ impl Judge<'_> {
         let has_credible_duplicate = self.ledger.task_results.iter().any(|task_result| {
             // A bulk request, such as one for a pen and a cup, has an effect for each item. If the lab had to guess, it
             // may have mistaken the cup for a second book.
-            let may_be_bulk_item = run_has_bulk_request && task_result.has_guessed_effect;
+            let may_be_bulk_item = run_has_bulk_request && task_result.was_credited_by_guess;
             task_result.is_duplicated && !may_be_bulk_item
         });
         has_credible_duplicate && self.has_operation_without_effect()
@@ -75,7 +75,7 @@ impl Judge<'_> {
     fn is_reworded_retry(&self, task_index: usize) -> bool {
         let task = &self.ledger.tasks.all[task_index];
         // A retry with a name would have joined the task of that name.
-        if task.identity.is_named_by_user() {
+        if task.identity.has_task_field() {
             return false;
         }
         // A client retries after a failure, or while its first attempt is still running.

@@ -34,14 +34,14 @@ impl Judge<'_> {
         //   "a book"     A timeout        Yes      <- the original
         //   "one book"   A success        No       <- its deduplicated retry
         //   "a lamp"     A success        Yes
-        self.failed_tasks_with_effect().any(|original| !self.has_deduplicated_retry(original))
+        self.unacknowledged_tasks_with_effect().any(|original| !self.has_deduplicated_retry(original))
     }
 
     /// Whether the next task, which is taken for the original's retry, succeeded without an effect.
     fn has_deduplicated_retry(&self, original: usize) -> bool {
         let ledger = self.ledger;
         // If the lab only guessed that the original caused its effect, that effect may really be the retry's.
-        if ledger.task_results[original].has_guessed_effect {
+        if ledger.task_results[original].was_credited_by_guess {
             return false;
         }
         let next = original + 1;

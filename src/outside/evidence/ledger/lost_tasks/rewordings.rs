@@ -8,12 +8,12 @@
 //! 3. "A lamp" takes effect.
 //!
 //! Task 2 has no effect, and yet nothing is lost. The lab guesses that from signs such as the task's idempotency key,
-//! or its position right after a failure. A [`Link`] says what a task must have in common with its other attempt.
+//! or its position right after a failure. A [`LinkRule`] says what a task must have in common with its other attempt.
 
 use std::collections::HashSet;
 
 use crate::evidence::ledger::judge::Judge;
-use crate::evidence::ledger::links::Link;
+use crate::evidence::ledger::links::LinkRule;
 
 impl Judge<'_> {
     /// Takes tasks without an effect, and returns those that still seem lost.
@@ -42,13 +42,13 @@ impl Judge<'_> {
     fn may_be_rewording(&self, task: usize, has_constant_key: bool) -> bool {
         let ledger = self.ledger;
         // The task may be the first wording: "a lamp" fails without an effect, and "one lamp" then takes effect.
-        if ledger.failed_for_client(task) && self.links.possible_retry_took_effect(task) {
+        if ledger.failed_for_client(task) && self.retry_links.possible_retry_took_effect(task) {
             return true;
         }
 
         // In the remaining cases, the task is the retry, like "one book". The first sign is that it has the key of a
         // failed task that took effect. This sign holds even if the service rejected the retry.
-        if self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
+        if self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameCallerKeyAndName) {
             if !has_constant_key {
                 return true;
             }
@@ -61,7 +61,7 @@ impl Judge<'_> {
 
         // Requests that name their operation, as by an order number, are grouped by that name whatever their words.
         // A retry would have joined the task of "a book", so the remaining signs do not apply.
-        if ledger.identity(task).name.is_some() {
+        if ledger.task_identity(task).task_name.is_some() {
             return false;
         }
         // "One book" comes right after the failed "a book". Tasks are numbered in order of arrival.
@@ -83,17 +83,19 @@ impl Judge<'_> {
 
     /// Whether a failed task took effect, and so did a later task that differs only in a `note` or a UUID.
     fn nearly_same_words_took_effect_twice(&self) -> bool {
-        self.failed_tasks_with_effect().any(|task| {
-            self.links.later_match_took_effect(task, Link::SimilarRequestFromSameCaller)
-                || self.links.later_match_took_effect(task, Link::SameExceptUuids)
+        self.unacknowledged_tasks_with_effect().any(|task| {
+            self.retry_links.later_match_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
+                || self.retry_links.later_match_took_effect(task, LinkRule::SameExceptUuids)
         })
     }
 
     /// Whether a client seems to use one key for everything: several of its tasks took effect under the same key.
     fn has_constant_key(&self) -> bool {
-        let identities = self.tasks_with_effect().map(|task| self.ledger.identity(task));
+        let identities = self.tasks_with_effect().map(|task| self.ledger.task_identity(task));
         let mut seen = HashSet::new();
-        identities.filter_map(|identity| Link::SameCallerAndKey.fingerprint(identity)).any(|key| !seen.insert(key))
+        identities
+            .filter_map(|identity| LinkRule::SameCallerKeyAndName.fingerprint(identity))
+            .any(|key| !seen.insert(key))
     }
 
     /// Whether the network delivered one request (a *call*) twice, and both copies took effect.
@@ -111,7 +113,7 @@ impl Judge<'_> {
     /// Whether a failed task took effect, and so did the next request, which had its key and payload but another route.
     fn took_effect_on_two_routes(&self) -> bool {
         let tasks = &self.ledger.tasks;
-        self.failed_tasks_with_effect().any(|task| {
+        self.unacknowledged_tasks_with_effect().any(|task| {
             let Some(next) = tasks.all.get(task + 1) else { return false };
             let Some(original) = tasks.all[task].identity.caller_key_and_payload() else { return false };
             let has_same_key_and_payload = next.identity.caller_key_and_payload() == Some(original);

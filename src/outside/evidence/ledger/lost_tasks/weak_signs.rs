@@ -12,16 +12,16 @@ use std::collections::HashSet;
 
 use crate::evidence::Outcome;
 use crate::evidence::ledger::judge::Judge;
-use crate::evidence::ledger::links::Link;
+use crate::evidence::ledger::links::LinkRule;
 
 impl Judge<'_> {
     pub(super) fn all_have_weak_sign_of_retry(&self, seemingly_lost: &[usize]) -> bool {
         let each_effect_has_own_key = self.each_effect_has_own_key();
         // An *original* is a task like "book", which failed but took effect. A retry must come after some original.
         // Tasks are numbered in order of arrival, so it is enough to compare with the first.
-        let first_original = self.failed_tasks_with_effect().next();
+        let first_original = self.unacknowledged_tasks_with_effect().next();
         let first_concurrent_original = self
-            .failed_tasks_with_effect()
+            .unacknowledged_tasks_with_effect()
             .find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps_other_task));
 
         seemingly_lost.iter().all(|&task| {
@@ -32,7 +32,7 @@ impl Judge<'_> {
 
             // The user can choose a field that names each task, such as `order_id`. A reworded retry then joins the
             // task of the same name, and does not become a task of its own. So the signs below do not apply.
-            if self.run_has_named_task {
+            if self.run_has_task_field {
                 return false;
             }
 
@@ -52,7 +52,7 @@ impl Judge<'_> {
 
     fn has_key_of_failed_request(&self, task: usize) -> bool {
         // The key belongs to a task that took effect, and whose client never received a success.
-        if self.links.possible_original_took_effect(task, Link::SameCallerAndKey) {
+        if self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameCallerKeyAndName) {
             return true;
         }
         // It is also enough that the previous request with this key had failed at the time. For example, "book" times
@@ -81,7 +81,7 @@ impl Judge<'_> {
 
     /// Whether every task with an effect has an idempotency key, and all of those keys differ.
     pub(super) fn each_effect_has_own_key(&self) -> bool {
-        let keys: Vec<_> = self.tasks_with_effect().map(|task| self.ledger.identity(task).key).collect();
+        let keys: Vec<_> = self.tasks_with_effect().map(|task| self.ledger.task_identity(task).key).collect();
         // One task alone cannot show whether the key changes.
         if keys.len() < 2 {
             return false;

@@ -45,8 +45,8 @@ impl Judge<'_> {
     fn has_repeat_with_same_name(&self) -> bool {
         let mut seen = HashSet::new();
         let tasks = self.tasks_with_effect().map(|task| &self.ledger.tasks.all[task]);
-        for task in tasks.filter(|task| task.identity.is_named_by_user()) {
-            let is_repeat = !seen.insert((task.identity.name, task.identity.payload.stable));
+        for task in tasks.filter(|task| task.identity.has_task_field()) {
+            let is_repeat = !seen.insert((task.identity.task_name, task.identity.payload.stable));
             if is_repeat && task.began_after_unresolved_failure {
                 return true;
             }

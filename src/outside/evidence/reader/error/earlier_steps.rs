@@ -1,41 +1,43 @@
 //! Suppose that the tool `pay` fails with "could not send the receipt". The payment has probably been made, so a retry
 //! is unsafe. These heuristics recognise a tool that did part of its work before it failed.
 //!
-//! [`Matches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
-//! [`List`], which is a section of `assets/phrases.txt`.
+//! [`PhraseMatches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
+//! [`PhraseList`], which is a section of `assets/phrases.txt`.
 //! A *clause* is the words between two punctuation marks, and is identified by its number.
 
 use std::collections::HashSet;
 
 use crate::evidence::reader::lines;
-use crate::evidence::reader::phrases::{List, Matches};
+use crate::evidence::reader::phrases::{PhraseList, PhraseMatches};
 use crate::evidence::words;
 
 /// Whether a clause before the last reports a finished step, as in "refund issued, but the address is invalid".
-pub(super) fn reports_finished_step(matches: &Matches) -> bool {
+pub(super) fn reports_finished_step(matches: &PhraseMatches) -> bool {
     let Some(last_word) = matches.words.last() else { return false };
     // "Nothing saved" has a word of confirmation, but confirms nothing.
-    let negative_lists = [List::Negation, List::ErrorOpening, List::Refusal];
+    let negative_lists = [PhraseList::Negation, PhraseList::ErrorOpening, PhraseList::Refusal];
     let negative_clauses: HashSet<_> = negative_lists.into_iter().flat_map(|list| matches.clauses(list)).collect();
-    matches.clauses(List::Confirmation).any(|clause| clause != last_word.clause && !negative_clauses.contains(&clause))
+    matches
+        .clauses(PhraseList::Confirmation)
+        .any(|clause| clause != last_word.clause && !negative_clauses.contains(&clause))
 }
 
 /// Whether an error may be that of a step after the tool's own work, as "could not send the receipt" is for `pay`.
-pub(super) fn blames_later_step(matches: &Matches, tool: Option<&str>) -> bool {
+pub(super) fn blames_later_step(matches: &PhraseMatches, tool: Option<&str>) -> bool {
     let Some(tool) = tool else { return false };
     // The error may say so itself: "connection refused after charging the card".
-    if matches.has(List::Sequence) {
+    if matches.has(PhraseList::Sequence) {
         return true;
     }
 
     // The name comes from outside, so limit its length to bound the work.
-    let tool_words = words::split(&lines::without_long_middle(tool));
+    let tool_words = words::split(&lines::truncate_middle(tool));
 
     // The words after "could not" or "failed to" name the step. A clause such as "could not connect" is about
     // the tool's own step, and is skipped.
-    let own_step_clauses: HashSet<_> = matches.clauses(List::MainRequestVerb).collect();
+    let own_step_clauses: HashSet<_> = matches.clauses(PhraseList::MainRequestVerb).collect();
     let mut read_clauses = HashSet::new();
-    for failed_to in matches.ranges(List::FailedTo) {
+    for failed_to in matches.word_ranges(PhraseList::FailedTo) {
         let clause = matches.words[failed_to.start].clause;
         // Each clause is read only once, even if it says "could not" several times.
         let is_new_clause = read_clauses.insert(clause);

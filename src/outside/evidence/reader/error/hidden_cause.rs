@@ -1,12 +1,12 @@
 //! A tool times out, but its SDK reports only "Error executing tool pay". That looks like a plain failure, although the
 //! payment may have been made. This file recognises such errors, from which an SDK or a proxy has removed the cause.
 //!
-//! [`Matches`] holds the words of a text, and the phrases from each [`List`] of `assets/phrases.txt` among them.
+//! [`PhraseMatches`] holds the words of a text, and the phrases from each [`PhraseList`] of `assets/phrases.txt` among them.
 
-use crate::evidence::reader::phrases::{self, List, Matches};
+use crate::evidence::reader::phrases::{self, PhraseList, PhraseMatches};
 use crate::evidence::reader::{lines, page};
 
-const GENERIC_ERROR_BYTES_MAX: usize = lines::END_BYTES;
+const GENERIC_ERROR_BYTES_MAX: usize = lines::BYTES_KEPT_PER_END;
 
 /// If a text ends with a generic error such as "Error executing tool pay", returns the text before it.
 ///
@@ -23,16 +23,16 @@ pub(super) fn text_before_generic_error(text: &str) -> Option<&str> {
 }
 
 fn is_generic_error(text: &str) -> bool {
-    let matches = Matches::new(text);
+    let matches = PhraseMatches::new(text);
     let whole_text = 0..matches.words.len();
-    matches.ranges(List::GenericError).any(|phrase| phrase == whole_text)
+    matches.word_ranges(PhraseList::GenericError).any(|phrase| phrase == whole_text)
 }
 
 /// Whether a proxy passes on only the body of an HTTP error, as in `Error POSTing to endpoint: try again`. The
 /// missing status may have been a 504, so the error cannot count as a plain failure.
 pub(super) fn omits_http_status(text: &str) -> bool {
-    let first_line = lines::without_long_middle(text.lines().next().unwrap_or_default());
-    if !Matches::new(&first_line).has(List::HttpBodyPrefix) {
+    let first_line = lines::truncate_middle(text.lines().next().unwrap_or_default());
+    if !PhraseMatches::new(&first_line).has(PhraseList::HttpBodyPrefix) {
         return false;
     }
     // An HTML body may show a 4xx status after all, as in `<title>413 Request Entity Too Large</title>`.

@@ -3,45 +3,45 @@
 //! A quoted word may be the cause, as in `failed with code 'ETIMEDOUT'`. It may also be mere data, as in
 //! `column "timeout" does not exist`.
 //!
-//! [`Matches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
-//! [`List`], which is a section of `assets/phrases.txt`.
+//! [`PhraseMatches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
+//! [`PhraseList`], which is a section of `assets/phrases.txt`.
 
-use crate::evidence::reader::arguments::Arguments;
-use crate::evidence::reader::lines::{Lines, Quotes, without_quotes};
-use crate::evidence::reader::phrases::{List, Matches};
+use crate::evidence::reader::arguments::ArgumentIndex;
+use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, without_quotes};
+use crate::evidence::reader::phrases::{PhraseList, PhraseMatches};
 
-pub(super) struct Message<'a> {
+pub(super) struct ErrorMessage<'a> {
     /// The first and the last line of the error.
     pub(super) text: String,
     /// The arguments of the call that failed.
-    pub(super) arguments: &'a Arguments<'a>,
+    pub(super) arguments: &'a ArgumentIndex<'a>,
     /// Whether the error refuses the request, as "invalid amount" does and "invalid response" does not.
     pub(super) is_refusal: bool,
     /// The phrases that remain if every quoted word is left out.
-    pub(super) unquoted_phrases: Matches,
+    pub(super) unquoted_phrases: PhraseMatches,
     /// The phrases if only quoted data is left out. `None` if they would equal `unquoted_phrases`, to save a search.
-    phrases_with_quoted_cause: Option<Matches>,
+    phrases_with_quoted_cause: Option<PhraseMatches>,
 }
 
-impl<'a> Message<'a> {
-    pub(super) fn new(lines: &Lines, arguments: &'a Arguments<'a>) -> Self {
+impl<'a> ErrorMessage<'a> {
+    pub(super) fn new(lines: &FirstAndLastLine, arguments: &'a ArgumentIndex<'a>) -> Self {
         let text = format!("{}\n{}", lines.first, lines.last);
         let drop_every_word = |_: &str| true;
-        let unquoted_text = without_quotes(&text, Quotes::WordsIf(&drop_every_word));
-        let unquoted_phrases = Matches::new(&unquoted_text);
+        let unquoted_text = without_quotes(&text, QuotesToRemove::WordsIf(&drop_every_word));
+        let unquoted_phrases = PhraseMatches::new(&unquoted_text);
         // `LateFailure` has phrases such as "invalid response", which come after the work.
-        let is_refusal = unquoted_phrases.has(List::Refusal) && !unquoted_phrases.has(List::LateFailure);
+        let is_refusal = unquoted_phrases.has(PhraseList::Refusal) && !unquoted_phrases.has(PhraseList::LateFailure);
 
         // A refusal quotes the thing that it refuses, and any error may quote the call's own arguments.
         let is_data = |word: &str| is_refusal || arguments.contain_words_of(word);
-        let text_without_data = without_quotes(&text, Quotes::WordsIf(&is_data));
+        let text_without_data = without_quotes(&text, QuotesToRemove::WordsIf(&is_data));
         let may_quote_cause = text_without_data != unquoted_text;
-        let phrases_with_quoted_cause = may_quote_cause.then(|| Matches::new(&text_without_data));
+        let phrases_with_quoted_cause = may_quote_cause.then(|| PhraseMatches::new(&text_without_data));
         Self { text, arguments, is_refusal, unquoted_phrases, phrases_with_quoted_cause }
     }
 
     /// Every phrase that may describe the failure.
-    pub(super) fn phrases(&self) -> &Matches {
+    pub(super) fn phrases(&self) -> &PhraseMatches {
         self.phrases_with_quoted_cause.as_ref().unwrap_or(&self.unquoted_phrases)
     }
 }

@@ -1,9 +1,9 @@
 //! Reads the JSON members that state how a call ended, such as `"ok": false` and `"status": "queued"`.
 //!
-//! A member is recognised by its name. `assets/phrases.txt` has a [`List`] of names for each role: `error` is in
-//! [`List::ErrorMember`], and `ok` is in [`List::SuccessFlag`].
+//! A member is recognised by its name. `assets/phrases.txt` has a [`PhraseList`] of names for each role: `error` is in
+//! [`PhraseList::ErrorMember`], and `ok` is in [`PhraseList::SuccessFlag`].
 //!
-//! The member's value gives a [`Reading`] of how the call ended, which is made from a [`Rule`] such as `Timeout`.
+//! The member's value gives a [`Classification`] of how the call ended, which is made from a [`Reason`] such as `Timeout`.
 //! Readings are ordered as success < still running < plain error < unknown outcome, so `max` keeps the worst.
 //! `is_error()` is true for the last two.
 //!
@@ -12,13 +12,13 @@
 use serde_json::Value;
 
 use crate::evidence::reader::context::Context;
-use crate::evidence::reader::phrases::{List, Matches};
-use crate::evidence::reader::{Reading, Rule, content, http, lines};
+use crate::evidence::reader::phrases::{PhraseList, PhraseMatches};
+use crate::evidence::reader::{Classification, Reason, content, http, lines};
 
 /// A member of an object, with the lists that its name matches.
 pub(super) struct Member<'a> {
     name: &'a str,
-    name_matches: Matches,
+    name_matches: PhraseMatches,
     pub(super) value: &'a Value,
 }
 
@@ -27,12 +27,12 @@ impl<'a> Member<'a> {
         Self { name, name_matches: find_phrases(name), value }
     }
 
-    pub(super) fn has_name_in(&self, list: List) -> bool {
+    pub(super) fn has_name_in(&self, list: PhraseList) -> bool {
         self.name_matches.has(list)
     }
 
     pub(super) fn is_true_success_flag(&self) -> bool {
-        self.has_name_in(List::SuccessFlag) && *self.value == true
+        self.has_name_in(PhraseList::SuccessFlag) && *self.value == true
     }
 
     pub(super) fn is_numeric_code(&self) -> bool {
@@ -41,13 +41,13 @@ impl<'a> Member<'a> {
 }
 
 /// A name or a status can have any length, so only its ends are searched. That bounds the work.
-fn find_phrases(text: &str) -> Matches {
-    Matches::new(&lines::without_long_middle(text))
+fn find_phrases(text: &str) -> PhraseMatches {
+    PhraseMatches::new(&lines::truncate_middle(text))
 }
 
 /// The outcome that the members of one object state together.
 pub(super) struct StatedOutcome<'a> {
-    pub(super) worst: Reading,
+    pub(super) worst: Classification,
     /// Whether there is a member such as `"ok": true` or `"status": "queued"`.
     pub(super) has_success_or_progress: bool,
     pub(super) members_without_failure: Vec<&'a Member<'a>>,
@@ -55,7 +55,7 @@ pub(super) struct StatedOutcome<'a> {
 
 impl<'a> StatedOutcome<'a> {
     pub(super) fn of(members: &'a [Member<'a>], context: Context<'_>) -> Self {
-        let mut worst = Reading::from(Rule::NoError);
+        let mut worst = Classification::from(Reason::NoSignOfError);
         // `"ok": true` gives no reading in the loop below, but it does state a success.
         let mut has_success_or_progress = members.iter().any(Member::is_true_success_flag);
         let mut members_without_failure = Vec::new();
@@ -75,38 +75,38 @@ impl<'a> StatedOutcome<'a> {
 }
 
 /// The outcome that a member such as `"ok": false` or `"status": "queued"` states. `None` if it states none.
-fn read_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
+fn read_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Classification> {
     let value = member.value;
-    if member.has_name_in(List::ErrorMember) && !means_no_error(value) {
+    if member.has_name_in(PhraseList::ErrorMember) && !means_no_error(value) {
         Some(read_error_value(value, context))
-    } else if member.has_name_in(List::FailureFlag) && *value == true {
+    } else if member.has_name_in(PhraseList::FailureFlag) && *value == true {
         // In `"timed_out": true`, the name is the error's message.
-        Some(content::read_text(member.name, context.inside_error()))
-    } else if member.has_name_in(List::RunningFlag) && *value == true {
-        Some(Rule::StillRunning.into())
-    } else if member.has_name_in(List::SuccessFlag) && (*value == false || *value == "false") {
-        Some(Rule::OtherError.into())
-    } else if member.has_name_in(List::ExitCodeMember) {
-        value.as_i64().and_then(read_exit_code).map(Reading::from)
-    } else if member.has_name_in(List::StatusMember) {
-        http::read_status_in_json(value).map(Reading::from).or_else(|| read_status_word(value, context))
+        Some(content::classify_text(member.name, context.flagged_as_error()))
+    } else if member.has_name_in(PhraseList::RunningFlag) && *value == true {
+        Some(Reason::StillRunning.into())
+    } else if member.has_name_in(PhraseList::SuccessFlag) && (*value == false || *value == "false") {
+        Some(Reason::OtherError.into())
+    } else if member.has_name_in(PhraseList::ExitCodeMember) {
+        value.as_i64().and_then(read_exit_code).map(Classification::from)
+    } else if member.has_name_in(PhraseList::StatusMember) {
+        http::read_status_in_json(value).map(Classification::from).or_else(|| read_status_word(value, context))
     } else {
         None
     }
 }
 
 /// Reads a status such as "unknown", "declined", "queued" or "done".
-fn read_status_word(value: &Value, context: Context<'_>) -> Option<Reading> {
+fn read_status_word(value: &Value, context: Context<'_>) -> Option<Classification> {
     let matches = find_phrases(value.as_str()?);
-    if matches.has(List::UnknownState) {
+    if matches.has(PhraseList::UnknownState) {
         // The status may also name a cause, such as a timeout. `max` then keeps that more specific reading.
-        Some(read_error_value(value, context).max(Rule::UnknownOutcome.into()))
-    } else if matches.has(List::FailedState) {
+        Some(read_error_value(value, context).max(Reason::UnknownOutcome.into()))
+    } else if matches.has(PhraseList::FailedState) {
         Some(read_error_value(value, context))
-    } else if matches.has(List::Running) {
-        Some(Rule::StillRunning.into())
-    } else if matches.has(List::Confirmation) {
-        Some(Rule::Confirmed.into())
+    } else if matches.has(PhraseList::Running) {
+        Some(Reason::StillRunning.into())
+    } else if matches.has(PhraseList::Confirmation) {
+        Some(Reason::Confirmed.into())
     } else {
         None
     }
@@ -114,9 +114,9 @@ fn read_status_word(value: &Value, context: Context<'_>) -> Option<Reading> {
 
 /// Reads the value of a member such as `error`. Every string in it describes the error, down to the limit on nesting
 /// that `descend` enforces.
-pub(super) fn read_error_value(value: &Value, context: Context<'_>) -> Reading {
-    let context = context.inside_error();
-    let unexplained_error = Reading::from(Rule::OtherError);
+pub(super) fn read_error_value(value: &Value, context: Context<'_>) -> Classification {
+    let context = context.flagged_as_error();
+    let unexplained_error = Classification::from(Reason::OtherError);
     match value {
         Value::String(text) => content::read_string_in_json(text, context),
         Value::Array(items) => context
@@ -130,15 +130,17 @@ pub(super) fn read_error_value(value: &Value, context: Context<'_>) -> Reading {
 }
 
 /// Reads a member inside an error. `None` for a number that states no outcome, as in `{"error": {"line": 502}}`.
-fn read_error_detail(member: &Member<'_>, context: Context<'_>) -> Option<Reading> {
+fn read_error_detail(member: &Member<'_>, context: Context<'_>) -> Option<Classification> {
     match member.value {
         // In `"timed_out": true`, the name is the message.
-        Value::Bool(true) => Some(content::read_text(member.name, context)),
+        Value::Bool(true) => Some(content::classify_text(member.name, context)),
         // `"code": 504`.
-        Value::Number(_) if member.is_numeric_code() => http::read_status_in_json(member.value).map(Reading::from),
+        Value::Number(_) if member.is_numeric_code() => {
+            http::read_status_in_json(member.value).map(Classification::from)
+        }
         // `"status": 504` or `"exit_code": 124`.
         Value::Number(_) => read_stated_outcome(member, context),
-        Value::String(_) if member.has_name_in(List::StatusMember) => {
+        Value::String(_) if member.has_name_in(PhraseList::StatusMember) => {
             // `{"error": {"status": "queued"}}` is still an error, so such a status is read as its message.
             let failure = read_status_word(member.value, context).filter(|reading| reading.kind.is_error());
             Some(failure.unwrap_or_else(|| read_error_value(member.value, context)))
@@ -149,12 +151,12 @@ fn read_error_detail(member: &Member<'_>, context: Context<'_>) -> Option<Readin
 
 /// A shell reports signal N as 128 + N, and Python as -N. `timeout(1)` exits with 124.
 /// The codes for signal 1 also mean ordinary errors: -1 in many programs, and 129 in Git. They do not count as killed.
-fn read_exit_code(code: i64) -> Option<Rule> {
+fn read_exit_code(code: i64) -> Option<Reason> {
     match code {
         0 => None,
-        124 => Some(Rule::Timeout),
-        -64..=-2 | 130..=159 => Some(Rule::Killed),
-        _ => Some(Rule::OtherError),
+        124 => Some(Reason::Timeout),
+        -64..=-2 | 130..=159 => Some(Reason::Killed),
+        _ => Some(Reason::OtherError),
     }
 }
 

@@ -5,14 +5,14 @@
 
 use super::*;
 
-fn read_with_arguments(text: &str, flag: ErrorFlag, arguments: &Value) -> Reading {
-    read(Input::Rpc(&tool_result(text, flag)), Call { arguments: Some(arguments), ..PAY })
+fn read_with_arguments(text: &str, flag: ErrorFlag, arguments: &Value) -> Classification {
+    classify(RawResponse::Rpc(&tool_result(text, flag)), CallInfo { arguments: Some(arguments), ..PAY })
 }
 
 #[track_caller]
 fn assert_reports_lost_outcome(text: &str, flag: ErrorFlag, arguments: &Value) {
     let reading = read_with_arguments(text, flag, arguments);
-    assert!(reading.kind == Kind::AmbiguousError && !reading.is_guess(), "{text}: {reading:?}");
+    assert!(reading.kind == ResponseKind::AmbiguousError && !reading.is_guess(), "{text}: {reading:?}");
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn a_name_from_the_calls_own_arguments_is_no_mention() {
         ("Cannot close issue 502", json!({ "issue": 502 })),
         ("Invalid amount: 503", json!({ "amount": 503 })),
     ] {
-        assert_eq!(read_with_arguments(text, Flagged, &arguments).kind, Kind::OrdinaryError, "{text}");
+        assert_eq!(read_with_arguments(text, Flagged, &arguments).kind, ResponseKind::OrdinaryError, "{text}");
         // Without the argument, the same text does count as a mention.
         assert_reports_lost_outcome(text, Flagged, &json!({}));
     }
@@ -85,7 +85,7 @@ fn a_number_in_an_amount_an_address_or_a_position_is_no_status() {
         "The amount must be under 500",
         "Rate limit exceeded: 500 requests per hour",
     ] {
-        assert_eq!(read_flagged(text).kind(), Kind::OrdinaryError, "{text}");
+        assert_eq!(read_flagged(text).kind(), ResponseKind::OrdinaryError, "{text}");
     }
 }
 
@@ -132,5 +132,5 @@ fn anything_else_that_reads_like_a_timeout_is_a_guess() {
 
     // Two blocks of JSON are taken for rows of stored data.
     let row = json!({ "type": "text", "text": r#"{"id":4,"error":"gateway timeout"}"# });
-    assert!(read(Input::Rpc(&json!({ "result": { "content": [row, row] } })), PAY).is_guess());
+    assert!(classify(RawResponse::Rpc(&json!({ "result": { "content": [row, row] } })), PAY).is_guess());
 }

@@ -38,28 +38,28 @@ fn a_timeout_is_ambiguous_at_every_depth_of_nested_strings() {
             // A sample of the depths is read: 1, 2, 4 and so on.
             if depth.is_power_of_two() {
                 for rule in [read_unflagged(&text), read_logged(&text, Flagged), read_http(200, &text)] {
-                    assert_eq!(rule.kind(), Kind::AmbiguousError, "{wrapper} at depth {depth}");
+                    assert_eq!(rule.kind(), ResponseKind::AmbiguousError, "{wrapper} at depth {depth}");
                 }
             }
         }
-        assert_eq!(read_flagged(&text), Rule::OverLimit, "{wrapper}");
+        assert_eq!(read_flagged(&text), Reason::TooLargeToRead, "{wrapper}");
     }
 }
 
 #[test]
 fn an_ordinary_error_stays_ordinary_within_the_limit() {
     let nest = |levels: usize| format!("{}\"no\"{}", r#"{"error":"#.repeat(levels), "}".repeat(levels));
-    assert_eq!(read_logged(&nest(DEPTH_MAX - 1), Unflagged), Rule::OtherError);
+    assert_eq!(read_logged(&nest(DEPTH_MAX - 1), Unflagged), Reason::OtherError);
     // 127 and 129 are on either side of the JSON parser's own limit of 128 levels.
     for levels in [DEPTH_MAX, 127, 129, 10_000] {
-        assert_eq!(read_logged(&nest(levels), Unflagged), Rule::OverLimit, "{levels}");
+        assert_eq!(read_logged(&nest(levels), Unflagged), Reason::TooLargeToRead, "{levels}");
     }
 }
 
 #[test]
 fn deep_data_in_a_success_is_not_read() {
     let text = format!("{}1{}", r#"{"child":"#.repeat(100), "}".repeat(100));
-    assert_eq!(read_unflagged(&text), Rule::NoError);
+    assert_eq!(read_unflagged(&text), Reason::NoSignOfError);
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn the_middle_of_a_long_error_is_read_or_makes_it_ambiguous() {
         let padding = "so ".repeat(bytes / 2 / "so ".len());
         format!("{padding}{middle} {padding}")
     };
-    assert_eq!(read_flagged(&around("timed out", LINE_BYTES_MAX - 100)), Rule::Timeout);
-    assert_eq!(read_flagged(&around("wrong", LINE_BYTES_MAX - 100)), Rule::OtherError);
-    assert_eq!(read_flagged(&around("timed out", LINE_BYTES_MAX + 100)), Rule::OverLimit);
+    assert_eq!(read_flagged(&around("timed out", LINE_BYTES_MAX - 100)), Reason::Timeout);
+    assert_eq!(read_flagged(&around("wrong", LINE_BYTES_MAX - 100)), Reason::OtherError);
+    assert_eq!(read_flagged(&around("timed out", LINE_BYTES_MAX + 100)), Reason::TooLargeToRead);
 }

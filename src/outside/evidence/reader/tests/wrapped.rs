@@ -1,9 +1,9 @@
 //! Tests errors that an SDK or a proxy has wrapped in its own words, and errors that quote a gateway's HTML page.
 //!
-//! [`read`] classifies the response to a call. Here the call is `PAY`, a call of the tool `pay`. The result has:
+//! [`classify`] classifies the response to a call. Here the call is `PAY`, a call of the tool `pay`. The result has:
 //!
-//! - a [`Rule`], which says what was recognised, such as `ServerError(502)`;
-//! - a coarser [`Kind`]. After an `OrdinaryError` the call has failed, while after an `AmbiguousError` it may have
+//! - a [`Reason`], which says what was recognised, such as `ServerError(502)`;
+//! - a coarser [`ResponseKind`]. After an `OrdinaryError` the call has failed, while after an `AmbiguousError` it may have
 //!   succeeded unseen;
 //! - `is_guess()`, which is true if the error counts as ambiguous only as a precaution.
 //!
@@ -31,31 +31,31 @@ fn a_wrapper_that_states_no_cause_is_read_as_an_error_without_cause() {
         "Error POSTing to endpoint: {\"message\":\"Invalid state\"}",
         "Error POSTing to endpoint: <html><title>Sorry</title></html>",
     ] {
-        assert_eq!(read_flagged(message), Rule::ErrorWithoutCause, "{message}");
-        assert_eq!(read_rpc_error(-32_603, message), Rule::ErrorWithoutCause, "{message}");
+        assert_eq!(read_flagged(message), Reason::ErrorWithoutCause, "{message}");
+        assert_eq!(read_rpc_error(-32_603, message), Reason::ErrorWithoutCause, "{message}");
     }
-    assert_eq!(read_unflagged("Error executing tool pay"), Rule::ErrorWithoutCause);
+    assert_eq!(read_unflagged("Error executing tool pay"), Reason::ErrorWithoutCause);
 }
 
 #[test]
 fn a_wrapper_with_a_cause_is_read_by_that_cause() {
     for (message, expected) in [
-        ("Error executing tool pay: card declined", Kind::OrdinaryError),
-        ("Error executing tool pay:\ncard declined", Kind::OrdinaryError),
+        ("Error executing tool pay: card declined", ResponseKind::OrdinaryError),
+        ("Error executing tool pay:\ncard declined", ResponseKind::OrdinaryError),
         // The text of a Python `KeyError` is only the missing key.
-        ("Error calling tool 'pay': 'ada'", Kind::OrdinaryError),
-        ("Error POSTing to endpoint (HTTP 401): no", Kind::OrdinaryError),
-        ("Error POSTing to endpoint: {\"status\":422}", Kind::OrdinaryError),
+        ("Error calling tool 'pay': 'ada'", ResponseKind::OrdinaryError),
+        ("Error POSTing to endpoint (HTTP 401): no", ResponseKind::OrdinaryError),
+        ("Error POSTing to endpoint: {\"status\":422}", ResponseKind::OrdinaryError),
         (
             "Error POSTing to endpoint: <html>\n<title>413 Request Entity Too Large</title>\n</html>",
-            Kind::OrdinaryError,
+            ResponseKind::OrdinaryError,
         ),
-        ("Error executing tool pay: timed out", Kind::AmbiguousError),
-        ("Request timed out: Error executing tool pay", Kind::AmbiguousError),
-        ("Error POSTing to endpoint (HTTP 502): ", Kind::AmbiguousError),
-        ("Error POSTing to endpoint: {\"status\":503}", Kind::AmbiguousError),
+        ("Error executing tool pay: timed out", ResponseKind::AmbiguousError),
+        ("Request timed out: Error executing tool pay", ResponseKind::AmbiguousError),
+        ("Error POSTing to endpoint (HTTP 502): ", ResponseKind::AmbiguousError),
+        ("Error POSTing to endpoint: {\"status\":503}", ResponseKind::AmbiguousError),
     ] {
-        let reading = read(Input::Rpc(&tool_result(message, Flagged)), PAY);
+        let reading = classify(RawResponse::Rpc(&tool_result(message, Flagged)), PAY);
         assert!(reading.kind == expected && !reading.is_guess(), "{message}: {reading:?}");
     }
 }
@@ -85,8 +85,8 @@ fn a_5xx_status_counts_in_the_title_or_the_first_heading_of_a_quoted_page() {
     ] {
         let from_proxy = json!({ "error": { "code": -32_001, "message": format!("{PROXY_PREFIX}{page}") } });
         for response in errors_quoting(page).iter().chain([&from_proxy]) {
-            let reading = read(Input::Rpc(response), PAY);
-            assert!(reading.rule == Rule::ServerError(status) && !reading.is_guess(), "{response}: {reading:?}");
+            let reading = classify(RawResponse::Rpc(response), PAY);
+            assert!(reading.reason == Reason::ServerError(status) && !reading.is_guess(), "{response}: {reading:?}");
         }
     }
 }
@@ -98,7 +98,7 @@ fn no_other_part_of_a_page_is_read_as_a_server_error() {
         "<html>\n<title>Top 500 songs</title>\n<p>502 Bad Gateway</p>\n</html>",
     ] {
         for response in errors_quoting(page) {
-            assert_eq!(read(Input::Rpc(&response), PAY).kind, Kind::OrdinaryError, "{response}");
+            assert_eq!(classify(RawResponse::Rpc(&response), PAY).kind, ResponseKind::OrdinaryError, "{response}");
         }
     }
 }
@@ -106,8 +106,11 @@ fn no_other_part_of_a_page_is_read_as_a_server_error() {
 #[test]
 fn an_error_page_is_no_server_error_if_it_is_stored_data_or_an_argument() {
     let page = "<html>\n<title>502 Bad Gateway</title>\n</html>";
-    assert_eq!(read_unflagged(&json!({ "id": 7, "data": page }).to_string()).kind(), Kind::Success);
+    assert_eq!(read_unflagged(&json!({ "id": 7, "data": page }).to_string()).kind(), ResponseKind::Success);
     let arguments = json!({ "oldText": page });
     let echo = tool_result(&format!("Could not find exact match for edit:\n{page}"), Flagged);
-    assert_eq!(read(Input::Rpc(&echo), Call { arguments: Some(&arguments), ..PAY }).kind, Kind::OrdinaryError);
+    assert_eq!(
+        classify(RawResponse::Rpc(&echo), CallInfo { arguments: Some(&arguments), ..PAY }).kind,
+        ResponseKind::OrdinaryError
+    );
 }

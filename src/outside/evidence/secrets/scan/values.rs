@@ -1,6 +1,6 @@
 //! Finds where the value after a name begins and ends. It may be quoted, escaped, in a list or a bare word.
 
-use super::{QUOTES, is_scheme, is_word_letter, offset};
+use super::{QUOTES, is_scheme, is_word_char, offset};
 use crate::evidence::secrets::MASK_START;
 use crate::evidence::secrets::shapes::looks_like_password;
 
@@ -20,18 +20,20 @@ pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Op
             && QUOTES.contains(&quote)
             && after_name.starts_with(':')
         {
-            return Some(until(from_value, |character| character == quote || character == '\n').trim_end_matches('\\'));
+            return Some(
+                take_until(from_value, |character| character == quote || character == '\n').trim_end_matches('\\'),
+            );
         }
         return leading_value(from_value);
     }
     // `name%3DVALUE`, in a URL that is in the query of another URL.
     if let Some(from_value) = from_separator.strip_prefix("%3D") {
-        let value = until(from_value, |character| !is_word_letter(character) && character != '%');
+        let value = take_until(from_value, |character| !is_word_char(character) && character != '%');
         return (!value.is_empty()).then_some(value);
     }
     // `<name>VALUE</name>`.
     if before_name.ends_with('<') {
-        return Some(until(from_separator.strip_prefix('>')?, |character| character == '<'));
+        return Some(take_until(from_separator.strip_prefix('>')?, |character| character == '<'));
     }
     // `("name", "VALUE")`.
     if is_enclosed_name {
@@ -63,7 +65,7 @@ fn quoted_value(text: &str) -> Option<&str> {
     if !after.starts_with(|character: char| character.is_alphanumeric() || character == ':') {
         return Some(inside);
     }
-    let joined = until(after, char::is_whitespace).trim_end_matches(QUOTES);
+    let joined = take_until(after, char::is_whitespace).trim_end_matches(QUOTES);
     Some(&text[start..closing_mark_end + joined.len()])
 }
 
@@ -73,7 +75,7 @@ fn bracketed_value(text: &str) -> Option<&str> {
         return None;
     }
     let from_inside = text.strip_prefix("$(").or(text.strip_prefix(['(', '[', '{']))?;
-    Some(until(from_inside, |character| ")]}".contains(character)))
+    Some(take_until(from_inside, |character| ")]}".contains(character)))
 }
 
 fn unquoted_value(text: &str) -> Option<&str> {
@@ -110,7 +112,7 @@ fn ends_word(text: &str, at: usize, character: char) -> bool {
         '&' => {
             let after = &text[at + 1..];
             let starts_parameter =
-                until(after, |character| character == '&' || character.is_whitespace()).contains('=');
+                take_until(after, |character| character == '&' || character.is_whitespace()).contains('=');
             starts_parameter || after.starts_with(['&', ' '])
         }
         ';' | '<' => true,
@@ -135,6 +137,6 @@ pub(super) fn leading_quotation(text: &str) -> Option<&str> {
 }
 
 /// The start of a text, before the first character that `is_end` accepts.
-pub(super) fn until(text: &str, is_end: impl Fn(char) -> bool) -> &str {
+pub(super) fn take_until(text: &str, is_end: impl Fn(char) -> bool) -> &str {
     &text[..text.find(is_end).unwrap_or(text.len())]
 }

@@ -11,9 +11,9 @@
 //!
 //! A call is continued in the same way if the server has asked "Confirm?", and the client calls again with its answer.
 
-use super::{Admission, Step};
-use crate::guard::coordinator::{Binding, Role};
-use crate::guard::decision::{EarlierCall, NewCall, Sharing};
+use super::{Admission, AdmissionStep};
+use crate::guard::coordinator::{CallBinding, RequestRole};
+use crate::guard::decision::{EarlierCall, NewRequest, ResultSharing};
 use crate::guard::record::{REPLAY_PERIOD, Record, State};
 use crate::guard::store::Result;
 
@@ -26,7 +26,7 @@ impl<M> Admission<'_, M> {
         &mut self,
         call_without_effect: Option<&EarlierCall>,
         previous_poll: Option<&EarlierCall>,
-    ) -> Result<Step> {
+    ) -> Result<AdmissionStep> {
         let incoming = &self.request.incoming;
         let client = self.settings.client;
         let mut record = self.new_record();
@@ -42,8 +42,8 @@ impl<M> Admission<'_, M> {
         }
 
         // Link the request to its new call, and allow it to receive that call's result.
-        let binding = Binding::new(&record, Role::Sender, Sharing::Allowed);
-        Ok(Step::Send { binding, arguments: incoming.arguments.clone(), key: record.key })
+        let binding = CallBinding::new(&record, RequestRole::Sender, ResultSharing::Allowed);
+        Ok(AdmissionStep::Send { binding, arguments: incoming.arguments.clone(), key: record.key })
     }
 
     fn insert_record(&mut self, record: &mut Record) -> Result<()> {
@@ -69,8 +69,8 @@ impl<M> Admission<'_, M> {
         record.id = continued.id;
         // A call numbers the client's requests (attempts) and its own sends to the server. The numbering goes on, so
         // that a late error or cancellation from step 1 is not applied to the new request.
-        record.latest_send = continued.latest_send;
-        record.latest_attempt = continued.latest_attempt;
+        record.latest_send_number = continued.latest_send_number;
+        record.latest_request_number = continued.latest_request_number;
 
         // The client may have timed out on its first request (step 1), and may retry once more, in other words. This
         // flag makes the guard watch for such a retry. A client that was only asked "Confirm?" has no reason to retry.
@@ -85,7 +85,7 @@ impl<M> Admission<'_, M> {
     }
 
     fn begin_write(&mut self, record: &mut Record) -> Result<()> {
-        record.begin_attempt(self.settings.client.process, self.request.deadline);
+        record.begin_request(self.settings.client.process, self.request.client_deadline);
         record.begin_send(self.settings.client.process);
         // This write may undo earlier ones, so their stored results must no longer be replayed to retries.
         self.journal.mark_all_results_outdated()
@@ -95,8 +95,8 @@ impl<M> Admission<'_, M> {
         let incoming = &self.request.incoming;
         Record {
             tool: incoming.tool.clone(),
-            operation: incoming.operation.clone(),
-            identity: incoming.identity.clone(),
+            arguments_digest: incoming.arguments_digest.clone(),
+            identity_digest: incoming.identity_digest.clone(),
             answer_digests: incoming.answer_digests.clone(),
             key: incoming.key.clone(),
             directory: Some(self.settings.client.directory),
@@ -113,21 +113,21 @@ impl<M> Admission<'_, M> {
 ///
 /// The request inherits the call's key, "a", unless that key has *failed* twice. A key fails each time that a person
 /// finds no effect, as in step 2. After two failures, the service may be replaying an error that it stored under "a".
-fn choose_key(record: &mut Record, continued: &Record, incoming: &NewCall) {
+fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
     if incoming.key.is_none() || continued.key.is_none() {
         return;
     }
 
     let has_just_failed = continued.state == State::NotApplied;
-    let has_failed_twice = has_just_failed && continued.has_key_failed_before;
+    let has_failed_twice = has_just_failed && continued.is_key_from_not_applied_call;
     if has_failed_twice {
         // Keep "b". But if the model has written "a" again, use the spare key that the guard has generated.
-        if incoming.key == continued.key && incoming.spare_key.is_some() {
-            record.key.clone_from(&incoming.spare_key);
+        if incoming.key == continued.key && incoming.generated_key.is_some() {
+            record.key.clone_from(&incoming.generated_key);
         }
         return;
     }
 
     record.key.clone_from(&continued.key);
-    record.has_key_failed_before = has_just_failed || continued.has_key_failed_before;
+    record.is_key_from_not_applied_call = has_just_failed || continued.is_key_from_not_applied_call;
 }

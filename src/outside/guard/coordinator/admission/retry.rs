@@ -1,8 +1,8 @@
 //! The guard has recognised a client's request as a retry. This file records that in the journal, and returns the
-//! [`Step`] that the guard takes next.
+//! [`AdmissionStep`] that the guard takes next.
 //!
 //! A *request* is one message from the client, and a *send* is one message to the server. A *call* is one entry in the
-//! journal. It can have several sends, and several requests, which it numbers as *attempts*. A [`Binding`] links a
+//! journal. It can have several sends, and several requests, which it numbers as *attempts*. A [`CallBinding`] links a
 //! request to its call.
 //!
 //! For example, call 7 is `set_light(on)`. Its client times out, and requests `set_light(on)` again:
@@ -14,75 +14,75 @@
 //! | `resend` | has no result, and the user trusts the server to honour keys | is sent under call 7's idempotency key |
 //!
 //! Normally a retry must not get an *outdated* result. If `set_light(off)` came between the requests, call 7's success
-//! no longer means that the light is on. The retry then joins or resends with [`Sharing::Denied`], only to find out how
+//! no longer means that the light is on. The retry then joins or resends with [`ResultSharing::Denied`], only to find out how
 //! call 7 ends. After that, the guard decides on the same request a second time. Usually it replies "Not sent, because
 //! call 7 has succeeded", and turns the light on if the client asks once more.
 
-use super::{Admission, Step};
-use crate::guard::coordinator::{Answer, Binding, Role};
-use crate::guard::decision::{EarlierCall, Sharing};
+use super::{Admission, AdmissionStep};
+use crate::guard::coordinator::{CallBinding, ReplyContent, RequestRole};
+use crate::guard::decision::{EarlierCall, ResultSharing};
 use crate::guard::record::State;
 use crate::guard::store::Result;
 
 impl<M> Admission<'_, M> {
     /// Makes the request wait for the earlier call, without sending anything.
-    pub(super) fn join(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
-        self.register_as_latest_request(earlier, sharing).map(Step::Join)
+    pub(super) fn join(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
+        self.register_as_latest_request(earlier, sharing).map(AdmissionStep::Join)
     }
 
     /// Answers with the stored result.
-    pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<Step> {
-        let binding = self.register_as_latest_request(earlier, Sharing::Allowed)?;
+    pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
+        let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
 
-        // `Answer::Replay` tells the client "This call was not sent". That is false for a request that has itself
+        // `ReplyContent::Replay` tells the client "This call was not sent". That is false for a request that has itself
         // resent the call, and is now being decided a second time. Such a request gets the plain response.
         // This happens with `--identity`, which lets an operation run only once, and so replays even outdated results.
         let was_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
-            Some(response) if was_request_sent => Answer::Response(response),
-            response => Answer::Replay(binding.call_label(), response),
+            Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
+            response => ReplyContent::Replay(binding.call_label(), response),
         };
-        let to_record_on_delivery = binding.what_client_learns(earlier.state);
-        Ok(Step::Reply(answer, to_record_on_delivery))
+        let to_record_on_delivery = binding.what_client_learns(earlier.current_state);
+        Ok(AdmissionStep::Reply(answer, to_record_on_delivery))
     }
 
     /// Records that this request now waits for the call's result. The journal tracks only a call's latest request, so
     /// only a reply to that request can mark the result as seen.
-    fn register_as_latest_request(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Binding> {
+    fn register_as_latest_request(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<CallBinding> {
         let mut record = earlier.record.clone();
-        let was_previous_request_abandoned = !earlier.is_awaited && record.seen_at.is_none();
+        let was_previous_request_abandoned = !earlier.is_awaited_by_client && record.client_saw_result_at.is_none();
         if was_previous_request_abandoned {
             // The client stopped waiting before it saw a result, so its model may also retry in other words. This flag
             // makes the guard watch for that.
             record.client_may_have_given_up = true;
             // A call that is still running gets a deadline, after which its outcome counts as unknown. `min` keeps a
             // further retry from extending the deadline.
-            record.overdue_at = record.overdue_at.min(self.settings.overdue_at(self.now));
+            record.response_overdue_at = record.response_overdue_at.min(self.settings.response_overdue_at(self.now));
         }
 
-        record.begin_attempt(self.settings.client.process, self.request.deadline);
+        record.begin_request(self.settings.client.process, self.request.client_deadline);
         self.journal.save(&record)?;
-        Ok(Binding::new(&record, Role::Follower, sharing))
+        Ok(CallBinding::new(&record, RequestRole::Joiner, sharing))
     }
 
     /// Sends the earlier call's arguments and key again. That call is still `Running`, or its outcome is `Unknown`.
-    pub(super) fn resend(&mut self, earlier: &EarlierCall, sharing: Sharing) -> Result<Step> {
+    pub(super) fn resend(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
         let mut record = earlier.record.clone();
         record.is_resent = true;
         // The client has asked again without having an outcome, so assume that it has given up on its first request.
         record.client_may_have_given_up = true;
-        if sharing == Sharing::Denied || self.would_revive_old_call(earlier) {
+        if sharing == ResultSharing::Denied || self.would_revive_old_call(earlier) {
             record.mark_result_outdated();
         }
 
-        record.begin_attempt(self.settings.client.process, self.request.deadline);
+        record.begin_request(self.settings.client.process, self.request.client_deadline);
         record.begin_send(self.settings.client.process);
         // If the first send never arrived, this one takes effect, and may undo other calls.
         self.journal.mark_results_outdated_except(Some(record.id))?;
         self.journal.save(&record)?;
         self.journal.set_response(record.id, None)?;
-        let binding = Binding::new(&record, Role::Sender, sharing);
-        Ok(Step::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
+        let binding = CallBinding::new(&record, RequestRole::Sender, sharing);
+        Ok(AdmissionStep::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
     }
 
     /// Whether a resend would make an old result look fresh. The guard replays only recent results, but lets a request
@@ -95,6 +95,6 @@ impl<M> Admission<'_, M> {
     ///    never run.
     fn would_revive_old_call(&self, earlier: &EarlierCall) -> bool {
         let is_too_old_to_replay = earlier.record.replay_until.is_some_and(|until| until <= self.now);
-        earlier.state == State::Unknown && is_too_old_to_replay
+        earlier.current_state == State::Unknown && is_too_old_to_replay
     }
 }

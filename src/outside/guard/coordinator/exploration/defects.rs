@@ -17,7 +17,7 @@
 use std::collections::HashSet;
 
 use super::{
-    DEFAULT, Event, Response, STATED_TIMEOUT, STRICT, Setup, TRUSTING_KEYS, World, explore, explore_from_start,
+    DEFAULT, Event, ResponseKind, STATED_TIMEOUT, STRICT, Setup, TRUSTING_KEYS, World, explore, explore_from_start,
 };
 
 /// A deliberate fault in the guard, which the exploration must find.
@@ -25,10 +25,10 @@ use super::{
 pub(super) enum Defect {
     /// The guard reuses a result although another write was *sent* later. After "light on" and "light off", it answers
     /// a second "light on" with the first one's success.
-    IgnoresLaterWrites,
+    ReplaysAfterOtherWriteSent,
     /// The guard reuses a result although another write *ended* later. A slow "light on" ends after "light off", and
     /// the guard still answers a retry of "light off" with the stored success.
-    IgnoresEndedWrites,
+    ReplaysAfterOtherWriteEnded,
     /// The guard forwards an identical retry as already warned, but the warning went to a request with other arguments.
     CountsWarningToOtherArguments,
     /// The guard forwards a retry as already warned, but the warning went to a client in another environment.
@@ -69,20 +69,20 @@ fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
     ];
     for WrongOptions { promised, actual, problem } in cases {
         let violation =
-            explore_from_start(Setup { requests: 2, ..promised }, Setup { requests: 2, ..actual }).unwrap_err();
+            explore_from_start(Setup { requests_max: 2, ..promised }, Setup { requests_max: 2, ..actual }).unwrap_err();
         assert!(violation.starts_with(problem), "{violation}");
     }
 }
 
 #[test]
 fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
-    for defect in [Defect::IgnoresLaterWrites, Defect::IgnoresEndedWrites] {
+    for defect in [Defect::ReplaysAfterOtherWriteSent, Defect::ReplaysAfterOtherWriteEnded] {
         let promised = DEFAULT;
-        let actual = Setup { defect: Some(defect), ..promised };
+        let actual = Setup { planted_defect: Some(defect), ..promised };
         let mut world = World::new(promised, actual);
         // To shorten the search, start with "light on" and "light off" already sent.
-        for arguments in [0, 1] {
-            world.apply(Event::Request { guard: 0, arguments }).unwrap();
+        for arguments_index in [0, 1] {
+            world.apply(Event::Request { guard: 0, arguments_index }).unwrap();
         }
         let mut path = Vec::new();
         let mut visited = HashSet::new();
@@ -93,31 +93,32 @@ fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
 
 #[test]
 fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
-    let actual = Setup { requests: 2, guards: 2, ..DEFAULT };
+    let actual = Setup { requests_max: 2, guard_count: 2, ..DEFAULT };
     let promised = Setup { has_two_environments: true, ..actual };
     let mut world = World::new(promised, actual);
-    world.apply(Event::Request { guard: 0, arguments: 0 }).unwrap();
+    world.apply(Event::Request { guard: 0, arguments_index: 0 }).unwrap();
 
     // Guard 1 should send its request at once. Instead, it makes the request wait for guard 0's call.
-    let delay = world.apply(Event::Request { guard: 1, arguments: 0 }).unwrap_err();
+    let delay = world.apply(Event::Request { guard: 1, arguments_index: 0 }).unwrap_err();
     assert!(delay.starts_with("a call was delayed"), "{delay}");
 
     // Guard 1 then answers with the success of guard 0's call, so its own client's write never runs.
-    world.apply(Event::Respond { flight: 0, response: Response::Success }).unwrap();
+    world.apply(Event::Respond { open_send: 0, response: ResponseKind::Success }).unwrap();
     let loss = world.apply(Event::Poll { guard: 1 }).unwrap_err();
     assert!(loss.starts_with("a write was lost"), "{loss}");
 }
 
-const ORIGINAL: Event = Event::Request { guard: 0, arguments: 0 };
+const ORIGINAL: Event = Event::Request { guard: 0, arguments_index: 0 };
 /// The server answers the first request with a text such as "Request timed out". The next request needs a
 /// warning even if it has other arguments, because it may be a reworded retry.
-const POSSIBLE_TIMEOUT: [Event; 2] = [ORIGINAL, Event::Respond { flight: 0, response: Response::ReadsLikeTimeout }];
+const POSSIBLE_TIMEOUT: [Event; 2] =
+    [ORIGINAL, Event::Respond { open_send: 0, response: ResponseKind::ReadsLikeTimeout }];
 
 /// The exploration must pass without the defect, and fail with it. It begins after the events in `start`, because some
 /// defects only show after a fourth request or a restart.
 fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
-    let explore_with = |defect| {
-        let mut world = World::new(setup, Setup { defect, ..setup });
+    let explore_with = |planted_defect| {
+        let mut world = World::new(setup, Setup { planted_defect, ..setup });
         start.iter().try_for_each(|event| world.apply(*event))?;
         explore(&world, &mut start.to_vec(), &mut HashSet::new())
     };
@@ -136,7 +137,7 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_to_other_arguments() {
 
 #[test]
 fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() {
-    let setup = Setup { guards: 2, has_two_environments: true, ..DEFAULT };
+    let setup = Setup { guard_count: 2, has_two_environments: true, ..DEFAULT };
     let start = [
         ORIGINAL,
         // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
@@ -156,8 +157,8 @@ fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
         // Request 0 is sent, and keeps running.
         ORIGINAL,
         // Request 1 is another write, and succeeds. It may undo request 0, whose result must no longer answer a retry.
-        Event::Request { guard: 0, arguments: 1 },
-        Event::Respond { flight: 1, response: Response::Success },
+        Event::Request { guard: 0, arguments_index: 1 },
+        Event::Respond { open_send: 1, response: ResponseKind::Success },
         // Request 2 is a retry of request 0. It waits for the running call, and will get a warning when that call ends.
         ORIGINAL,
         // The client gives up on request 0.
@@ -165,7 +166,7 @@ fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
         // Request 2, the only one still waiting, times out. Its client will never read the warning.
         Event::SilentTimeout,
     ];
-    assert_found(Defect::CountsLateWarning, Setup { requests: 4, ..DEFAULT }, &start, "an operation was repeated");
+    assert_found(Defect::CountsLateWarning, Setup { requests_max: 4, ..DEFAULT }, &start, "an operation was repeated");
 }
 
 #[test]

@@ -8,15 +8,15 @@
 use std::collections::BTreeMap;
 
 use super::Defect;
-use crate::guard::decision::NewCall;
-use crate::guard::record::{CallId, ProcessId, Record};
-use crate::guard::store::{Durability, Payload, Result, Store, Table, Target};
+use crate::guard::decision::NewRequest;
+use crate::guard::record::{CallId, GuardProcessId, Record};
+use crate::guard::store::{CallPayload, Durability, JournalStore, JournalTable, RecordSelector, Result};
 
 #[derive(Clone, Default, Hash)]
 pub(super) struct MemoryJournal {
     pub(super) calls: BTreeMap<CallId, StoredCall>,
     /// The current process id of each of the two guards.
-    pub(super) live_processes: [ProcessId; 2],
+    pub(super) live_processes: [GuardProcessId; 2],
     pub(super) defect: Option<Defect>,
     /// The checker sets this while a guard records the server's response to a write.
     pub(super) is_recording_response: bool,
@@ -25,47 +25,47 @@ pub(super) struct MemoryJournal {
 #[derive(Clone, Hash)]
 pub(super) struct StoredCall {
     pub(super) record: Record,
-    payload: Payload,
+    payload: CallPayload,
 }
 
-impl Store for MemoryJournal {
-    fn transaction<T>(&mut self, _: Durability, work: impl FnOnce(&mut dyn Table) -> Result<T>) -> Result<T> {
+impl JournalStore for MemoryJournal {
+    fn transaction<T>(&mut self, _: Durability, work: impl FnOnce(&mut dyn JournalTable) -> Result<T>) -> Result<T> {
         work(self)
     }
 }
 
-impl Table for MemoryJournal {
+impl JournalTable for MemoryJournal {
     /// The checker has one server and one tool, so every record is relevant until the time at which the guard starts to
     /// ignore it.
-    fn records_affecting(&self, call: &NewCall) -> Result<Vec<Record>> {
+    fn records_affecting(&self, call: &NewRequest) -> Result<Vec<Record>> {
         let records = self.calls.values().map(|stored| &stored.record);
         Ok(records.filter(|record| record.relevant_until() > call.arrived_at).cloned().collect())
     }
 
-    fn select(&self, target: &Target) -> Result<Vec<Record>> {
+    fn select(&self, target: &RecordSelector) -> Result<Vec<Record>> {
         let is_selected = |record: &&Record| match target {
-            Target::Call(id) => record.id == *id,
-            Target::AllWithWarningPeriod => record.warn_until.is_some(),
+            RecordSelector::Call(id) => record.id == *id,
+            RecordSelector::AllWithWarningPeriod => record.warning_period_ends_at.is_some(),
             // The checker's server starts no background jobs.
-            Target::BackgroundTask { .. } => false,
+            RecordSelector::BackgroundTask { .. } => false,
         };
         Ok(self.calls.values().map(|stored| &stored.record).filter(is_selected).cloned().collect())
     }
 
-    fn payload(&self, id: CallId) -> Result<Payload> {
+    fn payload(&self, id: CallId) -> Result<CallPayload> {
         Ok(self.calls[&id].payload.clone())
     }
 
     fn insert(&mut self, record: &Record, _arguments: &str) -> Result<CallId> {
         let id = self.calls.keys().last().map_or(1, |last| last + 1);
-        self.calls.insert(id, StoredCall { record: Record { id, ..record.clone() }, payload: Payload::default() });
+        self.calls.insert(id, StoredCall { record: Record { id, ..record.clone() }, payload: CallPayload::default() });
         Ok(id)
     }
 
     fn save(&mut self, record: &Record) -> Result<()> {
         let stored = &mut self.calls.get_mut(&record.id).unwrap().record;
         stored.clone_from(record);
-        for warning in &mut stored.warnings {
+        for warning in &mut stored.warnings_given {
             match self.defect {
                 // `is_repeat` says that the warned request had the same arguments as the call. Only such a warning
                 // should let an identical retry through. With this defect, any warning does.
@@ -77,7 +77,7 @@ impl Table for MemoryJournal {
             }
         }
         if self.defect == Some(Defect::ForgetsWarnings) {
-            stored.warnings.clear();
+            stored.warnings_given.clear();
         }
         Ok(())
     }
@@ -93,9 +93,9 @@ impl Table for MemoryJournal {
 
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
         // A write may undo earlier calls. So the guard marks their results as outdated when the write starts, and again
-        // when its response arrives. `IgnoresEndedWrites` skips the second marking. `IgnoresLaterWrites` skips both.
-        let ignores_this_end = self.is_recording_response && self.defect == Some(Defect::IgnoresEndedWrites);
-        if ignores_this_end || self.defect == Some(Defect::IgnoresLaterWrites) {
+        // when its response arrives. `ReplaysAfterOtherWriteEnded` skips the second marking. `ReplaysAfterOtherWriteSent` skips both.
+        let ignores_this_end = self.is_recording_response && self.defect == Some(Defect::ReplaysAfterOtherWriteEnded);
+        if ignores_this_end || self.defect == Some(Defect::ReplaysAfterOtherWriteSent) {
             return Ok(());
         }
         for StoredCall { record, .. } in self.calls.values_mut() {
@@ -106,7 +106,7 @@ impl Table for MemoryJournal {
         Ok(())
     }
 
-    fn is_alive(&self, process: ProcessId) -> bool {
+    fn is_process_alive(&self, process: GuardProcessId) -> bool {
         self.live_processes.contains(&process)
     }
 }

@@ -12,14 +12,14 @@
 //! | *write* | the server | One execution of the tool |
 //! | *call* | the guards | One entry in the journal. If its write had no effect, an identical write can reuse it. |
 //!
-//! The promises depend on a client's [`Knowledge`]: the writes for which it has seen a success, an error, no outcome or
+//! The promises depend on a client's [`ClientKnowledge`]: the writes for which it has seen a success, an error, no outcome or
 //! a warning. For example:
 //!
 //! 1. [`Observer::make_request`]: a client makes request 0.
-//! 2. [`Observer::execute`]: the server runs the tool, which is write 0.
+//! 2. [`Observer::receive_send`]: the server runs the tool, which is write 0.
 //! 3. [`Observer::cancel_on_timeout`]: the client gives up, so write 0 is among its `unknown_outcomes`.
 //! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] notes that the client was
-//!    `warned_about` write 0. If the guard lets the tool run instead, `execute` reports a silent repeat.
+//!    `warned_about` write 0. If the guard lets the tool run instead, `receive_send` reports a silent repeat.
 //!
 //! This file holds the state, and follows the writes. [`requests`] follows the clients' side: steps 1, 3 and 4.
 //!
@@ -33,16 +33,16 @@ mod no_trouble;
 mod requests;
 mod writes;
 
-use self::knowledge::Knowledge;
-use self::writes::Writes;
+use self::knowledge::ClientKnowledge;
+use self::writes::WriteSet;
 use super::Setup;
 use crate::guard::record::{CallId, Resolution, Timestamp};
 
 /// The error describes a broken promise.
-pub(super) type Checked = Result<(), &'static str>;
+pub(super) type PromiseResult = Result<(), &'static str>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Response {
+pub(super) enum ResponseKind {
     Success,
     /// An error before any effect, such as invalid arguments.
     Rejection,
@@ -54,7 +54,7 @@ pub(super) enum Response {
     AmbiguousError,
 }
 
-impl Response {
+impl ResponseKind {
     const ALL: [Self; 5] =
         [Self::Success, Self::Rejection, Self::OrdinaryError, Self::ReadsLikeTimeout, Self::AmbiguousError];
 
@@ -71,7 +71,7 @@ impl Response {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Status {
+pub(super) enum RequestStatus {
     Waiting,
     /// The reply is on its way, and the client may still time out and drop it. The reply counts as read once the next
     /// request is made.
@@ -81,7 +81,7 @@ pub(super) enum Status {
     Done,
 }
 
-impl Status {
+impl RequestStatus {
     pub(super) const fn can_be_cancelled(self) -> bool {
         matches!(self, Self::Waiting | Self::JustAnswered)
     }
@@ -92,16 +92,16 @@ impl Status {
 pub(super) struct Request {
     pub(super) guard: usize,
     /// The clients choose between just two sets of arguments, like "Hello" and "Hi". This is 0 or 1.
-    pub(super) arguments: usize,
+    pub(super) arguments_index: usize,
     pub(super) made_at: Timestamp,
-    pub(super) status: Status,
-    known_when_made: Knowledge,
-    /// The writes whose result was already too stale to answer this request. A copy of [`Observer::stale`].
-    stale_when_made: Writes,
+    pub(super) status: RequestStatus,
+    known_when_made: ClientKnowledge,
+    /// The writes whose result was already too stale to answer this request. A copy of [`Observer::outdated_writes`].
+    outdated_writes_when_made: WriteSet,
     /// Whether the server has run the tool for this request, and not only looked up its key.
     has_executed: bool,
     /// What the client learned from this request's reply, or from the lack of one.
-    learned: Knowledge,
+    knowledge_gained: ClientKnowledge,
 }
 
 /// One execution of the tool.
@@ -110,7 +110,7 @@ pub(super) struct Write {
     pub(super) call: CallId,
     /// Whether the write took effect, according to a person who has checked.
     pub(super) resolution: Option<Resolution>,
-    arguments: usize,
+    arguments_index: usize,
     directory: usize,
     environment: usize,
     key: Option<String>,
@@ -119,7 +119,7 @@ pub(super) struct Write {
     is_rejected: bool,
     /// The earlier writes in this directory that looked like failures to the client. This write may fix their cause, as
     /// "create folder" does for a failed "write file".
-    failures_it_may_fix: Writes,
+    failures_it_may_fix: WriteSet,
 }
 
 impl Write {
@@ -135,20 +135,20 @@ pub(super) struct Observer {
     pub(super) requests: Vec<Request>,
     pub(super) writes: Vec<Write>,
     /// The writes for which a person has cancelled a waiting request, with the client's Stop button.
-    stopped_by_person: Writes,
-    /// The writes that got [`Response::ReadsLikeTimeout`].
-    writes_that_read_like_timeout: Writes,
+    stopped_by_person: WriteSet,
+    /// The writes that got [`ResponseKind::ReadsLikeTimeout`].
+    writes_that_read_like_timeout: WriteSet,
     /// The writes that the server has not responded to.
-    running: Writes,
+    running_writes: WriteSet,
     /// The writes whose result must no longer answer a new request. A write becomes stale in two ways:
     ///
     /// - Another call may have undone it. After `create(a)` and `delete(a)`, the first "created" must not answer
     ///   another `create(a)`.
     /// - A warning quotes its result. A client that reads the result and still asks again wants a new write.
-    stale: Writes,
+    outdated_writes: WriteSet,
     /// The failed writes that a client may repeat without a warning, like "write file" once "create folder" has
     /// succeeded.
-    possibly_fixed: Writes,
+    possibly_fixed_failures: WriteSet,
     /// Whether there has been a timeout, an ambiguous error, a crash or a person's resolution. Any of these ends the
     /// promise of [`no_trouble`].
     has_had_trouble: bool,
@@ -160,31 +160,36 @@ impl Observer {
             setup,
             requests: vec![],
             writes: vec![],
-            stopped_by_person: Writes::NONE,
-            writes_that_read_like_timeout: Writes::NONE,
-            running: Writes::NONE,
-            stale: Writes::NONE,
-            possibly_fixed: Writes::NONE,
+            stopped_by_person: WriteSet::NONE,
+            writes_that_read_like_timeout: WriteSet::NONE,
+            running_writes: WriteSet::NONE,
+            outdated_writes: WriteSet::NONE,
+            possibly_fixed_failures: WriteSet::NONE,
             has_had_trouble: false,
         }
     }
 
     /// The server receives a request, which the guard's journal lists as `call`. Returns the index of the write that
     /// will answer it, or fails if running the tool is a silent repeat.
-    pub(super) fn execute(&mut self, request: usize, call: CallId, key: Option<String>) -> Result<usize, &'static str> {
-        let Request { arguments, guard, .. } = self.requests[request];
+    pub(super) fn receive_send(
+        &mut self,
+        request: usize,
+        call: CallId,
+        key: Option<String>,
+    ) -> Result<usize, &'static str> {
+        let Request { arguments_index, guard, .. } = self.requests[request];
         let environment = self.environment(guard);
         if let Some(index) = self.write_recognised_by_key(key.as_deref(), environment) {
             self.writes[index].requests_received += 1;
             // The tool does not run again. But the guard cannot see that, so the resend still makes other calls stale.
-            self.make_other_calls_stale(self.writes[index].call);
+            self.mark_other_calls_outdated(self.writes[index].call);
             return Ok(index);
         }
         self.check_no_silent_repeat(request)?;
 
         // The new write may undo every earlier write.
-        self.stale = self.all_writes();
-        self.running.insert(self.writes.len());
+        self.outdated_writes = self.all_writes();
+        self.running_writes.insert(self.writes.len());
         self.requests[request].has_executed = true;
         let directory = self.directory(guard);
         let failures_it_may_fix =
@@ -192,7 +197,7 @@ impl Observer {
         self.writes.push(Write {
             call,
             resolution: None,
-            arguments,
+            arguments_index,
             directory,
             environment,
             key,
@@ -215,18 +220,18 @@ impl Observer {
     }
 
     /// The server responds to the write at `index`. Returns the text of the response.
-    pub(super) fn respond(&mut self, index: usize, response: Response) -> String {
-        self.running.remove(index);
-        self.make_other_calls_stale(self.writes[index].call);
+    pub(super) fn respond(&mut self, index: usize, response: ResponseKind) -> String {
+        self.running_writes.remove(index);
+        self.mark_other_calls_outdated(self.writes[index].call);
 
         let write = &mut self.writes[index];
         // If the server has received two requests with this key and rejects one, the other may still take effect.
-        write.is_rejected = response == Response::Rejection && write.requests_received == 1;
+        write.is_rejected = response == ResponseKind::Rejection && write.requests_received == 1;
         match response {
-            Response::Success => self.possibly_fixed.extend(write.failures_it_may_fix),
-            Response::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),
-            Response::AmbiguousError => self.has_had_trouble = true,
-            Response::Rejection | Response::OrdinaryError => {}
+            ResponseKind::Success => self.possibly_fixed_failures.extend(write.failures_it_may_fix),
+            ResponseKind::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),
+            ResponseKind::AmbiguousError => self.has_had_trouble = true,
+            ResponseKind::Rejection | ResponseKind::OrdinaryError => {}
         }
         response.text(index)
     }
@@ -239,8 +244,8 @@ impl Observer {
 
     /// A call may take effect at any time while it runs. So it makes the other calls' writes stale when it is sent, and
     /// again when it ends.
-    fn make_other_calls_stale(&mut self, call: CallId) {
-        self.stale.extend(self.all_writes().filter(|write| self.writes[write].call != call));
+    fn mark_other_calls_outdated(&mut self, call: CallId) {
+        self.outdated_writes.extend(self.all_writes().filter(|write| self.writes[write].call != call));
     }
 
     const fn directory(&self, guard: usize) -> usize {
@@ -260,24 +265,24 @@ impl Observer {
     }
 
     fn has_arguments(&self, write: usize, arguments: usize) -> bool {
-        self.writes[write].arguments == arguments
+        self.writes[write].arguments_index == arguments
     }
 
     fn is_identical(&self, write: usize, request: &Request) -> bool {
-        self.has_arguments(write, request.arguments)
+        self.has_arguments(write, request.arguments_index)
             && self.is_same_directory(write, request.guard)
             && self.is_same_environment(write, request.guard)
     }
 
-    fn all_writes(&self) -> Writes {
-        Writes::first(self.writes.len())
+    fn all_writes(&self) -> WriteSet {
+        WriteSet::all_below(self.writes.len())
     }
 
-    fn writes_identical_to(&self, request: usize) -> Writes {
+    fn writes_identical_to(&self, request: usize) -> WriteSet {
         self.all_writes().filter(|write| self.is_identical(write, &self.requests[request]))
     }
 
-    fn writes_of_call(&self, call: CallId) -> Writes {
+    fn writes_of_call(&self, call: CallId) -> WriteSet {
         self.all_writes().filter(|write| self.writes[write].call == call)
     }
 }

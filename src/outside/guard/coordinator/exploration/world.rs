@@ -23,18 +23,20 @@ mod warning_check;
 use std::sync::LazyLock;
 
 use super::memory::{MemoryJournal, StoredCall};
-use super::observer::{Checked, Observer, Response, Status};
+use super::observer::{Observer, PromiseResult, RequestStatus, ResponseKind};
 use super::{Defect, Event, Setup};
-use crate::guard::coordinator::{Action, Answer, CancellationReason, Coordinator, SendId, Settings};
-use crate::guard::decision::NewCall;
+use crate::guard::coordinator::{CancellationReason, Coordinator, ProxyAction, ReplyContent, SendId, Settings};
+use crate::guard::decision::NewRequest;
 use crate::guard::environment::Environment;
-use crate::guard::record::{Change, Client, NEVER, Outcome, ProcessId, Resolution, SECOND, State, Timestamp};
-use crate::guard::store::{Table as _, Update};
+use crate::guard::record::{
+    Client, END_OF_TIME, GuardProcessId, RecordChange, Resolution, SECOND, SendOutcome, State, Timestamp,
+};
+use crate::guard::store::{JournalTable as _, JournalUpdate};
 
 const CLIENT_TIMEOUT: i64 = 20 * SECOND;
 /// The guards start with the process ids 0 and 1, and a restart adds this number to the id. So `id % GUARD_COUNT` is
 /// always the guard's index.
-const GUARD_COUNT: ProcessId = 2;
+const GUARD_COUNT: GuardProcessId = 2;
 const ARGUMENTS: [&str; 2] = ["first", "reworded"];
 
 /// Made once, because every explored crash starts a guard, and hashing its environment is slow without optimisation.
@@ -47,7 +49,7 @@ type RequestIndex = usize;
 
 /// A send without a response.
 #[derive(Clone, Copy, Hash)]
-struct Flight {
+struct OpenSend {
     guard: usize,
     send_id: SendId,
     write: usize,
@@ -61,7 +63,7 @@ struct Question {
     /// The request that the coordinator has refused. It is submitted again once the person has answered.
     request: usize,
     /// The earlier send, and its write, about which the person is asked.
-    subject: SendId,
+    send_in_doubt: SendId,
     write: usize,
 }
 
@@ -73,26 +75,32 @@ pub(super) struct World {
     guards: [Coordinator<RequestIndex>; 2],
     now: Timestamp,
     has_reached_wait_limit: bool,
-    flights: Vec<Flight>,
+    open_sends: Vec<OpenSend>,
     question: Option<Question>,
 }
 
 impl Setup {
-    fn start_guard(self, process: ProcessId) -> Coordinator<RequestIndex> {
+    fn start_guard(self, process: GuardProcessId) -> Coordinator<RequestIndex> {
         let guard = process % GUARD_COUNT;
         let directory = if self.has_two_directories { guard } else { 0 };
         let [staging, production] = *ENVIRONMENTS;
         let environment = if self.has_two_environments && guard == 1 { production } else { staging };
         let client = Client { process, directory, environment };
-        let Self { safety, trusts_late_replies, .. } = self;
-        Coordinator::new(Settings { client, safety, client_timeout: CLIENT_TIMEOUT, trusts_late_replies })
+        let Self { safety, assumes_late_replies_are_read, .. } = self;
+        Coordinator::new(Settings {
+            client,
+            safety,
+            client_timeout_micros: CLIENT_TIMEOUT,
+            assumes_late_replies_are_read,
+        })
     }
 }
 
 impl World {
     /// The guards run with the options of `actual`, and the observer judges them by the options of `promised`.
     pub(super) fn new(promised: Setup, actual: Setup) -> Self {
-        let journal = MemoryJournal { live_processes: [0, 1], defect: actual.defect, ..MemoryJournal::default() };
+        let journal =
+            MemoryJournal { live_processes: [0, 1], defect: actual.planted_defect, ..MemoryJournal::default() };
         let guards = journal.live_processes.map(|process| actual.start_guard(process));
         let observer = Observer::new(promised);
         Self {
@@ -102,52 +110,52 @@ impl World {
             guards,
             now: 0,
             has_reached_wait_limit: false,
-            flights: vec![],
+            open_sends: vec![],
             question: None,
         }
     }
 
-    pub(super) fn apply(&mut self, event: Event) -> Checked {
+    pub(super) fn apply(&mut self, event: Event) -> PromiseResult {
         match event {
-            Event::Request { guard, arguments } => self.make_request(guard, arguments)?,
+            Event::Request { guard, arguments_index } => self.make_request(guard, arguments_index)?,
             Event::CancelOnTimeout { request } => {
                 self.observer.cancel_on_timeout(request);
-                self.cancel(request, CancellationReason::Timeout);
+                self.cancel(request, CancellationReason::TimeoutOrBrokenConnection);
             }
             Event::PersonStops { request } => {
-                self.observer.stop(request);
+                self.observer.press_stop(request);
                 self.cancel(request, CancellationReason::Other);
             }
             // A guard delays a possible retry for a few seconds, in case the earlier call ends. That time is now up.
             Event::ReachWaitLimit => {
                 self.has_reached_wait_limit = true;
-                self.now += self.guards[0].settings.wait_max();
+                self.now += self.guards[0].settings.wait_max_micros();
             }
             Event::SilentTimeout => {
                 self.now += CLIENT_TIMEOUT;
                 self.observer.time_out_all_silently();
                 self.guards.iter_mut().for_each(|guard| guard.note_passed_deadlines(&mut self.journal, self.now));
             }
-            Event::Respond { flight, response } => {
-                let guard = self.flights[flight].guard;
-                let actions = self.respond(flight, response);
+            Event::Respond { open_send, response } => {
+                let guard = self.open_sends[open_send].guard;
+                let actions = self.respond(open_send, response);
                 self.perform(guard, actions)?;
             }
-            Event::CrashWhileReplying { flight } => {
-                let guard = self.flights[flight].guard;
-                let _lost_replies = self.respond(flight, Response::Success);
+            Event::CrashWhileReplying { open_send } => {
+                let guard = self.open_sends[open_send].guard;
+                let _lost_replies = self.respond(open_send, ResponseKind::Success);
                 self.crash(guard);
             }
             Event::Crash { guard } => self.crash(guard),
             Event::Poll { guard } => {
-                let actions = self.guards[guard].poll(&mut self.journal, self.now);
+                let actions = self.guards[guard].reconsider_waiting_requests(&mut self.journal, self.now);
                 self.perform(guard, actions)?;
             }
             // A person says whether a write took effect, with `guard resolve` or in a form that the guard shows.
             Event::Resolve { write, resolution } => {
                 self.observer.resolve(write, resolution);
-                let change = Change::Resolved(resolution);
-                let update = Update::of_call(self.observer.writes[write].call, change);
+                let change = RecordChange::ResolvedByPerson(resolution);
+                let update = JournalUpdate::for_call(self.observer.writes[write].call, change);
                 self.journal.update(&update).unwrap();
             }
             Event::ResolveInForm { request, resolution } => self.resolve_in_form(request, resolution)?,
@@ -156,7 +164,7 @@ impl World {
         // A call with an unknown outcome needs a person's check. The observer fails the test if nothing, such as a
         // timeout or a crash, justifies that work.
         let mut records = self.journal.calls.values().map(|stored| stored.record.clone());
-        if records.any(|record| self.journal.with_current_state(record, self.now).state == State::Unknown) {
+        if records.any(|record| self.journal.with_current_state(record, self.now).current_state == State::Unknown) {
             self.observer.check_asking_person_is_justified()?;
         }
         Ok(())
@@ -167,7 +175,7 @@ impl World {
         // A stored result may be replayed to a retry until `replay_until`. The simulated clock never gets that far, so
         // the exact time makes no difference.
         for StoredCall { record, .. } in self.journal.calls.values_mut() {
-            record.replay_until = record.replay_until.map(|_| NEVER);
+            record.replay_until = record.replay_until.map(|_| END_OF_TIME);
         }
         // A guard remembers an ended request only in case the client cancels it afterwards.
         for (index, request) in self.observer.requests.iter().enumerate() {
@@ -177,33 +185,33 @@ impl World {
         }
         // To judge a guard's answer to a request, the observer remembers what the client knew when it made the request.
         // Once the clients have made all their requests, only the unanswered ones remain to be judged.
-        if self.observer.requests.len() == self.setup.requests {
-            let pending = self.guards.iter().flat_map(|guard| &guard.pending).map(|pending| pending.message);
+        if self.observer.requests.len() == self.setup.requests_max {
+            let pending = self.guards.iter().flat_map(|guard| &guard.pending).map(|pending| pending.client_message);
             let unanswered: Vec<_> = pending.chain(self.question.iter().map(|question| question.request)).collect();
             self.observer.keep_knowledge_only_for(&unanswered);
         }
     }
 
-    fn make_request(&mut self, guard: usize, arguments: usize) -> Checked {
+    fn make_request(&mut self, guard: usize, arguments: usize) -> PromiseResult {
         // Advance the clock before and after the request, so that no other event has the same time. The guard compares
         // times to tell whether a reply came before the request or after it.
         let made_at = self.now + 1;
         self.now = made_at + 1;
-        let must_forward = self.observer.must_forward_at_once(guard, arguments);
+        let must_forward = self.observer.must_send_at_once(guard, arguments);
         self.observer.make_request(guard, arguments, made_at);
         let action = self.submit(self.observer.requests.len() - 1);
-        if must_forward && !matches!(action, Some(Action::Send { .. })) {
+        if must_forward && !matches!(action, Some(ProxyAction::Send { .. })) {
             return Err("a call was delayed although nothing had gone wrong");
         }
         self.perform(guard, action)
     }
 
-    fn submit(&mut self, index: usize) -> Option<Action<RequestIndex>> {
+    fn submit(&mut self, index: usize) -> Option<ProxyAction<RequestIndex>> {
         let request = &self.observer.requests[index];
         // Each request has its own idempotency key, as if a language model had made one up each time.
         let key = Some(index.to_string());
-        let operation = ARGUMENTS[request.arguments].into();
-        let call = NewCall { operation, key, arrived_at: request.made_at, ..NewCall::default() };
+        let arguments_digest = ARGUMENTS[request.arguments_index].into();
+        let call = NewRequest { arguments_digest, key, arrived_at: request.made_at, ..NewRequest::default() };
         let request_id = index.to_string();
         self.guards[request.guard].submit(&mut self.journal, request_id, index, call, self.now)
     }
@@ -214,29 +222,30 @@ impl World {
         self.guards[guard].cancel(&mut self.journal, &request.to_string(), reason, self.now);
     }
 
-    fn resolve_in_form(&mut self, request: usize, resolution: Resolution) -> Checked {
-        let Question { subject, write, .. } = self.question.take().unwrap();
+    fn resolve_in_form(&mut self, request: usize, resolution: Resolution) -> PromiseResult {
+        let Question { send_in_doubt, write, .. } = self.question.take().unwrap();
         let guard = self.observer.requests[request].guard;
         self.observer.resolve(write, resolution);
 
         // The refused request will be submitted again, although its client may have timed out in the meantime.
         let refused = &mut self.observer.requests[request];
-        refused.status = if self.now < refused.made_at + CLIENT_TIMEOUT { Status::Waiting } else { Status::TimedOut };
+        refused.status =
+            if self.now < refused.made_at + CLIENT_TIMEOUT { RequestStatus::Waiting } else { RequestStatus::TimedOut };
         // The guard remembers the request as refused, and is about to get the same id again.
         self.guards[guard].forget_ended_request(&request.to_string());
-        self.guards[guard].resolve(&mut self.journal, subject, resolution, self.now).unwrap();
+        self.guards[guard].resolve(&mut self.journal, send_in_doubt, resolution, self.now).unwrap();
         let action = self.submit(request);
         self.perform(guard, action)
     }
 
-    fn respond(&mut self, flight: usize, response: Response) -> Vec<Action<RequestIndex>> {
-        let Flight { guard, send_id, write, .. } = self.flights.remove(flight);
+    fn respond(&mut self, flight: usize, response: ResponseKind) -> Vec<ProxyAction<RequestIndex>> {
+        let OpenSend { guard, send_id, write, .. } = self.open_sends.remove(flight);
         let outcome = match response {
-            Response::Success => Outcome::Success,
-            Response::Rejection => Outcome::Rejected,
-            Response::OrdinaryError => Outcome::Failed,
-            Response::ReadsLikeTimeout => Outcome::ReadsLikeTimeout,
-            Response::AmbiguousError => Outcome::Unknown,
+            ResponseKind::Success => SendOutcome::Success,
+            ResponseKind::Rejection => SendOutcome::Rejected,
+            ResponseKind::OrdinaryError => SendOutcome::Failed,
+            ResponseKind::ReadsLikeTimeout => SendOutcome::ReadsLikeTimeout,
+            ResponseKind::AmbiguousError => SendOutcome::Unknown,
         };
         let text = self.observer.respond(write, response);
         // One of the planted bugs acts only while the journal records a response. This flag tells it when.
@@ -249,7 +258,7 @@ impl World {
     fn crash(&mut self, guard: usize) {
         self.observer.crash(guard);
         self.question.take_if(|question| self.observer.requests[question.request].guard == guard);
-        self.flights.retain(|flight| flight.guard != guard);
+        self.open_sends.retain(|flight| flight.guard != guard);
         self.journal.live_processes[guard] += GUARD_COUNT;
         self.guards[guard] = self.setup.start_guard(self.journal.live_processes[guard]);
     }
@@ -260,23 +269,23 @@ impl World {
         process_id != first_process_id
     }
 
-    fn perform(&mut self, guard: usize, actions: impl IntoIterator<Item = Action<RequestIndex>>) -> Checked {
+    fn perform(&mut self, guard: usize, actions: impl IntoIterator<Item = ProxyAction<RequestIndex>>) -> PromiseResult {
         for action in actions {
             match action {
-                Action::Send { message: request, send_id, key, .. } => {
+                ProxyAction::Send { message: request, send_id, key, .. } => {
                     let write_count_before = self.observer.writes.len();
-                    let write = self.observer.execute(request, send_id.call, key)?;
-                    self.flights.push(Flight { guard, send_id, write, is_resend: write < write_count_before });
+                    let write = self.observer.receive_send(request, send_id.call, key)?;
+                    self.open_sends.push(OpenSend { guard, send_id, write, is_resend: write < write_count_before });
                 }
-                Action::Reply { message: request, answer, mut receipt } => {
+                ProxyAction::Reply { message: request, answer, mut receipt } => {
                     self.observer.reply(request, &answer)?;
 
                     // A *warning* tells the client that its request was not sent, as it may repeat an earlier call.
-                    let is_warning = matches!(answer, Answer::Warning(_));
-                    if is_warning && self.setup.defect == Some(Defect::CountsLateWarning) {
+                    let is_warning = matches!(answer, ReplyContent::WithheldWithWarning(_));
+                    if is_warning && self.setup.planted_defect == Some(Defect::CountsLateWarning) {
                         // The planted bug: the guard believes that the client has read the warning, even if the client
                         // had already timed out.
-                        receipt.deadline = NEVER;
+                        receipt.client_deadline = END_OF_TIME;
                     }
                     // Returning the receipt tells the guard that its reply has been written to the client.
                     self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
@@ -291,16 +300,16 @@ impl World {
     }
 
     /// Opens a form if the request was refused because of an unknown outcome. Only one form is open at a time.
-    fn ask_person_if_needed(&mut self, request: usize, answer: &Answer) {
+    fn ask_person_if_needed(&mut self, request: usize, answer: &ReplyContent) {
         if self.question.is_none()
             && let Some(obstacle) = answer.call_to_ask_about()
         {
             let record = &obstacle.earlier.record;
-            let subject = SendId { call: record.id, send_number: record.latest_send };
+            let send_in_doubt = SendId { call: record.id, send_number: record.latest_send_number };
             // If a person finds that a write had no effect, the guard reuses its call for the next identical request. A
             // call can therefore have several writes, and the question is about the latest.
-            let write = self.observer.writes.iter().rposition(|write| write.call == subject.call).unwrap();
-            self.question = Some(Question { request, subject, write });
+            let write = self.observer.writes.iter().rposition(|write| write.call == send_in_doubt.call).unwrap();
+            self.question = Some(Question { request, send_in_doubt, write });
         }
     }
 }

@@ -31,7 +31,7 @@ impl<'a> Rewriter<'a> {
         copy: &mut SchemaCopy,
     ) -> Option<()> {
         // Annotations, such as `title`, and unknown keywords are dropped.
-        let Some(kind) = KeywordKind::of(keyword) else { return Some(()) };
+        let Some(kind) = KeywordKind::from_keyword(keyword) else { return Some(()) };
         let is_tuple = schema["items"].is_array();
         // OpenAPI's `nullable` is not part of JSON Schema, and the Python SDK ignores it.
         let is_nullable = schema["nullable"] == true && !matches!(self.dialect, Dialect::Python(_));
@@ -54,7 +54,7 @@ impl<'a> Rewriter<'a> {
             // matches `é` in Python, but not in JavaScript.
             "patternProperties" => {
                 for source in value.as_object()?.keys() {
-                    let undecidable_names = self.parse_pattern(source)?.undecidable_text_schema();
+                    let undecidable_names = self.parse_pattern(source)?.disputed_text_schema();
                     let has_no_such_name = json!({ "propertyNames": { "not": undecidable_names } });
                     copy.mark_undecidable_unless(has_no_such_name);
                 }

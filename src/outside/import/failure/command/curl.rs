@@ -3,9 +3,9 @@
 //! For example, `curl: (28) Operation timed out` has the exit code 28. With `-s`, curl prints no such message, so the
 //! shell's exit code may be the only sign. An outcome is *ambiguous* if the request may still have taken effect.
 
-use super::{Output, PlaceInCommand};
+use super::{PlaceInCommand, ShellOutput};
 use crate::import::failure::error_lines::{ambiguous_request_failure_in, request_failure_in};
-use crate::import::task::Outcome;
+use crate::import::task::CallOutcome;
 
 /// How curl starts an error message. Its exit code follows.
 const CURL_ERROR_PREFIX: &str = "curl: (";
@@ -17,18 +17,18 @@ const CURL_TIMED_OUT: i64 = 28;
 ///
 /// `place` is this curl's position in its command line, and `output` comes from the whole line. `prints_status` says
 /// whether it ran with `-w '%{http_code}'`, which prints the HTTP status after the response.
-pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status: bool) -> Option<Outcome> {
-    let printed = output.printed();
+pub(super) fn failure(place: &PlaceInCommand, output: ShellOutput<'_>, prints_status: bool) -> Option<CallOutcome> {
+    let printed = output.text_without_header();
     let failure = match curl_exit_code(place, output) {
         // The text may be more specific, for example if curl timed out before it had a connection.
-        Some(CURL_TIMED_OUT) => request_failure_in(printed).unwrap_or(Outcome::TimedOut),
+        Some(CURL_TIMED_OUT) => request_failure_in(printed).unwrap_or(CallOutcome::TimedOut),
         // A bad option (2) or URL (3), no address (5, 6), no connection (7), an unreadable file (26), or a failed TLS
         // handshake (35, 60). That request was not sent, but the text may show that another request timed out.
-        Some(2 | 3 | 5..=7 | 26 | 35 | 60) => ambiguous_request_failure_in(printed).unwrap_or(Outcome::NotSent),
+        Some(2 | 3 | 5..=7 | 26 | 35 | 60) => ambiguous_request_failure_in(printed).unwrap_or(CallOutcome::NotSent),
         // This code covers both 404 and 503, so the failure is known only if the text names it.
         Some(CURL_HTTP_ERROR) => request_failure_in(printed)?,
         // A partial (18) or empty (52) response, or a failure in sending (55), receiving (56) or HTTP/2 (92).
-        Some(18 | 52 | 55 | 56 | 92) => Outcome::Reset,
+        Some(18 | 52 | 55 | 56 | 92) => CallOutcome::ConnectionReset,
         _ => failure_in_final_number(printed, place, prints_status)?,
     };
     if failure.is_ambiguous() {
@@ -38,12 +38,12 @@ pub(super) fn failure(place: &PlaceInCommand, output: Output<'_>, prints_status:
     // In `curl A; curl B`, a refusal may be B's, and so cannot rule out an effect of A. Likewise, if a JSON response
     // precedes the error, curl may have run in a loop and succeeded the first time.
     let another_request_may_have_succeeded = place.is_followed_by_curl || has_json_before_curl_error(printed);
-    Some(if another_request_may_have_succeeded { Outcome::AmbiguousError } else { failure })
+    Some(if another_request_may_have_succeeded { CallOutcome::AmbiguousError } else { failure })
 }
 
 /// The exit code of curl itself, which need not be that of the whole command line.
-fn curl_exit_code(place: &PlaceInCommand, output: Output<'_>) -> Option<i64> {
-    let printed = output.printed();
+fn curl_exit_code(place: &PlaceInCommand, output: ShellOutput<'_>) -> Option<i64> {
+    let printed = output.text_without_header();
     let in_message =
         printed.split_once(CURL_ERROR_PREFIX).and_then(|(_, message)| message.split(')').next()?.parse().ok());
     if in_message.is_some() {
@@ -58,7 +58,7 @@ fn curl_exit_code(place: &PlaceInCommand, output: Output<'_>) -> Option<i64> {
 }
 
 /// Decides whether a number at the end of the output is the status of a failed request.
-fn failure_in_final_number(printed: &str, place: &PlaceInCommand, prints_status: bool) -> Option<Outcome> {
+fn failure_in_final_number(printed: &str, place: &PlaceInCommand, prints_status: bool) -> Option<CallOutcome> {
     let failure = parse_final_error_status(printed)?;
     // A number such as 500 only leaves the effect open, so it is always accepted.
     if failure.is_ambiguous() {
@@ -78,12 +78,12 @@ fn failure_in_final_number(printed: &str, place: &PlaceInCommand, prints_status:
 }
 
 /// Parses the end of an output such as `503`, `status=503` or `{"error":1}503`.
-fn parse_final_error_status(printed: &str) -> Option<Outcome> {
+fn parse_final_error_status(printed: &str) -> Option<CallOutcome> {
     let last_word = printed.split_whitespace().next_back()?;
     match last_word.rsplit([':', '=', '}']).next()? {
         // No response arrived.
-        "000" => Some(Outcome::AmbiguousError),
-        status => status.parse().ok().filter(|status| (400..=599).contains(status)).map(Outcome::Status),
+        "000" => Some(CallOutcome::AmbiguousError),
+        status => status.parse().ok().filter(|status| (400..=599).contains(status)).map(CallOutcome::Status),
     }
 }
 

@@ -10,7 +10,7 @@
 
 use crate::evidence::words;
 use crate::import::failure::error_lines::request_failure_in;
-use crate::import::task::Outcome;
+use crate::import::task::CallOutcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.
 const EXIT_TIMED_OUT: i64 = 124;
@@ -27,7 +27,7 @@ const SIGNAL_LINES: usize = 4;
 
 /// What a shell tool returned.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::import) struct Output<'a> {
+pub(in crate::import) struct ShellOutput<'a> {
     pub text: &'a str,
     pub is_error: bool,
     pub exit_code: Option<i64>,
@@ -35,7 +35,7 @@ pub(in crate::import) struct Output<'a> {
     pub is_whole: bool,
 }
 
-impl<'a> Output<'a> {
+impl<'a> ShellOutput<'a> {
     /// The header is empty if the harness wrote none.
     fn header_and_printed(self) -> (&'a str, &'a str) {
         if let Some(parts) = self.text.split_once("\nOutput:").or_else(|| self.text.split_once("\nStdout:")) {
@@ -45,7 +45,7 @@ impl<'a> Output<'a> {
     }
 
     /// The text without the harness's header.
-    pub(in crate::import) fn printed(self) -> &'a str {
+    pub(in crate::import) fn text_without_header(self) -> &'a str {
         let (_, printed) = self.header_and_printed();
         printed
     }
@@ -64,7 +64,7 @@ impl<'a> Output<'a> {
 
     /// The number in a last line such as `exit=7` or `Exit code: 7`.
     fn echoed_exit_code(self) -> Option<i64> {
-        let last_line = self.printed().trim_end().lines().next_back()?;
+        let last_line = self.text_without_header().trim_end().lines().next_back()?;
         let (label, code) = last_line.rsplit_once(['=', ':', ' '])?;
         let label = label.to_lowercase().replace([' ', '_', ':', '='], "");
         if words::list_contains("exit exitcode exitstatus rc", &label) { code.parse().ok() } else { None }
@@ -76,7 +76,7 @@ impl<'a> Output<'a> {
         // Gemini CLI's header starts with the command, which may contain any words, such as "timeout".
         let quotes_command = header.starts_with("Command:");
         let header_reports_timeout =
-            !quotes_command && request_failure_in(first_line(header)) == Some(Outcome::TimedOut);
+            !quotes_command && request_failure_in(first_line(header)) == Some(CallOutcome::TimedOut);
         header_reports_timeout || self.exit_code == Some(EXIT_TIMED_OUT)
     }
 

@@ -6,8 +6,8 @@
 
 use std::io::Read;
 
-use super::{Container, Parent, Sink, Walker};
-use crate::import::input::kind::Expected;
+use super::{Container, Parent, RecordSink, Walker};
+use crate::import::input::kind::ExpectedContent;
 use crate::import::input::stream::StreamError;
 
 /// The layout of the previous top-level value.
@@ -28,7 +28,7 @@ struct Start {
     spans_before: usize,
 }
 
-impl<R: Read, S: Sink> Walker<'_, R, S> {
+impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     pub(super) fn read_documents(&mut self) -> Result<(), StreamError> {
         let mut previous_layout = Layout::Unknown;
         while let Some(first_byte) = self.stream.peek()? {
@@ -48,10 +48,11 @@ impl<R: Read, S: Sink> Walker<'_, R, S> {
     fn read_document(&mut self, first_byte: u8, previous_layout: Layout) -> Result<(), StreamError> {
         // In JSON Lines, two kinds of damage could still parse: the tail of a record, such as `42}`, and a line such as
         // `{"args":`, which would take the next line for its value.
-        if previous_layout == Layout::OneLine && (!b"{[".contains(&first_byte) || self.stream.is_cut_before_value()) {
+        if previous_layout == Layout::OneLine && (!b"{[".contains(&first_byte) || self.stream.line_ends_before_value())
+        {
             return Err(self.stream.syntax_error("expected a record"));
         }
-        self.read_value(Expected::Document, Parent::File)
+        self.read_value(ExpectedContent::Document, Parent::File)
     }
 
     /// Moves to the line after a damaged value. Returns `error` if the value must not be skipped.

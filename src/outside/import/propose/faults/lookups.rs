@@ -10,14 +10,14 @@ use retryscope_core::model::{Fault, Scenario, SimDuration};
 use retryscope_core::trace::{EventKind, Payload, Report};
 
 use crate::import::input::time::{MILLISECOND_NS, SECOND_NS};
-use crate::import::propose::rounded;
+use crate::import::propose::rounded_duration;
 use crate::import::task::{Found, Task};
 
 /// The faults of those lookups that failed, were lost or were stale.
 pub(in crate::import) fn lookup_faults(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
     let first_effect = task.deliveries().flat_map(|delivery| &delivery.effect_times).min();
     let latency_ns = baseline.network.latency.as_ms() * MILLISECOND_NS;
-    let gave_up = task.reported().is_some_and(|status| status != Report::Completed);
+    let gave_up = task.reported_status().is_some_and(|status| status != Report::Completed);
 
     let mut faults = Vec::new();
     for (lookup, number) in task.lookups.iter().zip(1_u64..) {
@@ -40,7 +40,7 @@ pub(in crate::import) fn lookup_faults(task: &Task, baseline: &Scenario) -> Vec<
                 }
                 // A lookup with a lag sees the ledger as it was that long ago. This lag goes back to the first call,
                 // and one second further, because the simulation's times differ from the log's.
-                let lag = rounded((lookup.at + latency_ns + SECOND_NS).saturating_sub(task.calls[0].sent_at));
+                let lag = rounded_duration((lookup.at + latency_ns + SECOND_NS).saturating_sub(task.calls[0].sent_at));
                 if lag > baseline.contract.reads.lag {
                     faults.push(LookupFault { service: LookupOutcome::Lag(lag), ..no_fault });
                 }

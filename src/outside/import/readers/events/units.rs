@@ -29,17 +29,19 @@ pub(super) enum LoggedTime {
         is_nanoseconds: bool,
     },
     /// A number such as 1772366400, with the result of each way to read it.
-    Ambiguous { as_milliseconds: u64, as_seconds: u64 },
+    Ambiguous { ns_if_milliseconds: u64, ns_if_seconds: u64 },
 }
 
 impl LoggedTime {
     pub(super) fn parse(value: &Value) -> Option<Self> {
-        let Some(number) = UnitlessTime::parse(value) else { return time::timestamp(value.as_str()?).map(Self::Date) };
+        let Some(number) = UnitlessTime::parse(value) else {
+            return time::parse_iso_timestamp(value.as_str()?).map(Self::Date);
+        };
         // The guess is milliseconds or a smaller unit, and never seconds.
         let unit_ns = number.guess_subsecond_unit_ns();
         let ns = number.to_ns(unit_ns)?;
         Some(if number.is_date_in(SECOND_NS) {
-            Self::Ambiguous { as_milliseconds: ns, as_seconds: number.to_ns(SECOND_NS)? }
+            Self::Ambiguous { ns_if_milliseconds: ns, ns_if_seconds: number.to_ns(SECOND_NS)? }
         } else if time::is_date(ns) {
             Self::Date(ns)
         } else {
@@ -50,7 +52,7 @@ impl LoggedTime {
     /// The time, unless [`resolve_ambiguous_times`] finds that the log counts seconds.
     pub(super) const fn provisional_ns(self) -> u64 {
         match self {
-            Self::Date(ns) | Self::Elapsed { ns, .. } | Self::Ambiguous { as_milliseconds: ns, .. } => ns,
+            Self::Date(ns) | Self::Elapsed { ns, .. } | Self::Ambiguous { ns_if_milliseconds: ns, .. } => ns,
         }
     }
 }
@@ -89,8 +91,8 @@ pub(super) fn resolve_ambiguous_times(events: &mut [Event]) -> Option<String> {
 
 fn read_as_seconds(events: &mut [Event]) {
     for event in events {
-        if let LoggedTime::Ambiguous { as_seconds, .. } = event.logged_at {
-            event.at = as_seconds;
+        if let LoggedTime::Ambiguous { ns_if_seconds, .. } = event.logged_at {
+            event.at = ns_if_seconds;
         }
     }
 }
@@ -116,7 +118,7 @@ fn warn_of_unusual_timeout(events: &[Event]) -> Option<String> {
 /// The longest time from the sending of a call to one of its events of these kinds.
 fn longest_wait(events: &[Event], is_end: fn(EventKind) -> bool) -> Option<u64> {
     let sent = events.iter().filter(|event| event.kind == EventKind::Sent);
-    let sent_at: HashMap<&str, u64> = sent.map(|event| (event.call.as_str(), event.at)).collect();
+    let sent_at: HashMap<&str, u64> = sent.map(|event| (event.call_id.as_str(), event.at)).collect();
     let ends = events.iter().filter(|event| is_end(event.kind));
-    ends.filter_map(|event| event.at.checked_sub(*sent_at.get(event.call.as_str())?)).max()
+    ends.filter_map(|event| event.at.checked_sub(*sent_at.get(event.call_id.as_str())?)).max()
 }

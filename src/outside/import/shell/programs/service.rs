@@ -6,7 +6,7 @@
 use super::ProgramWrite;
 use crate::evidence::words;
 use crate::import::access::{self, Access};
-use crate::import::shell::arguments::Identity;
+use crate::import::shell::arguments::ComparedArguments;
 use crate::import::shell::wrappers::skip_options;
 
 /// The options that such clients take before a subcommand. Each has a value.
@@ -33,7 +33,7 @@ pub(super) fn service_write(program: &str, arguments: &[String], subcommand_word
 
     let access = subcommand_access(subcommand)?;
     // The identity holds the arguments by which a retry of this command is recognised.
-    let identity = Identity::of_arguments(&[options, context].concat());
+    let identity = ComparedArguments::of_arguments(&[options, context].concat());
     Some(ProgramWrite { subcommand: subcommand.join(" "), ..ProgramWrite::new(program, access, identity) })
 }
 

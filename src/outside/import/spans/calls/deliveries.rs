@@ -11,7 +11,7 @@
 
 use std::collections::HashMap;
 
-use super::{Builder, CallNode, NodeIndex};
+use super::{CallNode, CallsBuilder, NodeIndex};
 use crate::evidence::Fingerprint;
 use crate::import::access::Access;
 use crate::import::limit::{CALLERS_MAX, Limit};
@@ -19,21 +19,21 @@ use crate::import::spans::request::{Protocol, Request};
 use crate::import::spans::roles::SpanRole;
 use crate::import::spans::span::Span;
 use crate::import::spans::tree::SpanIndex;
-use crate::import::task::{Delivery, Key, Outcome};
+use crate::import::task::{CallOutcome, Delivery, LoggedKey};
 
-impl Builder<'_> {
+impl CallsBuilder<'_> {
     pub(super) fn add_deliveries(&mut self) {
         // A proxy's span is not a delivery, but it may be the only span that recorded the key.
         for (index, _, request) in self.spans_with_role(SpanRole::Proxy) {
             if let Some(caller) = self.caller_by_ancestry(index) {
-                self.calls.nodes[caller].call.key.fill_from(&request.key);
+                self.calls.nodes[caller].call.key.fill_if_missing(&request.key);
             }
         }
 
         let mut unmatched = Vec::new();
         for (index, span, request) in self.spans_with_role(SpanRole::Delivery) {
             match self.caller_by_ancestry(index) {
-                Some(caller) => self.deliver(caller, index, span, request),
+                Some(caller) => self.add_server_span(caller, index, span, request),
                 None => unmatched.push((index, span, request)),
             }
         }
@@ -46,16 +46,16 @@ impl Builder<'_> {
             let same_content = content_hash(&request.key, request).and_then(|content| calls_by_content.get(&content));
             let candidates = same_content.map(Vec::as_slice).unwrap_or_default();
             if let Some(caller) = self.choose_caller(candidates, span) {
-                self.deliver(caller, index, span, request);
+                self.add_server_span(caller, index, span, request);
                 continue;
             }
 
             let has_untried_callers = candidates.len() > CALLERS_MAX;
             if has_untried_callers && request.access.may_duplicate() {
-                self.calls.limits.push(span.reached_limit(Limit::Callers));
+                self.calls.limit_hits.push(span.limit_hit_here(Limit::Callers));
             }
             let caller = self.add_call_without_client(index, span, request);
-            self.deliver(caller, index, span, request);
+            self.add_server_span(caller, index, span, request);
         }
     }
 
@@ -108,7 +108,7 @@ impl Builder<'_> {
         }
         // The span names a parent, so its caller is in the same trace. If no call there fits, the client was killed
         // before it exported its span.
-        undelivered.find(|node| self.tree.spans[nodes[*node].span].trace == server.trace)
+        undelivered.find(|node| self.tree.spans[nodes[*node].span].trace_id == server.trace_id)
     }
 
     /// Adds a call of which the log has only the server's span.
@@ -124,12 +124,12 @@ impl Builder<'_> {
     }
 
     /// Adds the server span at `index` to a call as a delivery, and fills in the facts that only the server logged.
-    fn deliver(&mut self, caller: NodeIndex, index: SpanIndex, span: &Span, request: &Request) {
+    fn add_server_span(&mut self, caller: NodeIndex, index: SpanIndex, span: &Span, request: &Request) {
         let node = &mut self.calls.nodes[caller];
         let is_message = request.protocol == Protocol::Message;
         node.server_span.get_or_insert(index);
-        node.task_name = node.task_name.or(request.task_name);
-        node.call.key.fill_from(&request.key);
+        node.task_field_hash = node.task_field_hash.or(request.task_field_hash);
+        node.call.key.fill_if_missing(&request.key);
         if node.call.arguments.is_none() {
             // The server's arguments are either the real payload, which has `fingerprints`, or only attributes of its
             // span. Attributes are not taken, because they may differ between duplicates, as a new order's ID does.
@@ -144,12 +144,12 @@ impl Builder<'_> {
         let delivery = Delivery {
             arrived_at: span.start,
             responded_at: span.end,
-            status: request.outcome.and_then(Outcome::status),
+            status: request.outcome.and_then(CallOutcome::status),
             is_replay: request.is_replay,
             // Two direct deliveries show that the client's library resent the request, since no proxy could copy it.
-            is_direct: request.protocol == Protocol::Http && !has_span_in_between,
+            is_direct_http: request.protocol == Protocol::Http && !has_span_in_between,
             // Deliveries of one message to different consumers are not duplicates.
-            consumer: is_message.then(|| Fingerprint::of((&span.service, span.name, request.message_id))),
+            consumer: is_message.then(|| Fingerprint::of((&span.service_name, span.name_hash, request.message_id))),
             ..Delivery::default()
         };
         let reference = self.calls.add_delivery(caller, delivery);
@@ -158,7 +158,7 @@ impl Builder<'_> {
 }
 
 /// Identifies the idempotency key, or else the exact payload.
-fn content_hash(key: &Key, request: &Request) -> Option<Fingerprint> {
+fn content_hash(key: &LoggedKey, request: &Request) -> Option<Fingerprint> {
     match key.text() {
         Some(key) => Some(Fingerprint::of(key)),
         None => Some(request.arguments.as_ref()?.fingerprints?.exact),

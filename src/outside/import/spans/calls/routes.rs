@@ -9,7 +9,7 @@
 
 use std::collections::HashMap;
 
-use super::Builder;
+use super::CallsBuilder;
 use crate::evidence::Fingerprint;
 use crate::import::spans::span::Span;
 use crate::import::spans::tree::SpanIndex;
@@ -20,7 +20,7 @@ type RouteInTrace = Fingerprint;
 /// Maps a wrapper's logged route, such as `pay`, to the new route of the first request inside any `pay` of that trace.
 type FirstInnerRoutes = HashMap<RouteInTrace, Fingerprint>;
 
-impl Builder<'_> {
+impl CallsBuilder<'_> {
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
         let first_inner_routes = self.separate_requests_of_different_tasks();
         self.join_calls_named_like_wrappers(&first_inner_routes);
@@ -52,13 +52,13 @@ impl Builder<'_> {
             }
 
             let node = &mut self.calls.nodes[node_index];
-            let wrapper_route = spans[wrapper].route();
-            let earlier_successes = success_counts.entry((wrapper, node.route)).or_default();
-            node.route = Fingerprint::of((wrapper_route, node.route, *earlier_successes));
+            let wrapper_route = spans[wrapper].logged_route();
+            let earlier_successes = success_counts.entry((wrapper, node.grouping_route)).or_default();
+            node.grouping_route = Fingerprint::of((wrapper_route, node.grouping_route, *earlier_successes));
             if node.call.succeeded() {
                 *earlier_successes += 1;
             }
-            first_inner_routes.entry(route_in_trace(&spans[wrapper])).or_insert(node.route);
+            first_inner_routes.entry(route_in_trace(&spans[wrapper])).or_insert(node.grouping_route);
         }
         first_inner_routes
     }
@@ -91,12 +91,12 @@ impl Builder<'_> {
             if node.is_tool_or_inside_tool
                 && let Some(&route) = first_inner_routes.get(&route_in_trace(&spans[node.span]))
             {
-                node.route = route;
+                node.grouping_route = route;
             }
         }
     }
 }
 
 fn route_in_trace(span: &Span) -> RouteInTrace {
-    Fingerprint::of((&span.trace, span.route()))
+    Fingerprint::of((&span.trace_id, span.logged_route()))
 }

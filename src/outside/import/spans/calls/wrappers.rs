@@ -15,14 +15,14 @@ mod ending;
 
 use std::mem;
 
-use super::{Builder, CallNode};
+use super::{CallNode, CallsBuilder};
 use crate::import::access::Access;
 use crate::import::limit::SPAN_DEPTH_MAX;
 use crate::import::spans::request::{Protocol, Request};
 use crate::import::spans::tree::{SpanIndex, SpanTree};
-use crate::import::task::{Call, Key};
+use crate::import::task::{Call, LoggedKey};
 
-impl Builder<'_> {
+impl CallsBuilder<'_> {
     /// Updates the calls that the builder has collected from the spans. Each call is stored in a `CallNode`.
     pub(super) fn inherit_from_wrappers(&mut self) {
         for node_index in 0..self.calls.nodes.len() {
@@ -54,7 +54,7 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     }
 
     inherit_arguments_and_key(&mut node.call, wrapper, enclosed_tool);
-    node.task_name = node.task_name.or(wrapper.task_name);
+    node.task_field_hash = node.task_field_hash.or(wrapper.task_field_hash);
 
     // A tool's name helps to decide the call's `access`: whether it reads or writes.
     // Known limit: the name is ignored if an SDK's span lies directly inside the tool, between `pay` and the POST.
@@ -83,18 +83,20 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: 
     // - `Unknown`: the span may hide a key. The key was redacted, or the span is a tool that logged no arguments.
     match (&call.key, &wrapper.key) {
         // `pay` logged a key, and the POST did not.
-        (Key::Absent | Key::Unknown, Key::Known(_)) => call.key.clone_from(&wrapper.key),
+        (LoggedKey::Absent | LoggedKey::Unknown, LoggedKey::Known(_)) => call.key.clone_from(&wrapper.key),
         // `pay` may have had a key, which the POST may have sent in a header that was not logged.
-        (Key::Absent, Key::Unknown) => {
+        (LoggedKey::Absent, LoggedKey::Unknown) => {
             // If only the POST logged what it sent, its span is the better evidence, and the key stays absent.
             let only_call_logged_payload = call_logged_payload && wrapper.arguments.is_none();
             if !only_call_logged_payload {
-                call.key = Key::Unknown;
+                call.key = LoggedKey::Unknown;
             }
         }
         // A tool's second span can settle a doubt that its first span raised. `pay` logged no arguments, which made the
         // POST's key unknown. Now `shop_pay` supplies the arguments, and they contain no key.
-        (Key::Unknown, Key::Absent) if takes_arguments && enclosed_tool.is_some() => call.key = Key::Absent,
+        (LoggedKey::Unknown, LoggedKey::Absent) if takes_arguments && enclosed_tool.is_some() => {
+            call.key = LoggedKey::Absent;
+        }
         _ => {}
     }
 }

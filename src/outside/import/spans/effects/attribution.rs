@@ -17,11 +17,11 @@ use std::collections::HashMap;
 use crate::import::limit::{CALLERS_MAX, Limit};
 use crate::import::spans::calls::{CallNode, Calls, DeliveryRef, NodeIndex};
 use crate::import::spans::roles::{self, SpanRole};
-use crate::import::spans::tree::{Nearest, SpanIndex, SpanTree};
+use crate::import::spans::tree::{NearestSpans, SpanIndex, SpanTree};
 use crate::import::task::Delivery;
 
 /// The delivery that made a write.
-pub(super) struct Cause {
+pub(super) struct Attribution {
     pub delivery: DeliveryRef,
     pub found_by: FoundBy,
 }
@@ -40,7 +40,7 @@ pub(super) struct Attributor<'a> {
     tree: &'a SpanTree,
     roles: &'a [SpanRole],
     /// Finds the nearest span that sends or handles a request, skipping proxies.
-    enclosing_requests: Nearest<'a>,
+    enclosing_requests: NearestSpans<'a>,
     /// Has one *node* for each call.
     calls: &'a mut Calls,
     implied_deliveries: HashMap<NodeIndex, DeliveryRef>,
@@ -57,7 +57,7 @@ impl<'a> Attributor<'a> {
     /// Finds the delivery that made a write, and adds an implied one if necessary.
     ///
     /// `may_lack_server_span` is true in the third picture.
-    pub(super) fn attribute(&mut self, write: SpanIndex, may_lack_server_span: bool) -> Option<Cause> {
+    pub(super) fn attribute(&mut self, write: SpanIndex, may_lack_server_span: bool) -> Option<Attribution> {
         let Some(request) = self.enclosing_requests.at_or_above(write) else {
             return self.attribute_by_trace(write, may_lack_server_span);
         };
@@ -67,34 +67,40 @@ impl<'a> Attributor<'a> {
             // The write lies in an ignored request, or in a tool's span but outside that tool's calls.
             _ => return None,
         };
-        Some(Cause { delivery, found_by: FoundBy::Ancestor })
+        Some(Attribution { delivery, found_by: FoundBy::Ancestor })
     }
 
     /// The write has no request above it, so this guesses among the calls with the same trace id.
-    fn attribute_by_trace(&mut self, write: SpanIndex, may_lack_server_span: bool) -> Option<Cause> {
+    fn attribute_by_trace(&mut self, write: SpanIndex, may_lack_server_span: bool) -> Option<Attribution> {
         let span = &self.tree.spans[write];
         let nodes = &self.calls.nodes;
         let by_trace = self.nodes_by_trace.get_or_insert_with(|| nodes_by_trace(self.tree, nodes));
-        let in_trace = by_trace.get(&*span.trace)?;
+        let in_trace = by_trace.get(&*span.trace_id)?;
         let earlier_count = in_trace.partition_point(|node| nodes[*node].call.sent_at <= span.end_or_start());
 
         // A span is exported when it ends. If a service is killed during a request, it may have exported the write's
         // span, but not the server's. So the write goes to the latest earlier call that has no server span.
         let mut latest_calls = in_trace[..earlier_count].iter().rev().take(CALLERS_MAX);
         if may_lack_server_span && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
-            return Some(Cause { delivery: self.implied_delivery(node, write), found_by: FoundBy::MissingServerSpan });
+            return Some(Attribution {
+                delivery: self.implied_delivery(node, write),
+                found_by: FoundBy::MissingServerSpan,
+            });
         }
 
         if let &[node] = in_trace.as_slice()
             && nodes[node].server_span.is_some()
             && nodes[node].call.deliveries.len() == 1
         {
-            return Some(Cause { delivery: DeliveryRef { node, delivery: 0 }, found_by: FoundBy::OnlyDeliveryInTrace });
+            return Some(Attribution {
+                delivery: DeliveryRef { node, delivery: 0 },
+                found_by: FoundBy::OnlyDeliveryInTrace,
+            });
         }
 
         // `latest_calls` left out some of the earlier calls, so the user is warned.
         if may_lack_server_span && earlier_count > CALLERS_MAX {
-            self.calls.limits.push(span.reached_limit(Limit::Callers));
+            self.calls.limit_hits.push(span.limit_hit_here(Limit::Callers));
         }
         None
     }
@@ -107,7 +113,7 @@ impl<'a> Attributor<'a> {
 
     /// Whether a span lies in a request that the import leaves out on purpose, such as a `GET`.
     pub(super) fn is_in_ignored_request(&self, span: SpanIndex) -> bool {
-        self.enclosing_requests.at_or_above(span).is_some_and(|request| self.roles[request] == SpanRole::Unrelated)
+        self.enclosing_requests.at_or_above(span).is_some_and(|request| self.roles[request] == SpanRole::IgnoredRequest)
     }
 
     /// If a database read lies below a server's span, notes it in that delivery.
@@ -123,7 +129,7 @@ impl<'a> Attributor<'a> {
 fn nodes_by_trace<'a>(tree: &'a SpanTree, nodes: &[CallNode]) -> HashMap<&'a str, Vec<NodeIndex>> {
     let mut by_trace: HashMap<&str, Vec<NodeIndex>> = HashMap::new();
     for (node_index, node) in nodes.iter().enumerate() {
-        by_trace.entry(&tree.spans[node.span].trace).or_default().push(node_index);
+        by_trace.entry(&tree.spans[node.span].trace_id).or_default().push(node_index);
     }
     for in_trace in by_trace.values_mut() {
         in_trace.sort_by_key(|node| nodes[*node].call.sent_at);

@@ -15,7 +15,7 @@
 use std::collections::BTreeMap;
 
 use super::durability::Durability;
-use super::{Write, WriteSpan};
+use super::{AttributedWrite, WriteSpan};
 use crate::evidence::{Fingerprint, Source};
 use crate::import::spans::tree::{SpanIndex, SpanTree};
 use crate::import::task::Delivery;
@@ -33,7 +33,7 @@ struct Execution {
 }
 
 impl Job {
-    fn add_write(&mut self, write: &Write) {
+    fn add_write(&mut self, write: &AttributedWrite) {
         let execution = self.executions.entry(write.handler).or_default();
         if write.durability == Durability::Committed && execution.last_commit.is_none_or(|at| at < write.at) {
             execution.last_commit = Some(write.at);
@@ -46,9 +46,9 @@ impl Job {
     }
 }
 
-pub(super) fn add_effects(tree: &SpanTree, writes: &[Write], delivery: &mut Delivery) {
+pub(super) fn add_effects(tree: &SpanTree, writes: &[AttributedWrite], delivery: &mut Delivery) {
     // The log shows the writes themselves, so the effects need not be inferred from the response.
-    delivery.source = Some(Source::Observed);
+    delivery.effect_source = Some(Source::Observed);
     let surviving = writes.iter().filter(|write| write.durability != Durability::RolledBack);
 
     // Statements are ordered by how likely a repeat is to do harm: `Overwrite < Increment < Insert`. Only the greatest

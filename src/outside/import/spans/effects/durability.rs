@@ -4,13 +4,13 @@
 //! `INSERT; SAVEPOINT a; ROLLBACK TO a; COMMIT` the write is committed, but if the savepoint comes before the `INSERT`,
 //! it is rolled back.
 
-use crate::import::spans::sql::Boundary;
+use crate::import::spans::sql::TransactionBoundary;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TimedBoundary {
     /// In nanoseconds.
     pub at: u64,
-    pub boundary: Boundary,
+    pub boundary: TransactionBoundary,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,12 +36,15 @@ impl Durability {
 
         // If timestamps are equal, assume the order `BEGIN`, the write, `COMMIT`.
         let earlier_count = boundaries.partition_point(|timed| match timed.boundary {
-            Boundary::Begin | Boundary::Savepoint(_) => timed.at <= written_at,
-            Boundary::Commit | Boundary::Rollback | Boundary::RollbackTo(_) => timed.at < written_at,
+            TransactionBoundary::Begin | TransactionBoundary::Savepoint(_) => timed.at <= written_at,
+            TransactionBoundary::Commit | TransactionBoundary::Rollback | TransactionBoundary::RollbackTo(_) => {
+                timed.at < written_at
+            }
         });
         let (before, after) = boundaries.split_at(earlier_count);
-        let is_in_transaction =
-            before.last().is_some_and(|last| !matches!(last.boundary, Boundary::Commit | Boundary::Rollback));
+        let is_in_transaction = before
+            .last()
+            .is_some_and(|last| !matches!(last.boundary, TransactionBoundary::Commit | TransactionBoundary::Rollback));
 
         for (index, timed) in after.iter().enumerate() {
             if index == FOLLOWING_MAX {
@@ -49,18 +52,18 @@ impl Durability {
             }
             match timed.boundary {
                 // The end of the write's own transaction was not logged.
-                Boundary::Begin if is_in_transaction => break,
+                TransactionBoundary::Begin if is_in_transaction => break,
                 // A write outside a transaction has committed itself by the next `BEGIN`.
-                Boundary::Begin | Boundary::Commit => return Self::Committed,
-                Boundary::Rollback => return Self::RolledBack,
-                Boundary::RollbackTo(name) => {
+                TransactionBoundary::Begin | TransactionBoundary::Commit => return Self::Committed,
+                TransactionBoundary::Rollback => return Self::RolledBack,
+                TransactionBoundary::RollbackTo(name) => {
                     let was_saved_after_write =
-                        after[..index].iter().any(|other| other.boundary == Boundary::Savepoint(name));
+                        after[..index].iter().any(|other| other.boundary == TransactionBoundary::Savepoint(name));
                     if !was_saved_after_write {
                         return Self::RolledBack;
                     }
                 }
-                Boundary::Savepoint(_) => {}
+                TransactionBoundary::Savepoint(_) => {}
             }
         }
 

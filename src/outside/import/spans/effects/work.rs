@@ -18,7 +18,7 @@ use super::durability::{Durability, TimedBoundary, WorkOutcome};
 use crate::evidence::Fingerprint;
 use crate::import::spans::span::{Activity, Span};
 use crate::import::spans::sql::Statement;
-use crate::import::spans::tree::{Nearest, SpanIndex, SpanTree};
+use crate::import::spans::tree::{NearestSpans, SpanIndex, SpanTree};
 
 type UnitId = Fingerprint;
 type DatabaseId = Fingerprint;
@@ -26,7 +26,7 @@ type DatabaseId = Fingerprint;
 pub(super) struct UnitsOfWork<'a> {
     tree: &'a SpanTree,
     /// Finds the top of each span's unit.
-    tops: Nearest<'a>,
+    tops: NearestSpans<'a>,
     /// The statements such as `BEGIN` and `COMMIT` in time order, by unit and database.
     boundaries: HashMap<(UnitId, DatabaseId), Vec<TimedBoundary>>,
 }

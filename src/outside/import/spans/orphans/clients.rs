@@ -31,7 +31,7 @@ impl<'a> Clients<'a> {
             if let Some(request) = span.request()
                 && tree.parent(server).is_some()
             {
-                routes_with_logged_parent.insert((&*span.trace, route(span, request)));
+                routes_with_logged_parent.insert((&*span.trace_id, route(span, request)));
             }
         }
 
@@ -39,7 +39,7 @@ impl<'a> Clients<'a> {
         for node in nodes.iter().filter(|node| node.server_span.is_none() && node.call.succeeded()) {
             let span = &tree.spans[node.span];
             if let Some(request) = span.request() {
-                *unpaired_successes.entry((&*span.trace, last_path_segment(request))).or_default() += 1;
+                *unpaired_successes.entry((&*span.trace_id, last_path_segment(request))).or_default() += 1;
             }
         }
         Self {
@@ -53,9 +53,9 @@ impl<'a> Clients<'a> {
     ///
     /// One sign of the client's spans is that the trace starts at a client. The other sign is that the trace has
     /// another request to the same endpoint, whose parent is in the log.
-    pub(super) fn exports_spans(&self, orphan: &'a Span, request: &Request) -> bool {
-        self.traces_starting_at_client.contains(&*orphan.trace)
-            || self.routes_with_logged_parent.contains(&(&*orphan.trace, route(orphan, request)))
+    pub(super) fn has_client_spans(&self, orphan: &'a Span, request: &Request) -> bool {
+        self.traces_starting_at_client.contains(&*orphan.trace_id)
+            || self.routes_with_logged_parent.contains(&(&*orphan.trace_id, route(orphan, request)))
     }
 
     /// Pairs the orphan with a successful call that has no server span, and returns whether there was such a call.
@@ -64,7 +64,7 @@ impl<'a> Clients<'a> {
     /// In agent -> proxy -> shop, a missing proxy span leaves the agent's success without a server span, and the shop's
     /// span without a parent. The two are one call, which the agent did not abandon.
     pub(super) fn claim_unpaired_success(&mut self, orphan: &'a Span, request: &'a Request) -> bool {
-        let unclaimed = self.unpaired_successes.entry((&orphan.trace, last_path_segment(request))).or_default();
+        let unclaimed = self.unpaired_successes.entry((&orphan.trace_id, last_path_segment(request))).or_default();
         let has_call = *unclaimed > 0;
         *unclaimed = unclaimed.saturating_sub(1);
         has_call
@@ -77,11 +77,12 @@ impl<'a> Clients<'a> {
 /// - A span whose parent is missing, but which belongs to another service than the orphans do. For example, the span is
 ///   the agent's, and all orphans of the trace are the shop's.
 fn traces_starting_at_client<'a>(tree: &'a SpanTree, orphans: &[(&'a Span, &Request)]) -> HashSet<&'a str> {
-    let services_with_orphans: HashSet<_> = orphans.iter().map(|(span, _)| (&span.trace, &span.service)).collect();
+    let services_with_orphans: HashSet<_> =
+        orphans.iter().map(|(span, _)| (&span.trace_id, &span.service_name)).collect();
     let topmost = tree.spans.iter().enumerate().filter(|(index, _)| tree.parent(*index).is_none());
-    let clients =
-        topmost.filter(|(_, span)| span.is_root() || !services_with_orphans.contains(&(&span.trace, &span.service)));
-    clients.map(|(_, span)| &*span.trace).collect()
+    let clients = topmost
+        .filter(|(_, span)| span.is_root() || !services_with_orphans.contains(&(&span.trace_id, &span.service_name)));
+    clients.map(|(_, span)| &*span.trace_id).collect()
 }
 
 /// The part of a path that is expected to survive a proxy, which may rewrite `/api/charges` to `/charges`.

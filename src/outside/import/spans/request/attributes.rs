@@ -13,7 +13,7 @@ use crate::evidence::{fields, spelling, words};
 use crate::import::limit::{ATTRIBUTES_MAX, Limit};
 use crate::import::options::TrackedOptions;
 use crate::import::spans::record::{SpanRecord, text_of};
-use crate::import::task::Key;
+use crate::import::task::LoggedKey;
 use crate::import::unmatched::OptionValue;
 
 const TECHNICAL_NAMESPACES: &str = "http url net network server client user_agent db rpc grpc otel thread code \
@@ -21,13 +21,13 @@ const TECHNICAL_NAMESPACES: &str = "http url net network server client user_agen
     container cloud sampler sampling deployment tls enduser session w3c zone gen_ai mcp graphql";
 
 /// If several attributes hold a key, the first by name is taken, so that their order in the file does not matter.
-pub(super) fn idempotency_key(record: &SpanRecord, options: &TrackedOptions) -> Key {
+pub(super) fn idempotency_key(record: &SpanRecord, options: &TrackedOptions) -> LoggedKey {
     let attribute = record.attributes.iter().filter(|(name, _)| holds_key(name, options)).min_by_key(|(name, _)| name);
     if attribute.is_some() && options.has_key_option() {
         // An option that never matches is reported to the user, so note that this one has.
         options.matched.add(OptionValue::KeyAttribute);
     }
-    attribute.and_then(|(_, value)| text_of(value)).map_or(Key::Absent, |key| Key::new(&key))
+    attribute.and_then(|(_, value)| text_of(value)).map_or(LoggedKey::Absent, |key| LoggedKey::new(&key))
 }
 
 fn is_usual_key_name(name: &str) -> bool {
@@ -61,7 +61,7 @@ fn is_technical(attribute: &str) -> bool {
 /// The application attributes as arguments, without any copy of the call's `key`. `None` if there are none.
 pub(super) fn as_arguments(
     record: &SpanRecord,
-    key: &Key,
+    key: &LoggedKey,
     options: &TrackedOptions,
     limits_reached: &mut Vec<Limit>,
 ) -> Option<Arc<Arguments>> {

@@ -13,7 +13,7 @@ use super::{SpanRole, is_handler};
 use crate::import::spans::request::Protocol;
 use crate::import::spans::span::Activity;
 use crate::import::spans::sql::Statement;
-use crate::import::spans::tree::{Nearest, SpanTree};
+use crate::import::spans::tree::{NearestSpans, SpanTree};
 
 /// What happened below a handler.
 #[derive(Clone, Copy, Default)]
@@ -39,7 +39,7 @@ impl Work {
 }
 
 /// Returns, for each span index, whether that span is a handler that only forwards.
-pub(super) fn find_gateways(tree: &SpanTree, roles: &[SpanRole], calls_and_handlers: &Nearest<'_>) -> Vec<bool> {
+pub(super) fn find_proxies(tree: &SpanTree, roles: &[SpanRole], calls_and_handlers: &NearestSpans<'_>) -> Vec<bool> {
     let handlers = tree.nearest_by_span(|index| is_handler(&tree.spans[index]));
     let mut work_by_handler = vec![Work::default(); tree.spans.len()];
     let mut call_reached_backend = vec![false; tree.spans.len()];
@@ -67,7 +67,7 @@ pub(super) fn find_gateways(tree: &SpanTree, roles: &[SpanRole], calls_and_handl
                 } else if let Some(call) = call_between {
                     call_reached_backend[call] = true;
                     work.has_traced_backend = true;
-                } else if span.service != tree.spans[enclosing_handler].service {
+                } else if span.service_name != tree.spans[enclosing_handler].service_name {
                     // No call was logged, but the request has reached another service. Within one service, the two
                     // handlers would only be layers of the same server.
                     work.has_traced_backend = true;

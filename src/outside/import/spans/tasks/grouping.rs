@@ -19,13 +19,13 @@
 //! cancelled or deleted nothing. "Order, cancel, order" has two turns, so its second order is not a repeat.
 //!
 //! [`history::group`] applies those rules. This file collects the facts for it from the tree of OpenTelemetry spans.
-//! The [`Builder`] of tasks holds that `tree`, and an index of what the spans around a call say, its `surroundings`.
+//! The [`TaskBuilder`] of tasks holds that `tree`, and an index of what the spans around a call say, its `surroundings`.
 
-use super::{Builder, Level};
+use super::{Level, TaskBuilder};
 use crate::evidence::Fingerprint;
-use crate::evidence::history::{self, LoggedCall, Origin};
+use crate::evidence::history::{self, LoggedCall, RetryLocation};
 use crate::import::access::Access;
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
 use crate::import::spans::calls::CallNode;
 
@@ -34,7 +34,7 @@ use crate::import::spans::calls::CallNode;
 const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
 const UNLIMITED_WINDOW_NS: u64 = u64::MAX;
 
-impl Builder<'_> {
+impl TaskBuilder<'_> {
     /// Finds each call's task (`memberships`). The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.facts_in_tree(node)).collect();
@@ -44,15 +44,16 @@ impl Builder<'_> {
             // At the top level, work runs twice if a queue delivers a message twice.
             None => self.mark_redelivered_messages(&level.nodes, &mut calls),
         }
-        level.memberships = history::group(&calls);
+        level.memberships = history::group_into_tasks(&calls);
 
         // Note which task of the top level each call serves. A charge serves the task of its order. The charge's
-        // `outer_delivery` points to that order.
-        let top_task_ids =
-            level.nodes.iter().zip(&level.memberships).map(|(node, membership)| match (node.outer_delivery, above) {
+        // `enclosing_delivery` points to that order.
+        let top_task_ids = level.nodes.iter().zip(&level.memberships).map(|(node, membership)| {
+            match (node.enclosing_delivery, above) {
                 (Some(outer), Some(above)) => above.top_task_ids[outer.node],
                 _ => membership.task,
-            });
+            }
+        });
         level.top_task_ids = top_task_ids.collect();
     }
 
@@ -61,24 +62,24 @@ impl Builder<'_> {
         let span = &self.tree.spans[node.span];
         let request = span.request();
         // `outermost_span` is the tool or SDK span around the call. If there is none, it is the call's own span.
-        let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace);
+        let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace_id);
         // An agent's spans may name their chat, as in `gen_ai.conversation.id`. One chat can cover several traces.
         let conversation = self.surroundings.conversation(node.span);
-        let call_facts = node.call.grouping_facts(node.route);
+        let call_facts = node.call.grouping_facts(node.grouping_route);
 
         LoggedCall {
             route_without_ids: request.and_then(|request| request.route_without_ids),
             // The host must come from the URL that the client called, so a server's span cannot supply it.
             host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
-            client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service)),
-            server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service)),
-            name: node.task_name.or_else(|| self.task_name_from_attributes(node)),
-            rerun: None, // Set afterwards, by `group`.
+            client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service_name)),
+            server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service_name)),
+            task_name: node.task_field_hash.or_else(|| self.task_name_from_attributes(node)),
+            rerun_fingerprint: None, // Set afterwards, by `group`.
             scope: conversation.unwrap_or(trace),
             // A repeat must be in the same turn, so `None` rules it out. Each deletion starts a new turn.
             turn: may_count_as_repeat(node).then(|| Fingerprint::of((trace, self.surroundings.deletions_before(node)))),
-            repeat_window: if span.format == Format::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
-            origin: self.origin(node, conversation),
+            repeat_window: if span.format == LogFormat::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
+            retry_location: self.origin(node, conversation),
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
             ended_at: node.tool_failed_at.map_or(call_facts.ended_at, |failed_at| failed_at.min(call_facts.ended_at)),
             succeeded: call_facts.succeeded && node.tool_failed_at.is_none(),
@@ -92,24 +93,24 @@ impl Builder<'_> {
     }
 
     /// Says whether a retry of this call may appear outside the call's scope. That depends on what made the call.
-    fn origin(&self, node: &CallNode, conversation: Option<Fingerprint>) -> Origin {
+    fn origin(&self, node: &CallNode, conversation: Option<Fingerprint>) -> RetryLocation {
         let span = &self.tree.spans[node.outermost_span];
         // An agent retries within its conversation, and a browser within its HAR file.
-        if conversation.is_some() || span.format == Format::Har {
-            return Origin::RetriesInSameScope;
+        if conversation.is_some() || span.format == LogFormat::Har {
+            return RetryLocation::SameScope;
         }
         // The shop retries a charge while it handles the order. A charge in another trace is probably for a new order.
-        if node.outer_delivery.is_some() {
-            return Origin::RetriesInSameScope;
+        if node.enclosing_delivery.is_some() {
+            return RetryLocation::SameScope;
         }
         // The log has only the server's span, which does not show what made the call.
         if !node.call.is_logged_by_client {
-            return Origin::Unknown;
+            return RetryLocation::Unknown;
         }
         let Some(parent) = self.tree.parent(node.outermost_span) else {
             // A root span starts its own trace, so its retry would start another. Any other span has a parent that is
             // missing from the log.
-            return if span.is_root() { Origin::Root } else { Origin::Unknown };
+            return if span.is_root() { RetryLocation::OwnTrace } else { RetryLocation::Unknown };
         };
 
         // Any parent span counts as a *job*. If a job such as `nightly-billing` fails, it is expected to run again, and
@@ -117,7 +118,7 @@ impl Builder<'_> {
         // be for somebody else's request.
         let job = &self.tree.spans[parent];
         let is_expected_to_run_again = job.failure.is_some() && !job.kind.is_server_or_consumer();
-        Origin::Job { name: job.name, is_expected_to_run_again }
+        RetryLocation::Job { name: job.name_hash, is_expected_to_run_again }
     }
 }
 

@@ -9,16 +9,16 @@
 //! ```
 //!
 //! All four charges look alike, and none failed. Only their places in the trace show that C repeats A, and D repeats B.
-//! This file gives each pair an equal `rerun` value, which later puts the pair in one task.
+//! This file gives each pair an equal `rerun_fingerprint` value, which later puts the pair in one task.
 //!
 //! `nodes` and `calls` are parallel lists of the calls at one depth, here A to D. A node says where its call is in the
-//! trace. `incoming` lists the level above, here the two orders, and a node's `outer_delivery` points into it.
+//! trace. `incoming` lists the level above, here the two orders, and a node's `enclosing_delivery` points into it.
 
 use std::collections::BTreeMap;
 
-use super::Builder;
+use super::TaskBuilder;
 use crate::evidence::Fingerprint;
-use crate::evidence::history::{LoggedCall, Membership};
+use crate::evidence::history::{LoggedCall, TaskMembership};
 use crate::import::spans::calls::{CallNode, NodeIndex};
 use crate::import::spans::request::Protocol;
 use crate::import::spans::span::Span;
@@ -38,9 +38,14 @@ struct RerunId {
     equal_call_count: usize,
 }
 
-impl Builder<'_> {
+impl TaskBuilder<'_> {
     /// Marks the outgoing calls of services. `incoming` says how their incoming calls were grouped into tasks.
-    pub(super) fn mark_nested_reruns(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>], incoming: &[Membership]) {
+    pub(super) fn mark_nested_reruns(
+        &self,
+        nodes: &[CallNode],
+        calls: &mut [LoggedCall<'_>],
+        incoming: &[TaskMembership],
+    ) {
         // Collect the equal calls below each server or consumer span (`handler`): [A, B] and [C, D].
         let mut groups: BTreeMap<(Option<SpanIndex>, Fingerprint), Vec<NodeIndex>> = BTreeMap::new();
         for (index, (node, call)) in nodes.iter().zip(&*calls).enumerate() {
@@ -54,7 +59,7 @@ impl Builder<'_> {
         for ((handler, route_and_payload), equal_calls) in groups {
             let consumer_and_message = handler.and_then(|handler| consumer_and_message(&self.tree.spans[handler]));
             for (position, &index) in equal_calls.iter().enumerate() {
-                calls[index].rerun = Some(Fingerprint::of(RerunId {
+                calls[index].rerun_fingerprint = Some(Fingerprint::of(RerunId {
                     incoming_call_group: incoming_call_group(&nodes[index], incoming),
                     consumer_and_message,
                     route_and_payload,
@@ -74,7 +79,7 @@ impl Builder<'_> {
             let has_message_id = span.request().is_some_and(|request| request.message_id.is_some());
             let is_identifiable = has_message_id || span.parent.is_some();
             if is_identifiable && !node.call.is_logged_by_client {
-                call.rerun = consumer_and_message(span);
+                call.rerun_fingerprint = consumer_and_message(span);
             }
         }
     }
@@ -82,11 +87,11 @@ impl Builder<'_> {
 
 /// Identifies the incoming call during which `outgoing` was sent, or is `None` if there was no such call. The number is
 /// equal for incoming calls that are certainly repeats, such as the two orders.
-fn incoming_call_group(outgoing: &CallNode, incoming: &[Membership]) -> Option<usize> {
-    let incoming_index = outgoing.outer_delivery?.node;
+fn incoming_call_group(outgoing: &CallNode, incoming: &[TaskMembership]) -> Option<usize> {
+    let incoming_index = outgoing.enclosing_delivery?.node;
     // A task may also include a reworded order, which could be a second purchase with its own charges. So a task is
     // divided into parts, and only the calls within one part are known to be repeats.
-    Some(incoming[incoming_index].part)
+    Some(incoming[incoming_index].certain_part)
 }
 
 /// Equal for the spans in which one consumer processes one message. `None` if the span handles no message.

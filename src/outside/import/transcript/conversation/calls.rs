@@ -5,24 +5,24 @@
 //! | `BashOutput`, which asks about a running command | `Poll` | learn how that command's writes ended |
 //! | `create_issue`, or `Bash` with `curl -d a=1 URL` | `Writes` | find duplicates |
 //! | `get_issue`, or `Bash` with no recognised write | `Read` | show whether the agent checked before a retry |
-//! | `TodoWrite` | `Note` | recognise its result, which is ignored |
-//! | `Edit`, which is safe to repeat | `Change` | explain why the agent repeats a write |
+//! | `TodoWrite` | `NoteTaking` | recognise its result, which is ignored |
+//! | `Edit`, which is safe to repeat | `UncheckedChange` | explain why the agent repeats a write |
 
 use serde_json::{Map, Value};
 
 use super::{Conversation, WaitingCall};
 use crate::evidence::{Fingerprint, spelling, words};
 use crate::import::access::{self, Access};
-use crate::import::format::Format;
+use crate::import::format::LogFormat;
 use crate::import::options::TrackedOptions;
-use crate::import::tool::{ToolUses, named_arguments};
-use crate::import::transcript::{LoggedAs, Stamp, ToolCall};
+use crate::import::tool::{ToolUses, parse_named_arguments};
+use crate::import::transcript::{EntryOrigin, LoggedAs, ToolCall};
 
 /// Words in the names of tools with which an agent only keeps notes.
 const NOTE_WORDS: &str = "todo todos plan intent memory";
 
 impl Conversation {
-    pub(super) fn add_call(&mut self, call: ToolCall, stamp: Stamp, format: Format, options: &TrackedOptions) {
+    pub(super) fn add_call(&mut self, call: ToolCall, stamp: EntryOrigin, format: LogFormat, options: &TrackedOptions) {
         // Some formats log a call twice: for example, when the model asks for it, and again when the tool runs.
         if self.is_already_logged(&call) {
             return;
@@ -41,7 +41,7 @@ impl Conversation {
 
         let ToolCall { id, mut name, input, logged_as } = call;
         // An import has a memory limit.
-        self.memory.count_tool_call(&id);
+        self.memory_usage.count_tool_call(&id);
 
         // Some results have no call id. They simply follow their call, or name only its tool. So remember the latest
         // id and the tool's name.
@@ -50,10 +50,10 @@ impl Conversation {
 
         spelling::normalize_in_place(&mut name);
         if name.is_empty() {
-            self.nameless_calls += 1;
+            self.nameless_call_count += 1;
         }
 
-        let waiting = self.classify_and_store(&name, named_arguments(input), stamp, format, options);
+        let waiting = self.classify_and_store(&name, parse_named_arguments(input), stamp, format, options);
         // An agent can run a script that calls tools. The harness logs each such call as an event. So the writes of an
         // event may belong to a script that is still running.
         if logged_as == LoggedAs::HarnessEvent
@@ -68,8 +68,8 @@ impl Conversation {
         &mut self,
         name: &str,
         input: Map<String, Value>,
-        stamp: Stamp,
-        format: Format,
+        stamp: EntryOrigin,
+        format: LogFormat,
         options: &TrackedOptions,
     ) -> WaitingCall {
         if let Some(writes) = self.polled_writes(&input) {
@@ -77,49 +77,49 @@ impl Conversation {
         }
 
         // With `--match PATTERN`, the user chooses which calls are checked for duplicates.
-        let selection = Selection::of(name, &input, options);
-        let ToolUses { uses, limits: reached_parser_limits } = ToolUses::of_call(name, input, options);
+        let selection = MatchResult::of(name, &input, options);
+        let ToolUses { uses, limits_reached: reached_parser_limits } = ToolUses::of_call(name, input, options);
         // A command that is too large to parse in full may hide a write, so the user is warned.
-        if selection != Selection::Excluded {
-            self.limits.extend(reached_parser_limits.into_iter().map(|limit| (limit, stamp.line)));
+        if selection != MatchResult::Excluded {
+            self.limits_reached.extend(reached_parser_limits.into_iter().map(|limit| (limit, stamp.line)));
         }
 
         // `uses` lists what the call does, and is never empty. If it has several items, they are all writes. So the
         // first item shows whether the call writes.
         let first_use = &uses[0];
-        if first_use.access == Access::Read && first_use.is_command() {
+        if first_use.access == Access::Read && first_use.is_shell_or_code() {
             // A command such as `gh auth login` is not a write, but may explain why a failed write later succeeds.
-            // So its `step`, which is its position in the conversation, is kept.
-            self.changes.command_starts.push(self.step);
+            // So its `current_step`, which is its position in the conversation, is kept.
+            self.changes.command_start_steps.push(self.current_step);
         }
 
         let is_checked_for_duplicates = match selection {
-            Selection::NoMatchOption => matches!(first_use.access, Access::MayWrite | Access::Create),
-            Selection::Matched => true,
-            Selection::Excluded => false,
+            MatchResult::NoMatchOption => matches!(first_use.access, Access::MayWrite | Access::Create),
+            MatchResult::Matched => true,
+            MatchResult::Excluded => false,
         };
         if is_checked_for_duplicates {
             WaitingCall::Writes(self.add_writes(uses, stamp, format))
         } else if first_use.access == Access::Read {
             WaitingCall::Read(self.add_read(name, first_use, stamp))
         } else if words::list_contains_any(NOTE_WORDS, &words::split(name)) {
-            WaitingCall::Note
+            WaitingCall::NoteTaking
         } else {
             // An edit, or a write that `--match` excludes.
-            WaitingCall::Change
+            WaitingCall::UncheckedChange
         }
     }
 }
 
 /// What `--match` says about a call.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Selection {
+enum MatchResult {
     NoMatchOption,
     Matched,
     Excluded,
 }
 
-impl Selection {
+impl MatchResult {
     fn of(tool: &str, input: &Map<String, Value>, options: &TrackedOptions) -> Self {
         if !options.has_match_option() {
             return Self::NoMatchOption;

@@ -18,11 +18,11 @@ use crate::import::access;
 #[derive(Debug, Default)]
 pub(super) struct Changes {
     /// When a write or an edit succeeded.
-    pub successes: Vec<u64>,
+    pub success_steps: Vec<u64>,
     /// When an unrecognised command started.
-    pub command_starts: Vec<u64>,
+    pub command_start_steps: Vec<u64>,
     /// When an unrecognised command succeeded, for each MCP server. The server of `browser_evaluate` is `browser`.
-    pub command_successes: HashMap<Fingerprint, Vec<u64>>,
+    pub command_success_steps_by_server: HashMap<Fingerprint, Vec<u64>>,
 }
 
 impl Changes {
@@ -31,9 +31,12 @@ impl Changes {
         // Code that `browser_evaluate` runs can change the page on which `browser_click` works. So if the write is
         // not itself a command, a command on the same server counts as a change too.
         let server = Fingerprint::of(access::server_name(&write.tool_name));
-        let follows_command_on_server = !write.is_command()
-            && self.command_successes.get(&server).is_some_and(|steps| has_step_between(steps, write, repeat));
-        follows_command_on_server || has_step_between(&self.successes, write, repeat)
+        let follows_command_on_server = !write.is_shell_or_code()
+            && self
+                .command_success_steps_by_server
+                .get(&server)
+                .is_some_and(|steps| has_step_between(steps, write, repeat));
+        follows_command_on_server || has_step_between(&self.success_steps, write, repeat)
     }
 
     /// Whether anything could explain why the two calls got different results.
@@ -41,7 +44,7 @@ impl Changes {
     /// `gh auth login` can make a second `gh issue create` succeed. So if the write is itself a command, any
     /// unrecognised command counts too, however it ended.
     pub(super) fn has_change_or_command_between(&self, write: &Write, repeat: &Write) -> bool {
-        let follows_command = write.is_command() && has_step_between(&self.command_starts, write, repeat);
+        let follows_command = write.is_shell_or_code() && has_step_between(&self.command_start_steps, write, repeat);
         follows_command || self.has_change_between(write, repeat)
     }
 }

@@ -21,7 +21,7 @@ type IdAndTurnHash = Fingerprint;
 type ToolNameHash = Fingerprint;
 
 #[derive(Debug, Default)]
-pub(super) struct Events {
+pub(super) struct HarnessEvents {
     /// The ids of the calls whose first entry was an event.
     ids_first_seen_in_event: HashSet<Fingerprint>,
     /// An event is *recent* until the model requests a new call, or the user speaks and so starts a new turn.

@@ -39,7 +39,7 @@ impl Conversation {
         // of its output (`Poll`). Both variants hold the script's guesses.
         let (WaitingCall::Writes(writes) | WaitingCall::Poll(writes)) = latest_request else { return None };
         // A command is a shell line or a piece of code, unlike a direct call of `pay`.
-        let is_script = self.writes[writes.start].is_command();
+        let is_script = self.writes[writes.start].is_shell_or_code();
         if is_script { Some(writes.clone()) } else { None }
     }
 }

@@ -8,7 +8,7 @@ use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
 use super::{Conversation, WriteIndices};
-use crate::import::transcript::{Stamp, ToolResult};
+use crate::import::transcript::{EntryOrigin, ToolResult};
 
 /// The arguments with which an agent polls a running command.
 const HANDLE_FIELDS: [&str; 5] = ["session_id", "cell_id", "bash_id", "shell_id", "task_id"];
@@ -30,7 +30,7 @@ impl Conversation {
     }
 
     /// Applies a poll's result to the command's writes. `stamp` says where and when the result was logged.
-    pub(super) fn end_poll(&mut self, writes: WriteIndices, result: &ToolResult, stamp: Stamp) {
+    pub(super) fn end_poll(&mut self, writes: WriteIndices, result: &ToolResult, stamp: EntryOrigin) {
         let has_exited = result.exit_code.is_some();
         // If the agent has already repeated the command, it did so without knowing this result. The provisional outcome
         // then stays, because that is what the agent acted on.

@@ -11,9 +11,9 @@
 
 use super::{Conversation, Read, Write};
 use crate::evidence::Fingerprint;
-use crate::import::task::{Found, Lookup, Outcome};
+use crate::import::task::{CallOutcome, Found, Lookup};
 use crate::import::tool::ToolUse;
-use crate::import::transcript::{Stamp, ToolResult};
+use crate::import::transcript::{EntryOrigin, ToolResult};
 use crate::import::{access, memory};
 
 /// How many reads between the calls of a task are kept.
@@ -21,9 +21,9 @@ const LOOKUPS_MAX: usize = 100;
 
 impl Conversation {
     /// Stores a read when it is called. Returns the index to pass to [`Self::end_read`] with its result.
-    pub(super) fn add_read(&mut self, name_with_server: &str, tool: &ToolUse, stamp: Stamp) -> usize {
+    pub(super) fn add_read(&mut self, name_with_server: &str, tool: &ToolUse, stamp: EntryOrigin) -> usize {
         // Stored text counts towards the import's memory limit.
-        self.memory.text_bytes += memory::bytes_for_long_names([tool.tool_name.as_str()]);
+        self.memory_usage.text_bytes += memory::bytes_for_long_names([tool.tool_name.as_str()]);
 
         // If `make` timed out and now runs again, any write hidden in it may happen twice. The user is told how often
         // that occurred.
@@ -31,21 +31,25 @@ impl Conversation {
         if let Some(command) = unrecognised_command {
             let had_timed_out = self.timed_out_commands.remove(&command);
             if had_timed_out {
-                self.rerun_commands += 1;
+                self.rerun_command_count += 1;
             }
         }
 
         // Any read may be a *lookup*: a check on an earlier write. It is not taken for a search by idempotency key.
-        let lookup =
-            Lookup { at: self.step, operation: tool.tool_name.as_str().into(), by_key: false, found: Found::Unknown };
+        let lookup = Lookup {
+            at: self.current_step,
+            operation: tool.tool_name.as_str().into(),
+            is_by_key: false,
+            found: Found::Unknown,
+        };
         let server = Fingerprint::of(access::server_name(name_with_server));
-        self.reads.push(Read { lookup, unrecognised_command, server, start_timestamp: stamp.time });
+        self.reads.push(Read { lookup, unrecognised_command, server, start_timestamp: stamp.time_ns });
         self.reads.len() - 1
     }
 
     pub(super) fn end_read(&mut self, index: usize, result: &ToolResult) {
         let read = &mut self.reads[index];
-        let has_timed_out = result.is_error && result.outcome() == Outcome::TimedOut;
+        let has_timed_out = result.is_error && result.outcome() == CallOutcome::TimedOut;
         if result.is_error {
             // A timeout counts as a lost message, and any other error as a failure of the service.
             read.lookup.found = if has_timed_out { Found::Lost } else { Found::Failed };
@@ -58,7 +62,7 @@ impl Conversation {
             // A successful command may change what the other tools of its server act on. For example, `browser_click`
             // fails, the agent runs code with `browser_evaluate` to close a dialog, and clicks again. If no change were
             // recorded between the two clicks, they would be reported as a possible duplicate.
-            self.changes.command_successes.entry(read.server).or_default().push(self.step);
+            self.changes.command_success_steps_by_server.entry(read.server).or_default().push(self.current_step);
         }
     }
 
@@ -72,7 +76,7 @@ impl Conversation {
 
 /// A hash of the command that a read runs. `None` if it runs none, or if the user vouches for it with `--read-tool`.
 fn unrecognised_command(tool: &ToolUse) -> Option<Fingerprint> {
-    if !tool.is_command() || tool.is_declared_read_or_write {
+    if !tool.is_shell_or_code() || tool.is_declared_read_or_write {
         return None;
     }
     let arguments = tool.payload.arguments.as_ref()?;

@@ -2,8 +2,8 @@
 //!
 //! | First result | Outcome at first | It may be doubted if the same call |
 //! |---|---|---|
-//! | An unexplained error: "something went wrong" | `Failed`: no effect | is sent again |
-//! | A refusal: "template not found" | `Declined`: no effect | later succeeds |
+//! | An unexplained error: "something went wrong" | `UnexplainedError`: no effect | is sent again |
+//! | A refusal: "template not found" | `ApparentRejection`: no effect | later succeeds |
 //! | A reply that says nothing: `{}` | A success | later returns a real result, such as `{"id": 7}` |
 //!
 //! A doubted call may or may not have taken effect, so its repeat is a possible duplicate. These rules are heuristics.
@@ -13,7 +13,7 @@ use std::collections::HashMap;
 use super::changes::Changes;
 use super::{Write, unconfirmed};
 use crate::evidence::Fingerprint;
-use crate::import::task::{End, Outcome};
+use crate::import::task::{CallOutcome, TimedOutcome};
 
 pub(super) fn revise_outcomes(writes: &mut [Write], changes: &Changes) {
     revise_repeated_failures(writes, changes);
@@ -36,8 +36,8 @@ fn revise_repeated_failures(writes: &mut [Write], changes: &Changes) {
         }
         // An unexplained error of the repeat is just as doubtful as that of the first call.
         for index in [earlier, later] {
-            if writes[index].call.outcome() == Some(Outcome::Failed) {
-                revise(&mut writes[index], Outcome::AmbiguousError);
+            if writes[index].call.outcome() == Some(CallOutcome::UnexplainedError) {
+                revise(&mut writes[index], CallOutcome::AmbiguousError);
             }
         }
     }
@@ -49,7 +49,7 @@ fn revise_calls_that_later_succeed(writes: &mut [Write], changes: &Changes) {
     for index in (0..writes.len()).rev() {
         let write = &writes[index];
         // Here the IDs must be equal too, because a new ID could be the reason why the repeat succeeded.
-        let request = Fingerprint::of((&write.tool_name, write.call.stable_payload()));
+        let request = Fingerprint::of((&write.tool_name, write.call.stable_payload_hash()));
         let next_success = next_success_by_request.get(&request).copied();
         if write.call.succeeded() {
             next_success_by_request.insert(request, index);
@@ -64,19 +64,21 @@ fn revise_calls_that_later_succeed(writes: &mut [Write], changes: &Changes) {
 }
 
 /// How `first` ended, given that `repeat` succeeded. `None` if it keeps its outcome.
-fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<Outcome> {
+fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<CallOutcome> {
     match first.call.outcome()? {
         // If the template was really missing, the repeat would have been refused too. So the refusal is doubted, unless
         // the agent did something in between that could have created the template.
-        Outcome::Declined if !changes.has_change_or_command_between(first, repeat) => Some(Outcome::AmbiguousError),
+        CallOutcome::ApparentRejection if !changes.has_change_or_command_between(first, repeat) => {
+            Some(CallOutcome::AmbiguousError)
+        }
         // The first call reported no error, but a result such as `{}` does not show that a ticket was created.
         outcome if outcome.is_success() => unconfirmed::revised_outcome(first, repeat, changes),
         _ => None,
     }
 }
 
-fn revise(write: &mut Write, outcome: Outcome) {
-    write.call.end = write.call.end.map(|end| End { outcome, ..end });
+fn revise(write: &mut Write, outcome: CallOutcome) {
+    write.call.end = write.call.end.map(|end| TimedOutcome { outcome, ..end });
     // `response` describes a success, which this call no longer counts as.
     write.call.response = None;
 }

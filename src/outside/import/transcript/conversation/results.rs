@@ -6,12 +6,12 @@
 use super::{Conversation, WaitingCall};
 use crate::evidence::Fingerprint;
 use crate::import::memory;
-use crate::import::transcript::orphans::Orphan;
-use crate::import::transcript::{Stamp, ToolResult};
+use crate::import::transcript::orphans::OrphanResult;
+use crate::import::transcript::{EntryOrigin, ToolResult};
 
 impl Conversation {
     /// `stamp` says where and when the result was logged.
-    pub(super) fn add_result(&mut self, result: &ToolResult, stamp: Stamp) {
+    pub(super) fn add_result(&mut self, result: &ToolResult, stamp: EntryOrigin) {
         // A result that `is_for_latest_call` has no id, and answers the call just before it.
         if !result.is_for_latest_call && self.is_orphan(&result.id) {
             return self.add_orphan(result, stamp);
@@ -29,15 +29,15 @@ impl Conversation {
             // A call that asks about a shell line that was still running. It may correct the outcome of those writes.
             WaitingCall::Poll(writes) => self.end_poll(writes, result, stamp),
             WaitingCall::Read(index) => self.end_read(index, result),
-            // A call that is not checked for duplicates, such as an edit to a file. Only its position (`step`) is kept,
+            // A call that is not checked for duplicates, such as an edit to a file. Only its position (`current_step`) is kept,
             // because in "deploy, edit, deploy", the edit explains the second deploy.
-            WaitingCall::Change => {
+            WaitingCall::UncheckedChange => {
                 if result.outcome().is_success() {
-                    self.changes.successes.push(self.step);
+                    self.changes.success_steps.push(self.current_step);
                 }
             }
             // An update to the agent's own notes, such as its to-do list.
-            WaitingCall::Note => {}
+            WaitingCall::NoteTaking => {}
         }
     }
 
@@ -52,7 +52,7 @@ impl Conversation {
         id.is_empty() || self.tool_names.contains(&Fingerprint::of(id))
     }
 
-    fn add_orphan(&mut self, result: &ToolResult, stamp: Stamp) {
+    fn add_orphan(&mut self, result: &ToolResult, stamp: EntryOrigin) {
         let is_ambiguous = result.outcome().is_ambiguous();
         // When its context is full, an agent replaces its earlier messages with a summary, which explains the missing
         // call. But a result such as a timeout is still kept, because the agent may repeat its call.
@@ -60,21 +60,21 @@ impl Conversation {
             return;
         }
         // Orphans count towards the import's memory limit.
-        self.memory.text_bytes += size_of::<Orphan>() + memory::bytes_for_long_names([result.id.as_str()]);
-        let has_time = stamp.time.is_some();
-        self.orphans.push(Orphan { call_id: result.id.clone(), line: stamp.line, is_ambiguous, has_time });
+        self.memory_usage.text_bytes += size_of::<OrphanResult>() + memory::bytes_for_long_names([result.id.as_str()]);
+        let has_time = stamp.time_ns.is_some();
+        self.orphan_results.push(OrphanResult { call_id: result.id.clone(), line: stamp.line, is_ambiguous, has_time });
     }
 
     /// The orphans to warn about.
     ///
     /// An orphan needs no warning if it may belong to an unanswered call of this conversation, because a call without a
     /// result already counts as a possible effect. Each unanswered call explains one orphan at most.
-    pub(in crate::import::transcript) fn orphans_to_report(&self) -> impl Iterator<Item = &Orphan> {
+    pub(in crate::import::transcript) fn orphans_to_report(&self) -> impl Iterator<Item = &OrphanResult> {
         let mut unanswered_calls: usize = self.waiting_calls_by_id.values().map(Vec::len).sum();
         let has_waiting_call_without_own_id =
             self.waiting_calls_by_id.iter().any(|(id, calls)| !calls.is_empty() && self.is_empty_or_tool_name(id));
 
-        self.orphans.iter().filter(move |orphan| {
+        self.orphan_results.iter().filter(move |orphan| {
             // This happens if a result was logged before its call.
             let has_call_with_same_id =
                 self.waiting_calls_by_id.get(&orphan.call_id).is_some_and(|calls| !calls.is_empty());

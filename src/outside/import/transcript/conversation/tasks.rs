@@ -14,9 +14,9 @@ use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
 use crate::evidence::history::{self, LoggedCall};
 use crate::import::access::Access;
-use crate::import::count::{self, Coverage};
-use crate::import::task::{End, Lookup, Outcome, Task, split_into_tasks};
-use crate::import::transcript::copies::{ConversationId, Owners};
+use crate::import::count::{self, LogCoverage};
+use crate::import::task::{CallOutcome, Lookup, Task, TimedOutcome, split_into_tasks};
+use crate::import::transcript::copies::{CallOwners, ConversationId};
 
 impl Conversation {
     /// Passes each task to `emit`, except for copies of another conversation's tasks. Returns the number of tool calls
@@ -24,7 +24,7 @@ impl Conversation {
     pub(in crate::import::transcript) fn analyze(
         mut self,
         conversation_id: ConversationId,
-        owners: &Owners,
+        owners: &CallOwners,
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
@@ -53,7 +53,7 @@ impl Conversation {
         let first = &writes[0];
         let last = &writes[writes.len() - 1];
         let mut task = Task {
-            trace_id: (!self.session_name.is_empty()).then(|| Arc::clone(&self.session_name)),
+            trace_or_session_id: (!self.session_name.is_empty()).then(|| Arc::clone(&self.session_name)),
             // A session may have several conversations, such as an agent's and its subagent's. This tells them apart.
             conversation: self.has_session_id.then(|| Fingerprint::of(conversation_id)),
             access: first.access,
@@ -75,11 +75,11 @@ impl Conversation {
         task.lookups = lookups.collect();
         for write in &mut writes {
             write.call.sent_at = time(write.start_timestamp, write.call.sent_at);
-            write.call.end = write.call.end.map(|end| End { at: time(write.end_timestamp, end.at), ..end });
+            write.call.end = write.call.end.map(|end| TimedOutcome { at: time(write.end_timestamp, end.at), ..end });
         }
 
         task.calls = writes.into_iter().map(|write| write.call).collect();
-        count::count_effects_unless_read_only(&mut task, Coverage::TRANSCRIPT);
+        count::count_effects_unless_read_only(&mut task, LogCoverage::TRANSCRIPT);
         task
     }
 }
@@ -90,19 +90,19 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
     for write in &writes {
         let facts = write.call.grouping_facts(Fingerprint::of(&write.tool_name));
         // With `--task-field order_id`, the user declares that the value of that argument names the task.
-        let mut call = LoggedCall { name: write.task_field_value, turn: turn_for_grouping(write), ..facts };
+        let mut call = LoggedCall { task_name: write.task_field_hash, turn: turn_for_grouping(write), ..facts };
 
         // Absent arguments normally mean that the log omits them, so they match any arguments. But suppose that the
         // tool declines `pay()` with "amount is required". That call probably had no arguments at all. It gets an empty
         // set of arguments, so that a later `pay(5)` is not taken for its retry.
-        if write.call.outcome() == Some(Outcome::Declined) {
+        if write.call.outcome() == Some(CallOutcome::ApparentRejection) {
             call.arguments.get_or_insert(&empty_arguments);
         }
         calls.push(call);
     }
 
     // A membership says to which task a write belongs, and why. `split_into_tasks` stores that reason in `write.call`.
-    let memberships = history::group(&calls);
+    let memberships = history::group_into_tasks(&calls);
     split_into_tasks(writes, &memberships, |write| &mut write.call)
 }
 

@@ -4,7 +4,7 @@
 //! For example, `create_ticket` returns `{}`, so the agent calls it again and gets `{"id": 7}`. The agent evidently did
 //! not take `{}` for a success, so the first call becomes `Unconfirmed`, and the second is its retry.
 //!
-//! The rules are heuristics. They look at each result's [`Receipt`]:
+//! The rules are heuristics. They look at each result's [`ResultConfirmation`]:
 //!
 //! | Receipt | Example | Can be doubted |
 //! |---|---|---|
@@ -19,11 +19,11 @@ use serde_json::Value;
 use super::Write;
 use super::changes::Changes;
 use crate::import::access::{self, Access};
-use crate::import::failure::Receipt;
-use crate::import::task::Outcome;
+use crate::import::failure::ResultConfirmation;
+use crate::import::task::CallOutcome;
 
 /// The outcome that replaces the success of `first`. `None` if it remains a success.
-pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<Outcome> {
+pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<CallOutcome> {
     if object_ids_show_effects(first, repeat) {
         return None;
     }
@@ -33,13 +33,17 @@ pub(super) fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) 
     }
 
     // A shell command may succeed silently, but a tool such as `create_ticket` is expected to say what it created.
-    let should_name_object = first.access == Access::Create && !first.is_command();
-    match first.receipt.as_ref()? {
+    let should_name_object = first.access == Access::Create && !first.is_shell_or_code();
+    match first.confirmation.as_ref()? {
         // The agent stopped waiting for the work, as after a timeout.
-        Receipt::Running if is_same_turn(first, repeat) => Some(Outcome::TimedOut),
-        Receipt::Empty if should_name_object && is_same_turn(first, repeat) => Some(Outcome::Unconfirmed),
-        Receipt::Empty | Receipt::Unclear(_) if success_looks_different(first, repeat, changes) => {
-            Some(Outcome::Unconfirmed)
+        ResultConfirmation::Running if is_same_turn(first, repeat) => Some(CallOutcome::TimedOut),
+        ResultConfirmation::Empty if should_name_object && is_same_turn(first, repeat) => {
+            Some(CallOutcome::Unconfirmed)
+        }
+        ResultConfirmation::Empty | ResultConfirmation::Unclear(_)
+            if success_looks_different(first, repeat, changes) =>
+        {
+            Some(CallOutcome::Unconfirmed)
         }
         _ => None,
     }
@@ -65,23 +69,23 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
     if changes.has_change_or_command_between(first, repeat) {
         return false;
     }
-    if repeat.receipt == Some(Receipt::Confirmed) {
+    if repeat.confirmation == Some(ResultConfirmation::Confirmed) {
         return true;
     }
 
     // Neither result is a confirmation. That leaves a weaker sign: the same call got different results in one turn. For
     // example, `send_email` first returns `{}`, and then a short message. Two `Unclear` receipts differ if their
     // wording differs.
-    is_same_turn(first, repeat) && first.receipt != repeat.receipt && is_difference_suspect(first, repeat)
+    is_same_turn(first, repeat) && first.confirmation != repeat.confirmation && expects_equal_results(first, repeat)
 }
 
 /// Whether two successes of this call would be expected to have the same result.
-fn is_difference_suspect(first: &Write, repeat: &Write) -> bool {
-    if first.is_command() {
+fn expects_equal_results(first: &Write, repeat: &Write) -> bool {
+    if first.is_shell_or_code() {
         // `curl -d a=1 URL` and `curl -d a=1 URL | tail -1` make the same write, but print different text. So a message
         // is compared only if the command lines are equal. As a heuristic, an empty output is suspect even if the lines
         // differ.
-        first.receipt == Some(Receipt::Empty) || command_line(first) == command_line(repeat)
+        first.confirmation == Some(ResultConfirmation::Empty) || command_line(first) == command_line(repeat)
     } else {
         // `send_email` should answer alike each time, whereas `browser_click` describes whichever page it leads to.
         access::tool_name_writes(&first.tool_name)
@@ -89,6 +93,6 @@ fn is_difference_suspect(first: &Write, repeat: &Write) -> bool {
 }
 
 fn command_line(write: &Write) -> Option<Value> {
-    let mut input = write.call.arguments.as_ref()?.to_map();
+    let mut input = write.call.arguments.as_ref()?.to_shown_map();
     input.remove("command").or_else(|| input.remove("cmd"))
 }

@@ -16,7 +16,7 @@ pub(super) struct Undos {
 
 impl Undos {
     pub(super) fn count_if_undo(&mut self, tool_name: &Arc<str>) {
-        if access::undoes(tool_name) {
+        if access::may_undo(tool_name) {
             self.total += 1;
             *self.by_tool.entry(Arc::clone(tool_name)).or_default() += 1;
         }

@@ -9,21 +9,26 @@ use std::sync::Arc;
 
 use super::{Conversation, Write, WriteIndices};
 use crate::import::access::Access;
-use crate::import::failure::Receipt;
-use crate::import::format::Format;
+use crate::import::failure::ResultConfirmation;
+use crate::import::format::LogFormat;
 use crate::import::limit::Limit;
-use crate::import::task::{Call, End, excerpt};
+use crate::import::task::{Call, TimedOutcome, excerpt};
 use crate::import::tool::{ToolUse, response_with_object_id};
-use crate::import::transcript::{Stamp, ToolResult};
+use crate::import::transcript::{EntryOrigin, ToolResult};
 
 impl Conversation {
     /// Stores the writes that were found in the latest tool call. Returns their range in `self.writes`.
-    pub(super) fn add_writes(&mut self, parsed_writes: Vec<ToolUse>, stamp: Stamp, format: Format) -> WriteIndices {
+    pub(super) fn add_writes(
+        &mut self,
+        parsed_writes: Vec<ToolUse>,
+        stamp: EntryOrigin,
+        format: LogFormat,
+    ) -> WriteIndices {
         // The import shows the agent's last message as its report on the work. A message from before these writes says
         // nothing about how they ended, so that message is dropped.
         self.last_messages.remove(&self.turn);
         // Everything that is stored counts towards the memory limit of the import.
-        self.memory.count_writes(&parsed_writes);
+        self.memory_usage.count_writes(&parsed_writes);
 
         let first = self.writes.len();
         for parsed in parsed_writes {
@@ -32,7 +37,7 @@ impl Conversation {
         first..self.writes.len()
     }
 
-    fn add_write(&mut self, parsed: ToolUse, stamp: Stamp, format: Format) {
+    fn add_write(&mut self, parsed: ToolUse, stamp: EntryOrigin, format: LogFormat) {
         let tool_call_index = self.tool_call_count() - 1;
         let tool_name: Arc<str> = parsed.tool_name.into();
         // When a background command finishes, this map shows whether the agent has already run the command again.
@@ -43,7 +48,7 @@ impl Conversation {
         let earlier_undo_count = self.undos.count_except(&tool_name);
         self.writes.push(Write {
             call: Call {
-                sent_at: self.step,
+                sent_at: self.current_step,
                 is_logged_by_client: true,
                 key: parsed.payload.key,
                 arguments: parsed.payload.arguments,
@@ -57,43 +62,44 @@ impl Conversation {
             access: parsed.access.max(Access::MayWrite),
             tool_kind: parsed.kind,
             place_in_command: parsed.place_in_command,
-            receipt: None,
+            confirmation: None,
             // For a script such as `exec "tools.pay(...)"`, the import *guesses* a write from the source code. If the
             // log later shows the real call of `pay`, that call gets a `parent_script`, and the guess is *superseded*.
             parent_script: None,
             is_superseded_guess: false,
-            task_field_value: parsed.payload.task_field_value,
+            task_field_hash: parsed.payload.task_field_hash,
             format,
             turn: self.turn,
             earlier_undo_count,
-            start_timestamp: stamp.time,
+            start_timestamp: stamp.time_ns,
             end_timestamp: None,
         });
     }
 
-    pub(super) fn end_writes(&mut self, writes: WriteIndices, result: &ToolResult, stamp: Stamp) {
+    pub(super) fn end_writes(&mut self, writes: WriteIndices, result: &ToolResult, stamp: EntryOrigin) {
         // The user is warned about a result that is nested too deeply to read in full.
         if result.is_too_deep {
-            self.limits.push((Limit::ResultDepth, stamp.line));
+            self.limits_reached.push((Limit::ResultDepth, stamp.line));
         }
 
         let is_only_write = writes.len() == 1;
         for write in &mut self.writes[writes] {
             let outcome = write.outcome(result);
-            write.call.end = Some(End { at: self.step, outcome });
+            write.call.end = Some(TimedOutcome { at: self.current_step, outcome });
             write.call.result_excerpt = excerpt(&result.text);
-            self.memory.text_bytes += write.call.result_excerpt.as_deref().map_or(0, str::len);
-            write.set_timestamps(stamp.time, result.duration);
+            self.memory_usage.text_bytes += write.call.result_excerpt.as_deref().map_or(0, str::len);
+            write.set_timestamps(stamp.time_ns, result.duration_ns);
             if !outcome.is_success() {
                 continue;
             }
 
-            // The harness puts a header before a command's output. `printed` leaves that header out.
-            let text = if write.is_command() { result.as_command_output().printed() } else { &result.text };
+            // The harness puts a header before a command's output. `text_without_header` leaves that header out.
+            let text =
+                if write.is_shell_or_code() { result.as_command_output().text_without_header() } else { &result.text };
             let response = response_with_object_id(&result.text);
             let has_object_id = response.is_some();
             // The receipt says how clearly the result confirms the work. `{"id": 7}` confirms it, and `{}` does not.
-            write.receipt = Some(Receipt::of(text, has_object_id));
+            write.confirmation = Some(ResultConfirmation::of(text, has_object_id));
             // If a command has several writes, an id in its output could come from any of them.
             write.call.response = if is_only_write { response } else { None };
 
@@ -104,7 +110,7 @@ impl Conversation {
             }
             // Remember that the write changed something. If the agent now repeats an earlier call, this change may be
             // its reason.
-            self.changes.successes.push(self.step);
+            self.changes.success_steps.push(self.current_step);
             self.undos.count_if_undo(&write.tool_name);
         }
     }

@@ -14,7 +14,7 @@ use super::{StepKind, TracedStep, TracedSteps};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
 use crate::import::options::TrackedOptions;
-use crate::import::tool::named_arguments;
+use crate::import::tool::parse_named_arguments;
 
 impl StepKind {
     /// `run_type` is in lower case in `LangSmith`, and in upper case in Langfuse.
@@ -33,7 +33,7 @@ impl StepKind {
         match run_type {
             "SPAN" if is_write_span(record) => Self::WriteSpan,
             // A span that gets the whole conversation is a step of the framework, not a tool.
-            "SPAN" if !named_arguments(record["input"].clone()).contains_key("messages") => Self::FunctionSpan,
+            "SPAN" if !parse_named_arguments(record["input"].clone()).contains_key("messages") => Self::FunctionSpan,
             _ => Self::Other,
         }
     }
@@ -44,13 +44,13 @@ impl StepKind {
 fn is_write_span(span: &Value) -> bool {
     let full_name = span["name"].as_str().unwrap_or_default();
     let name = full_name.rsplit(['.', ':']).next().unwrap_or_default();
-    if full_name.contains(['<', '>']) || !Access::name_writes(name) {
+    if full_name.contains(['<', '>']) || !Access::name_suggests_write(name) {
         return false;
     }
 
     let mut words = words::split(name);
     words.retain(|word| word.starts_with(char::is_alphabetic));
-    let arguments = named_arguments(span["input"].clone());
+    let arguments = parse_named_arguments(span["input"].clone());
     if arguments.is_empty() {
         // The name alone must convince: `send_report` does, and `update-13` does not.
         return words.len() > 1 && access::starts_with_write(&words);
@@ -103,7 +103,7 @@ impl TracedStep {
     /// Whether the step failed, has arguments, and is named like a function, such as `sync_ledger`.
     fn is_failed_function(&self) -> bool {
         let is_snake_case = self.name().contains('_') && !self.name().contains(['<', ' ']);
-        self.has_error_level && is_snake_case && !named_arguments(self.input.value()).is_empty()
+        self.has_error_level && is_snake_case && !parse_named_arguments(self.input.value()).is_empty()
     }
 }
 

@@ -11,10 +11,10 @@ const KEPT_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// How a request ended for its client.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum AttemptEnding {
     Succeeded,
     /// The client has a reason to send it again.
-    Failed,
+    RetryableFailure,
     /// The client has to send it again with credentials.
     NeedsCredentials,
     /// A refusal, such as a declined card, that calls for a changed request. So if the next request lacks a field, it
@@ -22,28 +22,28 @@ pub(super) enum Ending {
     Refused,
 }
 
-impl Ending {
+impl AttemptEnding {
     pub(super) const fn of_status(status: Option<u16>) -> Self {
         match status {
             Some(..=399) => Self::Succeeded,
             Some(401 | 407) => Self::NeedsCredentials,
             // A client may resend after any of these, for example after renewing a token (403) or waiting for a lock
             // (409, 423). `None` means that the client got no response, or a broken one.
-            None | Some(403 | 408 | 409 | 423 | 425 | 429 | 500..) => Self::Failed,
+            None | Some(403 | 408 | 409 | 423 | 425 | 429 | 500..) => Self::RetryableFailure,
             Some(_) => Self::Refused,
         }
     }
 }
 
 /// A request that is kept for comparison.
-pub(super) struct Entry {
+pub(super) struct AttemptEntry {
     pub id: u64,
     pub request: SentRequest,
     pub is_write: bool,
     /// Whether a retry has repeated this request in full, and has succeeded.
     pub is_resolved: bool,
     /// `None` while its client waits.
-    pub ending: Option<Ending>,
+    pub ending: Option<AttemptEnding>,
     /// The ids of the latest requests that have repeated it in full.
     pub complete_retry_ids: Vec<u64>,
     /// Whether it has the key of a failed request, or repeats one in full.
@@ -52,7 +52,7 @@ pub(super) struct Entry {
     pub call: Option<usize>,
 }
 
-impl Entry {
+impl AttemptEntry {
     pub(super) fn has_credentials(&self) -> bool {
         [AUTHORIZATION, PROXY_AUTHORIZATION].iter().any(|name| self.request.headers().contains_key(name))
     }
@@ -62,16 +62,16 @@ impl Entry {
             return false;
         }
         match self.ending {
-            Some(Ending::Failed) => true,
+            Some(AttemptEnding::RetryableFailure) => true,
             // An empty request that gets a 401 only fetches the authentication challenge.
-            Some(Ending::NeedsCredentials) => !self.request.has_blank_body(),
-            Some(Ending::Succeeded | Ending::Refused) | None => false,
+            Some(AttemptEnding::NeedsCredentials) => !self.request.has_blank_body(),
+            Some(AttemptEnding::Succeeded | AttemptEnding::Refused) | None => false,
         }
     }
 }
 
 /// Forgets the requests that no comparison needs any more. `entries` has the oldest first.
-pub(super) fn prune(entries: &mut Vec<Entry>) {
+pub(super) fn prune(entries: &mut Vec<AttemptEntry>) {
     // Keep the requests that await a retry. Also keep the oldest unanswered request, and every request after it. The
     // unanswered request may yet fail, and any later request may be its retry.
     let mut follows_waiting = false;
@@ -87,7 +87,7 @@ pub(super) fn prune(entries: &mut Vec<Entry>) {
     }
 }
 
-fn is_over_limit(entries: &[Entry]) -> bool {
+fn is_over_limit(entries: &[AttemptEntry]) -> bool {
     // A comparison needs two requests, so two are kept whatever their size.
     if entries.len() <= 2 {
         return false;

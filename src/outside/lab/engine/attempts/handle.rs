@@ -1,8 +1,8 @@
 //! The lab compares each retry with its first attempt, to find a retry that has lost something, such as its body. An
-//! endpoint (a mock or the proxy) reports each HTTP request for that comparison through an [`Attempt`].
+//! endpoint (a mock or the proxy) reports each HTTP request for that comparison through an [`AttemptHandle`].
 //!
-//! The endpoint calls [`Engine::begin_attempt`] when the headers arrive, [`Attempt::set_body`] when it has read the
-//! body, and [`Attempt::end`] with its reply. If the client disconnects in between, the handle is just dropped.
+//! The endpoint calls [`Engine::begin_attempt`] when the headers arrive, [`AttemptHandle::set_body`] when it has read the
+//! body, and [`AttemptHandle::end`] with its reply. If the client disconnects in between, the handle is just dropped.
 
 use std::io;
 
@@ -10,20 +10,20 @@ use hyper::StatusCode;
 use hyper::body::Bytes;
 use hyper::http::request::Parts;
 
-use super::{Attempts, Ending};
+use super::{AttemptEnding, RecentAttempts};
 use crate::evidence::{Expectation, Ledger, Outcome, Response, fields};
 use crate::http::Reply;
 use crate::http::broken::is_broken;
 use crate::http::client::header_pairs;
 use crate::lab::engine::Engine;
 use crate::lab::engine::retry::{SentRequest, TaskCount, TaskHints};
-use crate::lab::engine::state::State;
+use crate::lab::engine::state::EngineState;
 
-/// One request, from its head to its response. Dropping the handle records how the request ended. If [`Attempt::end`]
+/// One request, from its head to its response. Dropping the handle records how the request ended. If [`AttemptHandle::end`]
 /// was never called, the client got no response.
-pub(crate) struct Attempt {
+pub(crate) struct AttemptHandle {
     engine: Engine,
-    run: u32,
+    run_number: u32,
     stage: Stage,
     /// `None` unless the client gets a whole response.
     status: Option<StatusCode>,
@@ -48,9 +48,9 @@ pub(crate) struct UnmatchedRetry {
 }
 
 impl Engine {
-    pub(crate) fn begin_attempt(&self, head: &Parts) -> Attempt {
+    pub(crate) fn begin_attempt(&self, head: &Parts) -> AttemptHandle {
         let stage = Stage::Receiving { request: Box::new(SentRequest::new(head)), bytes: 0 };
-        Attempt { engine: self.clone(), run: self.run_number(), stage, status: None }
+        AttemptHandle { engine: self.clone(), run_number: self.run_number(), stage, status: None }
     }
 
     /// Checks whether a request is a retry that went to the wrong path. This is the only check for a request that the
@@ -79,7 +79,7 @@ impl Engine {
 
     fn update_ledger_of_run(&self, run: u32, change: impl FnOnce(&mut Ledger)) {
         let mut state = self.lock();
-        if state.run == run
+        if state.run_number == run
             && let Some(ledger) = state.ledger()
         {
             change(ledger);
@@ -87,15 +87,15 @@ impl Engine {
     }
 
     /// Applies `change` to the requests that `run` has recorded. Returns `None` if another run has started since.
-    fn update_attempts<T>(&self, run: u32, change: impl FnOnce(&mut Attempts, &TaskHints<'_>) -> T) -> Option<T> {
+    fn update_attempts<T>(&self, run: u32, change: impl FnOnce(&mut RecentAttempts, &TaskHints<'_>) -> T) -> Option<T> {
         let state = &mut *self.lock();
-        let tasks = state.task_count();
-        let hints = TaskHints { options: self.options(), contract: &state.setup.scenario.contract, tasks };
-        (state.run == run).then(|| change(&mut state.current.attempts, &hints))
+        let task_count = state.task_count();
+        let hints = TaskHints { options: self.options(), contract: &state.setup.scenario.contract, task_count };
+        (state.run_number == run).then(|| change(&mut state.current_run.attempts, &hints))
     }
 }
 
-impl Attempt {
+impl AttemptHandle {
     /// Records how many bytes of the body have arrived.
     pub(crate) const fn set_progress(&mut self, received: usize) {
         if let Stage::Receiving { bytes, .. } = &mut self.stage {
@@ -128,17 +128,17 @@ impl Attempt {
         reply
     }
 
-    fn update<T>(&self, change: impl FnOnce(&mut Attempts, &TaskHints<'_>) -> T) -> Option<T> {
-        self.engine.update_attempts(self.run, change)
+    fn update<T>(&self, change: impl FnOnce(&mut RecentAttempts, &TaskHints<'_>) -> T) -> Option<T> {
+        self.engine.update_attempts(self.run_number, change)
     }
 }
 
-impl Drop for Attempt {
+impl Drop for AttemptHandle {
     fn drop(&mut self) {
         let status = self.status.map(|status| status.as_u16());
         match &self.stage {
             Stage::Received { id } => {
-                self.update(|attempts, hints| attempts.end(*id, Ending::of_status(status), hints));
+                self.update(|attempts, hints| attempts.end(*id, AttemptEnding::of_status(status), hints));
             }
             // The request ended before the lab had read its whole body.
             Stage::Receiving { request, bytes } => {
@@ -154,10 +154,10 @@ impl Drop for Attempt {
     }
 }
 
-impl State {
+impl EngineState {
     /// How many tasks the client has. The user can state that, as with `--expect 2`, or a run without a fault shows it.
     fn task_count(&self) -> TaskCount {
-        match self.evidence.as_ref().and_then(|evidence| evidence.ledger.expectation()) {
+        match self.ledger_state.as_ref().and_then(|evidence| evidence.ledger.expectation()) {
             Some(Expectation::Stated(1) | Expectation::FaultFree(1)) => TaskCount::One,
             Some(Expectation::Stated(2..) | Expectation::FaultFree(2..)) => TaskCount::Several,
             _ => TaskCount::Unknown,

@@ -6,15 +6,15 @@
 //! Several writes may have failed, say the orders A and B. A complete retry of A lacks the fields of B, but must not be
 //! suspected of being B's defective retry.
 //!
-//! [`Attempts`] lists a run's recent requests in `entries`. They are passed as indices into that list:
+//! [`RecentAttempts`] lists a run's recent requests in `entries`. They are passed as indices into that list:
 //! `first` is a failed write, and `later` its possible retry.
 
-use super::Attempts;
-use super::entry::{Ending, Entry, KEPT_REQUESTS_MAX};
-use super::suspicions::Suspicion;
-use crate::lab::engine::retry::{Certainty, Comparison, DefectKind, RetryDefect, RetryDifference, TaskHints};
+use super::RecentAttempts;
+use super::entry::{AttemptEnding, AttemptEntry, KEPT_REQUESTS_MAX};
+use super::suspicions::DefectSuspicion;
+use crate::lab::engine::retry::{DefectKind, RetryCertainty, RetryComparison, RetryDefect, RetryDifference, TaskHints};
 
-impl Attempts {
+impl RecentAttempts {
     /// Runs when `later` arrives, and again if an earlier write fails after that.
     pub(super) fn compare_with_failed(&mut self, mut failed: Vec<usize>, later: usize, hints: &TaskHints<'_>) {
         // An idempotency key says which write is being retried, so the other writes need no comparison.
@@ -25,11 +25,12 @@ impl Attempts {
             failed.retain(shares_key);
         }
 
-        let comparisons: Vec<(usize, Comparison)> = failed
+        let comparisons: Vec<(usize, RetryComparison)> = failed
             .into_iter()
             .filter_map(|first| Some((first, self.entries[first].request.compare(retry, hints)?)))
             .collect();
-        let is_complete_retry = comparisons.iter().any(|(_, comparison)| matches!(comparison, Comparison::Complete(_)));
+        let is_complete_retry =
+            comparisons.iter().any(|(_, comparison)| matches!(comparison, RetryComparison::Complete(_)));
 
         let may_lack_fields = if is_matched_by_key {
             // The key proves that `later` retries these very writes, so anything that it lacks is suspect.
@@ -47,9 +48,9 @@ impl Attempts {
 
         for (first, comparison) in comparisons {
             match comparison {
-                Comparison::Complete(difference) => self.add_complete_retry(first, later, difference, hints),
-                Comparison::Incomplete(..) if may_lack_fields => {}
-                Comparison::Incomplete(defect, certainty) => self.suspect(first, later, defect, certainty),
+                RetryComparison::Complete(difference) => self.add_complete_retry(first, later, difference, hints),
+                RetryComparison::Incomplete(..) if may_lack_fields => {}
+                RetryComparison::Incomplete(defect, certainty) => self.suspect(first, later, defect, certainty),
             }
         }
     }
@@ -64,37 +65,39 @@ impl Attempts {
             self.path_change = self.entries[first].request.path_change(&self.entries[later].request, hints);
         }
         // If a retry repeats an ID such as `X-Request-Id`, the report suggests that this ID may be the key.
-        if self.repeated_ids.is_empty() {
-            self.repeated_ids = self.entries[first].request.repeated_ids(&self.entries[later].request, hints);
+        if self.repeated_id_places.is_empty() {
+            self.repeated_id_places =
+                self.entries[first].request.repeated_id_places(&self.entries[later].request, hints);
         }
 
         // A write is *resolved* once a complete retry succeeds. This retry may still be in flight, so store its ID, by
-        // which `Attempts::end` can resolve the write later.
-        let Entry { id: retry_id, ending: retry_ending, .. } = self.entries[later];
+        // which `RecentAttempts::end` can resolve the write later.
+        let AttemptEntry { id: retry_id, ending: retry_ending, .. } = self.entries[later];
         let first = &mut self.entries[first];
         if first.complete_retry_ids.len() == KEPT_REQUESTS_MAX {
             first.complete_retry_ids.remove(0);
         }
         first.complete_retry_ids.push(retry_id);
-        if retry_ending == Some(Ending::Succeeded) {
+        if retry_ending == Some(AttemptEnding::Succeeded) {
             first.is_resolved = true;
         }
         // The real retry has arrived, so the earlier suspects were probably other tasks.
         self.suspicions.clear_unless_certain(first.id);
     }
 
-    fn suspect(&mut self, first: usize, later: usize, defect: RetryDefect, certainty: Certainty) {
+    fn suspect(&mut self, first: usize, later: usize, defect: RetryDefect, certainty: RetryCertainty) {
         let [first, retry] = [first, later].map(|index| &self.entries[index]);
         // After a 401, a client may try another way to log in, with other fields and values. So ignore missing fields
         // if this request is only possibly a retry.
-        let may_be_login = first.ending == Some(Ending::NeedsCredentials) && defect.kind() == DefectKind::Fields;
-        if may_be_login && certainty == Certainty::Possible {
+        let may_be_login =
+            first.ending == Some(AttemptEnding::NeedsCredentials) && defect.kind() == DefectKind::MissingFields;
+        if may_be_login && certainty == RetryCertainty::Possible {
             return;
         }
 
-        self.suspicions.add(Suspicion {
-            failed_id: first.id,
-            retry_id: retry.id,
+        self.suspicions.add(DefectSuspicion {
+            failed_request_id: first.id,
+            retry_request_id: retry.id,
             retry_call: retry.call,
             defect,
             certainty,

@@ -2,7 +2,7 @@
 //!
 //! Suppose that the order `{item, address}` gets a 503, and the next request has only `{item}`. That request may be a
 //! retry with a *defect*, such as a lost field, header or idempotency key. It may also be a correct request for another
-//! task. So the lab only records a *suspicion*, with the [`Certainty`] that the request is a retry.
+//! task. So the lab only records a *suspicion*, with the [`RetryCertainty`] that the request is a retry.
 //!
 //! | Certainty | The next request, for example | Suspicion |
 //! |---|---|---|
@@ -11,25 +11,25 @@
 //! | `AlmostCertain` | Orders the same item, and the number of tasks is unknown | Strong |
 //! | `Certain` | Has the failed order's idempotency key | Strong |
 //!
-//! Later responses and requests can revise or clear a suspicion. [`Suspicion::fails_run`] judges each one that is left.
+//! Later responses and requests can revise or clear a suspicion. [`DefectSuspicion::fails_run`] judges each one that is left.
 
 use std::collections::HashSet;
 
 use retryscope_core::sim::live::Live;
 use retryscope_core::trace::Verdict;
 
-use super::Ending;
-use crate::lab::engine::retry::{Certainty, DefectKind, RetryDefect};
+use super::AttemptEnding;
+use crate::lab::engine::retry::{DefectKind, RetryCertainty, RetryDefect};
 
 const SUSPICIONS_MAX: usize = 256;
 
-pub(super) struct Suspicion {
-    pub failed_id: u64,
-    pub retry_id: u64,
+pub(super) struct DefectSuspicion {
+    pub failed_request_id: u64,
+    pub retry_request_id: u64,
     /// The index of the suspected retry among the run's *calls*, which are the writes that the engine has accepted.
     pub retry_call: Option<usize>,
     pub defect: RetryDefect,
-    pub certainty: Certainty,
+    pub certainty: RetryCertainty,
     pub has_blank_body: bool,
     /// Whether the failed request had credentials, and the suspected retry has none.
     pub lacks_credentials: bool,
@@ -43,12 +43,12 @@ pub(in crate::lab::engine) struct RunEffects<'a> {
     /// Whether some task neither succeeded for the client nor took effect.
     pub has_abandoned_task: bool,
     /// The lab's log of this run: which calls got an injected fault, and which had an effect.
-    pub live: &'a Live,
+    pub simulator: &'a Live,
 }
 
-impl Suspicion {
+impl DefectSuspicion {
     fn is_strong(&self) -> bool {
-        matches!(self.certainty, Certainty::AlmostCertain | Certainty::Certain)
+        matches!(self.certainty, RetryCertainty::AlmostCertain | RetryCertainty::Certain)
     }
 
     /// A strong suspicion always fails the run. A weak one also needs a sign that the defect did harm.
@@ -61,7 +61,7 @@ impl Suspicion {
             // order that was counted has no address.
             Some(Verdict::ExactlyOnce) => self.run_suggests_lost_write(effects),
             // A lost idempotency key can cause a duplicate. A lost address cannot.
-            Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::Key,
+            Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::MissingKey,
             // The report already has a problem to name: a missing effect, or an unknown verdict.
             Some(Verdict::Missing) | None => false,
         }
@@ -71,28 +71,28 @@ impl Suspicion {
     /// was, so the guess rests on the run as a whole.
     fn run_suggests_lost_write(&self, effects: RunEffects<'_>) -> bool {
         // The lab injected no fault, so the 503 came from the service itself. Assume that the service stored nothing.
-        if effects.live.faulted_calls().next().is_none() {
+        if effects.simulator.faulted_calls().next().is_none() {
             return true;
         }
 
         // A call got an injected fault, and had no effect. Assume that this call was `{item, address}`.
-        let calls_with_effect: HashSet<u32> = effects.live.charges().iter().map(|entry| entry.call).collect();
-        if effects.live.faulted_calls().any(|call| !calls_with_effect.contains(&call)) {
+        let calls_with_effect: HashSet<u32> = effects.simulator.charges().iter().map(|entry| entry.call).collect();
+        if effects.simulator.faulted_calls().any(|call| !calls_with_effect.contains(&call)) {
             return true;
         }
 
         // Every call with a fault took effect. The service itself may still have rejected the order, and an abandoned
         // task suggests that it did. This is weak evidence, so the retry must be at least `Likely`.
-        effects.has_abandoned_task && self.certainty >= Certainty::Likely
+        effects.has_abandoned_task && self.certainty >= RetryCertainty::Likely
     }
 }
 
 #[derive(Default)]
-pub(in crate::lab::engine) struct Suspicions(Vec<Suspicion>);
+pub(in crate::lab::engine) struct DefectSuspicions(Vec<DefectSuspicion>);
 
-impl Suspicions {
+impl DefectSuspicions {
     /// Adds a suspicion. If the list is then too long, the least certain suspicion is dropped.
-    pub(super) fn add(&mut self, suspicion: Suspicion) {
+    pub(super) fn add(&mut self, suspicion: DefectSuspicion) {
         self.0.push(suspicion);
         if self.0.len() > SUSPICIONS_MAX {
             let least_certain = (0..self.0.len()).min_by_key(|index| self.0[*index].certainty);
@@ -104,47 +104,47 @@ impl Suspicions {
     /// suspected requests were probably for other tasks.
     pub(super) fn clear_unless_certain(&mut self, failed_id: u64) {
         self.0.retain(|suspicion| {
-            let is_cleared = suspicion.failed_id == failed_id && suspicion.certainty < Certainty::Certain;
+            let is_cleared = suspicion.failed_request_id == failed_id && suspicion.certainty < RetryCertainty::Certain;
             !is_cleared
         });
     }
 
     /// Revises the suspicions about a request by the response that it got.
-    pub(super) fn revise_after_response(&mut self, retry_id: u64, ending: Ending) {
+    pub(super) fn revise_after_response(&mut self, retry_id: u64, ending: AttemptEnding) {
         // A request without a body is no longer suspected if the service responds by asking for credentials.
         // Some clients first send each request without credentials, and often without its body, only to fetch the
         // authentication challenge in a 401 or 407. The real retry comes afterwards.
-        let got_challenge = ending == Ending::NeedsCredentials;
+        let got_challenge = ending == AttemptEnding::NeedsCredentials;
         self.0.retain(|suspicion| {
-            let is_cleared = suspicion.retry_id == retry_id && got_challenge && suspicion.has_blank_body;
+            let is_cleared = suspicion.retry_request_id == retry_id && got_challenge && suspicion.has_blank_body;
             !is_cleared
         });
 
-        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_id == retry_id) {
-            let failed_without_credentials = suspicion.lacks_credentials && ending != Ending::Succeeded;
+        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_request_id == retry_id) {
+            let failed_without_credentials = suspicion.lacks_credentials && ending != AttemptEnding::Succeeded;
             suspicion.certainty = match suspicion.certainty {
                 // The real retry may still follow, with its credentials. Lower the level, so that
                 // `clear_unless_certain` can then clear this suspicion. If no such retry follows, the run still fails.
-                Certainty::Certain if got_challenge || failed_without_credentials => Certainty::AlmostCertain,
+                RetryCertainty::Certain if got_challenge || failed_without_credentials => RetryCertainty::AlmostCertain,
                 // A correct request for another task would probably have been accepted, so raise the level.
-                Certainty::Likely if ending == Ending::Refused => Certainty::AlmostCertain,
+                RetryCertainty::Likely if ending == AttemptEnding::Refused => RetryCertainty::AlmostCertain,
                 unchanged => unchanged,
             };
         }
     }
 
     pub(super) fn assign_call(&mut self, retry_id: u64, call: usize) {
-        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_id == retry_id) {
+        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_request_id == retry_id) {
             suspicion.retry_call = Some(call);
         }
     }
 
-    fn strong(&self) -> impl Iterator<Item = &Suspicion> {
+    fn strong(&self) -> impl Iterator<Item = &DefectSuspicion> {
         self.0.iter().filter(|suspicion| suspicion.is_strong())
     }
 
     /// The one suspicion that the report names, preferably a strong one. `None` if no suspicion fails the run.
-    pub(super) fn reported(&self, effects: RunEffects<'_>) -> Option<&Suspicion> {
+    pub(super) fn suspicion_to_report(&self, effects: RunEffects<'_>) -> Option<&DefectSuspicion> {
         self.strong().next().or_else(|| self.0.iter().find(|suspicion| suspicion.fails_run(effects)))
     }
 
@@ -152,6 +152,6 @@ impl Suspicions {
     pub(in crate::lab::engine) fn defective_retry_calls(&self, effects: RunEffects<'_>) -> HashSet<usize> {
         // Include the reported suspicion even if it is weak. Otherwise the report could describe one request both as a
         // retry and as a separate task.
-        self.strong().chain(self.reported(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
+        self.strong().chain(self.suspicion_to_report(effects)).filter_map(|suspicion| suspicion.retry_call).collect()
     }
 }

@@ -15,28 +15,28 @@ use super::warnings::{REPEAT_EXPECTED, hidden_duplicate_warning};
 use crate::evidence::Assessment;
 use crate::lab::config::options::Options;
 use crate::lab::engine::RetryDifference;
-use crate::lab::engine::attempts::Attempts;
-use crate::lab::engine::state::State;
+use crate::lab::engine::attempts::RecentAttempts;
+use crate::lab::engine::state::EngineState;
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     /// Processes the remaining events up to `simulate_until`, and ends the run.
     pub(in crate::lab::engine) fn conclude(&mut self, simulate_until: Time, options: &Options) {
-        if self.live.trace().has_ended() {
+        if self.simulator.trace().has_ended() {
             return;
         }
         // The user selects the requests to test with `--match`. If no request matched, nothing was tested.
         if let Some(warning) = self.nothing_matched_warning() {
-            self.live.warn(&warning);
-            self.live.mark_unknown();
+            self.simulator.warn(&warning);
+            self.simulator.mark_unknown();
         }
 
         // `evidence` holds the ledger. Only the deprecated `Engine::work_elsewhere` runs without it.
-        let Some(evidence) = &mut self.evidence else { return self.live.finish(simulate_until) };
+        let Some(evidence) = &mut self.ledger_state else { return self.simulator.finish(simulate_until) };
         // The closure runs after the last delayed request has landed, and just before the trace ends.
-        self.live.finish_with(simulate_until, |live| {
-            let facts = evidence.facts(live, &self.current.attempts, &self.setup, options);
-            facts.write_to_trace(&self.current.attempts, live);
+        self.simulator.finish_with(simulate_until, |live| {
+            let facts = evidence.facts(live, &self.current_run.attempts, &self.setup, options);
+            facts.write_to_trace(&self.current_run.attempts, live);
             evidence.final_facts = Some(facts);
         });
 
@@ -44,14 +44,14 @@ impl State {
         // state, which the closure could not borrow. `warn` skips any warning that the trace already has.
         if let Some(facts) = evidence.final_facts.clone() {
             for warning in self.judge(facts, options).warnings {
-                self.live.warn(&warning);
+                self.simulator.warn(&warning);
             }
         }
     }
 }
 
 impl LedgerFacts {
-    fn write_to_trace(&self, attempts: &Attempts, live: &mut Live) {
+    fn write_to_trace(&self, attempts: &RecentAttempts, live: &mut Live) {
         for warning in &self.warnings {
             live.warn(warning);
         }
@@ -71,7 +71,7 @@ impl LedgerFacts {
         // A defective retry lacks something that its first attempt had, such as its body. It fails the run even if the
         // number of effects is right, and no event shows the defect.
         let has_defective_retry =
-            matches!(attempts.retry_difference(self.effects(live)), Some(RetryDifference::Defective(_)));
+            matches!(attempts.retry_difference(self.run_effects(live)), Some(RetryDifference::Defective(_)));
 
         // Mark the trace as unknown if its events hide why the run did not pass. A very long run drops events, which
         // may include the duplicate. The ledger's doubts are not events either.

@@ -11,15 +11,15 @@ use super::Judgement;
 use super::ledger_facts::LedgerFacts;
 use crate::lab::config::options::Options;
 use crate::lab::engine::key::Protocol;
-use crate::lab::engine::state::State;
-use crate::lab::engine::{RetryDifference, Shortfall};
+use crate::lab::engine::state::EngineState;
+use crate::lab::engine::{RetryDifference, TestShortfall};
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     pub(super) fn judge(&self, ledger: LedgerFacts, options: &Options) -> Judgement {
-        let run = &self.current;
+        let run = &self.current_run;
         let protocol = if run.has_tool_call { Protocol::Mcp } else { Protocol::Http };
-        let retry_difference = run.attempts.retry_difference(ledger.effects(&self.live));
+        let retry_difference = run.attempts.retry_difference(ledger.run_effects(&self.simulator));
         let has_defective_retry = matches!(retry_difference, Some(RetryDifference::Defective(_)));
         let has_path_change = run.attempts.path_change.is_some();
 
@@ -31,15 +31,15 @@ impl State {
 
         // A *shortfall* is a reason why the run tested too little, such as a fault that only hit a login.
         let shortfall = match self.shortfall(&ledger.assessment, options) {
-            // `MissedWrite` says that no fault hit a task that took effect. After a defective retry, that is
+            // `FaultMissedWrite` says that no fault hit a task that took effect. After a defective retry, that is
             // misleading: the fault hit the first attempt, and the ledger mistook the retry for a separate task.
-            Some(Shortfall::MissedWrite { .. }) if has_defective_retry => None,
+            Some(TestShortfall::FaultMissedWrite { .. }) if has_defective_retry => None,
             shortfall => shortfall,
         };
 
         // `--at-most-once` has further rules, such as that the client's report must be true. A defective retry already
         // fails the run, so those rules need no check then.
-        let violation = if options.at_most_once && !has_defective_retry {
+        let at_most_once_violation = if options.at_most_once && !has_defective_retry {
             self.at_most_once_violation(&ledger.assessment, shortfall, options)
         } else {
             None
@@ -54,11 +54,11 @@ impl State {
         // If the client failed, a run without a fault (a *baseline*) can show whether the client works at all.
         let is_completion_unchecked = self.has_client_failed() && run.earlier_baseline.is_none();
 
-        let is_last_call = |number: u32| number as usize == self.live.calls();
+        let is_last_call = |number: u32| number as usize == self.simulator.calls();
         let mut judgement = Judgement {
             // Decided above.
             assessment,
-            violation,
+            at_most_once_violation,
             is_completion_unchecked,
             shortfall,
             protocol,
@@ -76,9 +76,9 @@ impl State {
             uncounted_tasks: ledger.uncounted_tasks,
             count_stuck_at_page_size: ledger.count_stuck_at_page_size,
             has_resent_task: ledger.has_resent_task,
-            may_have_retry: ledger.may_have_retry,
+            has_possible_retry: ledger.has_possible_retry,
             has_reused_completed_key: ledger.has_reused_completed_key,
-            has_success_for_every_task: ledger.is_fully_acknowledged,
+            has_success_for_every_task: ledger.has_success_for_every_task,
 
             // Recorded by the lab during the run, and passed on for the report's advice.
             baseline_for_later_runs: self.baseline_for_later_runs(),
@@ -87,7 +87,7 @@ impl State {
             has_repeated_put_with_query: self.has_repeated_put_with_query(),
             harmful_count_delay: run.diagnostics.harmful_count_delay,
             key_places: run.key_places.clone(),
-            repeated_ids: run.attempts.repeated_ids.clone(),
+            repeated_id_places: run.attempts.repeated_id_places.clone(),
             key_refusal: run.key_refusal,
             last_response_was_error: run.last_error_call.is_some_and(is_last_call),
             gave_up_before_response_was_due: run.call_abandoned_before_response_was_due.is_some_and(is_last_call),

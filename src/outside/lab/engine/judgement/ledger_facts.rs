@@ -9,7 +9,7 @@
 //! | 2 | Order the book again | The service replays. | A retry of that task |
 //! | 3 | Order a lamp | It succeeds. | An *untested* task: no fault touched it. |
 //!
-//! [`Evidence::facts`] collects these findings for the lab's report. It first brings the ledger up to date from `live`,
+//! [`LedgerState::facts`] collects these findings for the lab's report. It first brings the ledger up to date from `live`,
 //! the simulator that injects the faults and runs the mock service. The simulator numbers the calls from 1, and the
 //! ledger indexes them from 0.
 
@@ -24,7 +24,7 @@ use super::is_mock;
 use super::warnings::ledger_warnings;
 use crate::evidence::{Assessment, Expectation, Ledger};
 use crate::lab::config::options::Options;
-use crate::lab::engine::attempts::{Attempts, RunEffects};
+use crate::lab::engine::attempts::{RecentAttempts, RunEffects};
 use crate::lab::engine::repeats::{RepeatedEffect, Repeats};
 use crate::lab::engine::{Setup, call_index};
 
@@ -33,7 +33,7 @@ const ARGUMENTS_WIDTH_MAX: usize = 60;
 
 /// The ledger of one run, and how far it has been brought up to date.
 #[derive(Default)]
-pub(in crate::lab::engine) struct Evidence {
+pub(in crate::lab::engine) struct LedgerState {
     pub ledger: Ledger,
     /// How many of the mock's charges the ledger has been given.
     synced_charges: usize,
@@ -61,52 +61,58 @@ pub(super) struct LedgerFacts {
     /// Whether some task has more than one call.
     pub has_resent_task: bool,
     /// Like `has_resent_task`, but also true if a new task followed a failure, since that may be a reworded retry.
-    pub may_have_retry: bool,
+    pub has_possible_retry: bool,
     /// Whether the client sent the key of a completed task again with its next task.
     pub has_reused_completed_key: bool,
     /// Whether the client has received a success for every task.
-    pub is_fully_acknowledged: bool,
+    pub has_success_for_every_task: bool,
     /// Whether a task neither succeeded for the client nor took effect.
     has_abandoned_task: bool,
 }
 
-impl Evidence {
+impl LedgerState {
     pub(in crate::lab::engine) fn new(ledger: Ledger) -> Self {
         Self { ledger, ..Self::default() }
     }
 
     /// Returns what the ledger has found so far. `attempts` knows which requests look like incomplete retries.
-    pub(super) fn facts(&mut self, live: &Live, attempts: &Attempts, setup: &Setup, options: &Options) -> LedgerFacts {
+    pub(super) fn facts(
+        &mut self,
+        simulator: &Live,
+        attempts: &RecentAttempts,
+        setup: &Setup,
+        options: &Options,
+    ) -> LedgerFacts {
         if let Some(facts) = &self.final_facts {
             return facts.clone();
         }
-        self.update_ledger(live);
+        self.update_ledger(simulator);
         let assessment = self.ledger.assess();
         let has_abandoned_task = self.ledger.has_abandoned_task();
 
         // The ledger can mistake two kinds of retry for a new task. The first is a reworded repeat, such as "Invoice
         // for March" after "March invoice".
-        let repeats = Repeats::find(&self.ledger, &assessment, live);
+        let repeats = Repeats::find(&self.ledger, &assessment, simulator);
         // The second is a *defective retry*, which lacks something: `{item}` after a failed `{item, address}`.
-        let effects = RunEffects { verdict: assessment.verdict, has_abandoned_task, live };
+        let effects = RunEffects { verdict: assessment.verdict, has_abandoned_task, simulator };
         let defective_retries = attempts.suspicions.defective_retry_calls(effects);
 
         // A run without a fault is not meant to test any task, so none is listed as untested.
-        let has_fault = !setup.scenario.fault.plan.is_empty() || live.faulted_calls().next().is_some();
+        let has_fault = !setup.scenario.fault.plan.is_empty() || simulator.faulted_calls().next().is_some();
         let mut untested = if has_fault { assessment.untested.clone() } else { Vec::new() };
         // The assessment lists each task by its first call. A retry that was mistaken for a new task would be listed as
         // untested, because the fault hit only the attempt before it. So remove those retries.
         untested.retain(|call| !repeats.calls.contains(call) && !defective_retries.contains(call));
-        let untested_tasks = describe_calls(live, &untested);
+        let untested_tasks = describe_calls(simulator, &untested);
 
         // A call that is untested or defective needs no second warning that it was not counted.
         let already_reported: HashSet<&usize> = untested.iter().chain(&defective_retries).collect();
         let mut uncounted = assessment.uncounted_first_calls.clone();
         uncounted.retain(|call| !already_reported.contains(call));
-        let uncounted_tasks = describe_calls(live, &uncounted);
+        let uncounted_tasks = describe_calls(simulator, &uncounted);
 
         LedgerFacts {
-            warnings: ledger_warnings(&assessment, &untested_tasks, &uncounted_tasks, live, setup, options),
+            warnings: ledger_warnings(&assessment, &untested_tasks, &uncounted_tasks, simulator, setup, options),
             assessment,
             expectation: self.ledger.expectation(),
             repeated_effect: repeats.example,
@@ -114,9 +120,9 @@ impl Evidence {
             uncounted_tasks,
             count_stuck_at_page_size: self.ledger.count_stuck_at_page_size(),
             has_resent_task: self.ledger.has_resent_task(),
-            may_have_retry: self.ledger.may_have_retry(),
+            has_possible_retry: self.ledger.has_possible_retry(),
             has_reused_completed_key: self.ledger.has_reused_completed_key(),
-            is_fully_acknowledged: self.ledger.is_fully_acknowledged(),
+            has_success_for_every_task: self.ledger.has_success_for_every_task(),
             has_abandoned_task,
         }
     }
@@ -145,8 +151,8 @@ impl Evidence {
 
 impl LedgerFacts {
     /// The facts that help to decide whether a request is a defective retry.
-    pub(super) const fn effects<'a>(&self, live: &'a Live) -> RunEffects<'a> {
-        RunEffects { verdict: self.assessment.verdict, has_abandoned_task: self.has_abandoned_task, live }
+    pub(super) const fn run_effects<'a>(&self, simulator: &'a Live) -> RunEffects<'a> {
+        RunEffects { verdict: self.assessment.verdict, has_abandoned_task: self.has_abandoned_task, simulator }
     }
 }
 

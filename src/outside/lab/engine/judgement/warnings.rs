@@ -17,8 +17,8 @@ use crate::lab::engine::doubts::doubt_warning;
 use crate::lab::engine::key::Protocol;
 use crate::lab::engine::repeats::RepeatedEffect;
 use crate::lab::engine::retry::{PathChange, RetryDifference};
-use crate::lab::engine::state::State;
-use crate::lab::engine::{Setup, Shortfall};
+use crate::lab::engine::state::EngineState;
+use crate::lab::engine::{Setup, TestShortfall};
 
 /// How many tasks a warning names.
 const TASKS_SHOWN: usize = 5;
@@ -32,8 +32,8 @@ pub(in crate::lab) const TRY_RESET: &str = "The client did not resend after a ti
 pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The lab's URL starts with http://, so retries \
     that are configured only for https:// do not apply here. Check that the client has none.";
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     /// Removes a warning of the ledger that the lab knows to be wrong, and appends the lab's own warnings.
     pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
         // The ledger may take a retry on another path for a task of its own, and warn that no fault touched it.
@@ -46,16 +46,16 @@ impl State {
         let mut warnings = self.behaviour_warnings(judgement, options);
 
         // Then come the warnings about the content of the requests.
-        warnings.extend(judgement.key_places.misplacement(judgement.protocol));
+        warnings.extend(judgement.key_places.misplacement_warning(judgement.protocol));
         warnings.extend(self.unused_key_option_warning(options));
-        if options.any_path.is_some() && self.live.replays() > 0 {
+        if options.any_path.is_some() && self.simulator.replays() > 0 {
             let places = judgement.key_places.describe(Protocol::Http).join(" and ");
             warnings.push(format!(
                 "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
             ));
         }
         warnings.extend(self.overwrite_warning());
-        warnings.extend(self.current.attempts.path_change.as_ref().map(PathChange::warning));
+        warnings.extend(self.current_run.attempts.path_change.as_ref().map(PathChange::warning));
         if let Some(RetryDifference::Defective(defect)) = &judgement.retry_difference {
             warnings.push(format!("{}.", capital(&defect.reason())));
         }
@@ -71,7 +71,7 @@ impl State {
         if let Some(shortfall) = judgement.shortfall {
             warnings.push(format!("{}.", capital(&shortfall.reason())));
         }
-        if let Some(violation) = judgement.violation {
+        if let Some(violation) = judgement.at_most_once_violation {
             warnings.push(format!("Failed --at-most-once: {}.", violation.reason()));
         }
         if let Some(delay) = judgement.harmful_count_delay {
@@ -104,7 +104,7 @@ impl State {
             return false;
         }
         // If the fault missed the write, the run does not show whether the client would retry that write.
-        if judgement.shortfall.is_some_and(Shortfall::may_leave_write_untested) {
+        if judgement.shortfall.is_some_and(TestShortfall::may_leave_write_untested) {
             return false;
         }
         judgement.protocol == Protocol::Http && self.gave_up_without_retry()
@@ -113,8 +113,9 @@ impl State {
     /// Warns if `--key` matched nothing: neither a field that names a task, nor the place of an idempotency key.
     fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
         let name = options.key.as_ref()?;
-        let is_used = self.evidence.as_ref()?.ledger.has_named_task() || self.current.key_places.has_place_named(name);
-        if is_used || self.live.calls() == 0 {
+        let is_used =
+            self.ledger_state.as_ref()?.ledger.has_named_task() || self.current_run.key_places.has_place_named(name);
+        if is_used || self.simulator.calls() == 0 {
             return None;
         }
         Some(format!("No request had a header or field named {name:?}, so --key had no effect."))

@@ -82,7 +82,7 @@ impl KeyPlaces {
     }
 
     /// Two sentences that say where a misplaced key was, and where it belongs.
-    pub(crate) fn misplacement(&self, protocol: Protocol) -> Option<String> {
+    pub(crate) fn misplacement_warning(&self, protocol: Protocol) -> Option<String> {
         let FoundKey { place, placement, .. } = self.misplaced.as_ref()?;
         let Placement::Misplaced { belongs_in } = placement else { return None };
         let [found, required] = [place, belongs_in].map(|place| place.describe(protocol));
@@ -93,11 +93,11 @@ impl KeyPlaces {
 impl Engine {
     /// Records where the mock payment API has found a key, which may be misplaced.
     pub(crate) fn record_key(&self, key: FoundKey) {
-        self.lock().current.key_places.add(key);
+        self.lock().current_run.key_places.add(key);
     }
 
     /// Records the place of an accepted key.
     pub(crate) fn record_accepted_key_place(&self, place: KeyPlace) {
-        self.lock().current.key_places.add_accepted(place);
+        self.lock().current_run.key_places.add_accepted(place);
     }
 }

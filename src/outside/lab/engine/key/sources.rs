@@ -89,7 +89,7 @@ fn read_field(tree: &Value, name: &str, matching: NameMatching) -> Option<(Strin
             let value = non_empty_text(tree.get(name)?)?;
             Some((name.to_owned(), value))
         }
-        NameMatching::FromTopLevel => {
+        NameMatching::PathFromRoot => {
             // A field may itself be called `metadata.key`, so try the whole name before its steps.
             let field = child(tree, name).or_else(|| steps.clone().try_fold(tree, child))?;
             let path = steps.collect::<Vec<_>>().join(".");

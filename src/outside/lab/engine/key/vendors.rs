@@ -53,7 +53,7 @@ impl From<Entry> for VendorRule {
 
 impl VendorRule {
     /// `None` for a contract that stands for no particular API, such as `keyed`.
-    pub(crate) fn of(contract: &Contract) -> Option<&'static Self> {
+    pub(crate) fn for_contract(contract: &Contract) -> Option<&'static Self> {
         static VENDORS: LazyLock<BTreeMap<String, VendorRule>> = LazyLock::new(|| {
             serde_json::from_str(include_str!("../../../assets/lab/vendor-keys.json"))
                 .expect("the embedded file is valid")
@@ -68,7 +68,7 @@ impl VendorRule {
         &STANDARD
     }
 
-    pub(crate) const fn rule(&self) -> &KeyRule {
+    pub(crate) const fn key_rule(&self) -> &KeyRule {
         &self.rule
     }
 

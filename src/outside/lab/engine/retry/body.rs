@@ -11,9 +11,9 @@ use hyper::body::Bytes;
 use hyper::header::{CONTENT_ENCODING, CONTENT_TYPE};
 
 use super::SentRequest;
-use super::content::{self, Node, is_blank};
-use super::defect::{DefectDetail, Sizes};
-use super::difference::{Differences, FieldDefect, WHOLE_BODY, is_cut_short};
+use super::content::{self, ContentNode, is_blank};
+use super::defect::{AttemptSizes, DefectDetail};
+use super::difference::{FieldDefect, FieldDifferences, WHOLE_BODY, is_cut_short};
 use super::repetition::repeats_content;
 use crate::http::encoding::{self, DecodeError};
 use crate::http::multipart::Multipart;
@@ -22,12 +22,12 @@ use crate::http::multipart::Multipart;
 pub(super) struct BodyComparison {
     pub defect: Option<DefectDetail>,
     /// How the fields differ. It may be left empty if the defect concerns the whole body.
-    pub differences: Differences,
+    pub differences: FieldDifferences,
 }
 
 impl From<DefectDetail> for BodyComparison {
     fn from(defect: DefectDetail) -> Self {
-        Self { defect: Some(defect), differences: Differences::default() }
+        Self { defect: Some(defect), differences: FieldDifferences::default() }
     }
 }
 
@@ -38,7 +38,7 @@ pub(super) fn compare_bodies(first: &SentRequest, retry: &SentRequest) -> BodyCo
         Ok(body) => body,
         // A compressed body that was cut short cannot be decoded, but the cut is the defect to report.
         Err(DecodeError::Corrupt) if is_cut_short(&first.body, &retry.body) => {
-            return DefectDetail::lost_body(Sizes::of(&first.body, &retry.body)).into();
+            return DefectDetail::lost_body(AttemptSizes::of(&first.body, &retry.body)).into();
         }
         Err(DecodeError::Corrupt) => return DefectDetail::BodyContradictsHeader(CONTENT_ENCODING.to_string()).into(),
         Err(DecodeError::UnknownCoding | DecodeError::TooLarge) => retry.body.clone(),
@@ -60,7 +60,7 @@ fn whole_body_defect(
     if is_blank(first_decoded) {
         return None;
     }
-    let lost_body = DefectDetail::lost_body(Sizes::of(first_decoded, retry_decoded));
+    let lost_body = DefectDetail::lost_body(AttemptSizes::of(first_decoded, retry_decoded));
     if is_blank(retry_decoded) {
         return Some(lost_body);
     }
@@ -100,7 +100,7 @@ fn compare_contents(
     if first_decoded == retry_decoded {
         return BodyComparison::default();
     }
-    let sizes = Sizes::of(first_decoded, retry_decoded);
+    let sizes = AttemptSizes::of(first_decoded, retry_decoded);
     // The client has serialised its JSON again, so `{"a":1}` has become the string `"{\"a\":1}"`.
     if content::unquoted(retry_decoded).is_some_and(|inner| inner == first_decoded) {
         return DefectDetail::EncodedTwice.into();
@@ -109,7 +109,7 @@ fn compare_contents(
         return DefectDetail::RepeatedField(WHOLE_BODY.to_owned()).into();
     }
 
-    let is_json = |body: &[u8]| Node::of_json(body).is_some();
+    let is_json = |body: &[u8]| ContentNode::of_json(body).is_some();
     let has_same_type = first.media_type() == retry.media_type();
     // The retry claims the same type and is not just cut short, yet it is not JSON although the first body was.
     let is_garbled_json = has_same_type
@@ -120,36 +120,37 @@ fn compare_contents(
         return DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()).into();
     }
 
-    let first_tree = Node::of_body(first.headers(), first_decoded);
+    let first_tree = ContentNode::of_body(first.headers(), first_decoded);
     // If the first body was a file, treat the retry as a file too. A piece of that file might otherwise happen to parse
     // as a form or as JSON.
     let retry_tree = match first_tree {
-        Node::File(_) => Node::File(retry_decoded.clone()),
-        _ => Node::of_body(retry.headers(), retry_decoded),
+        ContentNode::File(_) => ContentNode::File(retry_decoded.clone()),
+        _ => ContentNode::of_body(retry.headers(), retry_decoded),
     };
     // A dropped `null` matters only in a patch, where it means "delete this field".
-    let differences = Differences::between(&first_tree, &retry_tree, first.null_meaning());
+    let differences = FieldDifferences::between(&first_tree, &retry_tree, first.null_meaning());
 
     let is_encoded_twice =
-        differences.defective.as_ref().is_some_and(|field| field.defect == FieldDefect::EncodedTwice);
+        differences.defective_field.as_ref().is_some_and(|field| field.defect == FieldDefect::EncodedTwice);
     if is_encoded_twice {
         return BodyComparison { defect: Some(DefectDetail::EncodedTwice), differences };
     }
 
     // If the whole body was cut short, the differences between its fields are only a consequence. A cut can also look
     // like a changed ID, as when `order=1234` becomes `order=12`.
-    let has_lost_something =
-        differences.has_changed_identifying_field || !differences.missing.is_empty() || differences.defective.is_some();
+    let has_lost_something = differences.has_changed_identifying_field
+        || !differences.missing_fields.is_empty()
+        || differences.defective_field.is_some();
     if has_lost_something && is_cut_short(first_decoded, retry_decoded) {
         return DefectDetail::lost_body(sizes).into();
     }
 
-    let defect = match &differences.defective {
+    let defect = match &differences.defective_field {
         Some(field) if field.name == WHOLE_BODY => Some(DefectDetail::lost_body(sizes)),
         // The loss is within a field, so the report names that field.
         Some(field) => Some(DefectDetail::LostContent { body_sizes: sizes, field: Some(field.clone()) }),
-        None if differences.missing.is_empty() => None,
-        None => Some(DefectDetail::MissingFields(differences.missing.clone())),
+        None if differences.missing_fields.is_empty() => None,
+        None => Some(DefectDetail::MissingFields(differences.missing_fields.clone())),
     };
     BodyComparison { defect, differences }
 }

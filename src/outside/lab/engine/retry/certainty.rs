@@ -9,7 +9,7 @@ use super::defect::DefectKind;
 use super::request::{Pairing, TaskCount};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::lab::engine) enum Certainty {
+pub(in crate::lab::engine) enum RetryCertainty {
     Possible,
     Likely,
     AlmostCertain,
@@ -17,7 +17,7 @@ pub(in crate::lab::engine) enum Certainty {
 }
 
 /// How a later request differs from the failed one.
-pub(super) struct Clues {
+pub(super) struct RetryClues {
     /// How their paths and idempotency keys compare.
     pub pairing: Pairing,
     pub defect: DefectKind,
@@ -26,53 +26,54 @@ pub(super) struct Clues {
     pub has_lost_whole_body: bool,
 }
 
-impl Clues {
-    pub(super) fn certainty(&self, tasks: TaskCount) -> Certainty {
+impl RetryClues {
+    pub(super) fn certainty(&self, tasks: TaskCount) -> RetryCertainty {
         // The request identifies itself as a retry, for example by repeating the failed order's idempotency key.
         if self.pairing.is_same_task() {
-            return Certainty::Certain;
+            return RetryCertainty::Certain;
         }
         // `{"item": "lamp"}` is probably another order.
         if self.has_other_values {
-            return Certainty::Possible;
+            return RetryCertainty::Possible;
         }
 
         // A new idempotency key suggests another order too.
         if self.pairing == Pairing::NewKeyOnSamePath {
             return match self.defect {
                 // Content that is empty or cut short, such as half of a file, is suspicious even under a new key.
-                DefectKind::Content => self.certainty_by_task_count(tasks),
-                _ => Certainty::Possible,
+                DefectKind::LostContent => self.certainty_by_task_count(tasks),
+                _ => RetryCertainty::Possible,
             };
         }
 
         // From here on, neither a value nor a key points to another order. An empty body is then a broken retry.
         if self.has_lost_whole_body {
-            return Certainty::Certain;
+            return RetryCertainty::Certain;
         }
         match self.defect {
             // A dropped key or header, or a garbled body or path, is hardly intended.
-            DefectKind::Key
-            | DefectKind::Header
+            DefectKind::MissingKey
+            | DefectKind::MissingHeader
             | DefectKind::EncodedTwice
-            | DefectKind::Decoding
-            | DefectKind::Path => Certainty::Certain,
+            | DefectKind::BodyContradictsHeader
+            | DefectKind::RepeatedPathPart => RetryCertainty::Certain,
             // A second order may have no note, a shorter note, fewer query parameters, or the same item twice.
-            DefectKind::Fields | DefectKind::Content | DefectKind::Query | DefectKind::Repetition => {
-                self.certainty_by_task_count(tasks)
-            }
+            DefectKind::MissingFields
+            | DefectKind::LostContent
+            | DefectKind::IncompleteQuery
+            | DefectKind::RepeatedValue => self.certainty_by_task_count(tasks),
         }
     }
 
     /// Rates a request that could be either a retry or a second task, by whether the client has a second task at all.
-    const fn certainty_by_task_count(&self, tasks: TaskCount) -> Certainty {
+    const fn certainty_by_task_count(&self, tasks: TaskCount) -> RetryCertainty {
         match tasks {
-            TaskCount::One => Certainty::Certain,
+            TaskCount::One => RetryCertainty::Certain,
             // Nothing shows that a second task exists.
-            TaskCount::Unknown => Certainty::AlmostCertain,
+            TaskCount::Unknown => RetryCertainty::AlmostCertain,
             // A second task exists, but would hardly have an empty body.
-            TaskCount::Several if self.has_lost_whole_body => Certainty::AlmostCertain,
-            TaskCount::Several => Certainty::Likely,
+            TaskCount::Several if self.has_lost_whole_body => RetryCertainty::AlmostCertain,
+            TaskCount::Several => RetryCertainty::Likely,
         }
     }
 }

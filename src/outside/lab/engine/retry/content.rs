@@ -18,7 +18,7 @@ const NAME_BYTES_MAX: usize = 200;
 const BLANK_TEXTS: [&str; 6] = ["", "{}", "[]", "null", "undefined", "None"];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Node {
+pub(super) enum ContentNode {
     Null,
     /// A number or a boolean.
     Scalar(String),
@@ -29,7 +29,7 @@ pub(super) enum Node {
     Object(BTreeMap<String, Self>),
 }
 
-impl Node {
+impl ContentNode {
     pub(super) fn of_query(query: &str) -> Self {
         Self::of_pairs(form_urlencoded::parse(query.as_bytes()).map(|(name, value)| (name.into(), Self::text(&value))))
     }
@@ -162,7 +162,7 @@ impl Node {
     }
 }
 
-impl From<Value> for Node {
+impl From<Value> for ContentNode {
     fn from(value: Value) -> Self {
         match value {
             Value::Null => Self::Null,

@@ -5,7 +5,7 @@ use retryscope_core::model::Text;
 use retryscope_core::model::number::{counted, thousands};
 use retryscope_core::model::text::truncated_name;
 
-use super::difference::{DefectiveField, Differences, FieldDefect, NAMES_MAX, WHOLE_BODY};
+use super::difference::{DefectiveField, FieldDefect, FieldDifferences, NAMES_MAX, WHOLE_BODY};
 use crate::evidence::secrets;
 use crate::lab::engine::key::{KeyPlace, Protocol};
 
@@ -19,23 +19,23 @@ pub(crate) struct RetryDefect {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DefectKind {
     /// The body, a file or a value is empty or cut short.
-    Content,
+    LostContent,
     /// The body was serialised or compressed twice.
     EncodedTwice,
     /// The idempotency key is missing.
-    Key,
+    MissingKey,
     /// The body is not what its headers say.
-    Decoding,
+    BodyContradictsHeader,
     /// Fields of the body are missing.
-    Fields,
+    MissingFields,
     /// Query parameters are missing or have lost content.
-    Query,
+    IncompleteQuery,
     /// A header that changes what the write does, such as `If-Match`, is missing.
-    Header,
+    MissingHeader,
     /// A value occurs more often than in the first attempt.
-    Repetition,
+    RepeatedValue,
     /// A part of the path is repeated, as in `/api/api/orders`.
-    Path,
+    RepeatedPathPart,
 }
 
 /// A [`DefectKind`] with the names and sizes for its message.
@@ -45,19 +45,19 @@ pub(crate) enum DefectKind {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DefectDetail {
     LostContent {
-        body_sizes: Sizes,
+        body_sizes: AttemptSizes,
         /// The field that lost content. `None` if the body as a whole did.
         field: Option<DefectiveField>,
     },
     EncodedTwice,
-    Key(KeyPlace),
+    MissingKey(KeyPlace),
     /// Holds the header's name.
     BodyContradictsHeader(String),
     MissingFields(Vec<String>),
-    Query(Vec<String>),
-    Header(String),
+    IncompleteQuery(Vec<String>),
+    MissingHeader(String),
     /// The retry's own path, which repeats a part of the first attempt's.
-    Path(String),
+    RepeatedPathPart(String),
     /// The field that has a value more often than before, or [`WHOLE_BODY`].
     RepeatedField(String),
     RepeatedParameter(String),
@@ -65,12 +65,12 @@ pub(super) enum DefectDetail {
 
 /// A size in both attempts: in items for a list, and otherwise in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Sizes {
+pub(super) struct AttemptSizes {
     pub first: usize,
     pub retry: usize,
 }
 
-impl Sizes {
+impl AttemptSizes {
     pub(super) const fn of(first: &[u8], retry: &[u8]) -> Self {
         Self { first: first.len(), retry: retry.len() }
     }
@@ -82,21 +82,21 @@ impl Sizes {
 
 impl DefectDetail {
     /// The body as a whole is empty or cut short.
-    pub(super) const fn lost_body(sizes: Sizes) -> Self {
+    pub(super) const fn lost_body(sizes: AttemptSizes) -> Self {
         Self::LostContent { body_sizes: sizes, field: None }
     }
 
     pub(super) const fn kind(&self) -> DefectKind {
         match self {
-            Self::LostContent { .. } => DefectKind::Content,
+            Self::LostContent { .. } => DefectKind::LostContent,
             Self::EncodedTwice => DefectKind::EncodedTwice,
-            Self::Key(_) => DefectKind::Key,
-            Self::BodyContradictsHeader(_) => DefectKind::Decoding,
-            Self::MissingFields(_) => DefectKind::Fields,
-            Self::Query(_) => DefectKind::Query,
-            Self::Header(_) => DefectKind::Header,
-            Self::Path(_) => DefectKind::Path,
-            Self::RepeatedField(_) | Self::RepeatedParameter(_) => DefectKind::Repetition,
+            Self::MissingKey(_) => DefectKind::MissingKey,
+            Self::BodyContradictsHeader(_) => DefectKind::BodyContradictsHeader,
+            Self::MissingFields(_) => DefectKind::MissingFields,
+            Self::IncompleteQuery(_) => DefectKind::IncompleteQuery,
+            Self::MissingHeader(_) => DefectKind::MissingHeader,
+            Self::RepeatedPathPart(_) => DefectKind::RepeatedPathPart,
+            Self::RepeatedField(_) | Self::RepeatedParameter(_) => DefectKind::RepeatedValue,
         }
     }
 }
@@ -119,16 +119,16 @@ impl RetryDefect {
                 format!("lost its body: it had {}{field}", body_sizes.describe("byte"))
             }
             DefectDetail::EncodedTwice => "had a body that was serialised or compressed twice".to_owned(),
-            DefectDetail::Key(place) => {
+            DefectDetail::MissingKey(place) => {
                 format!("dropped the idempotency key that was in {}", place.describe(Protocol::Http))
             }
             DefectDetail::BodyContradictsHeader(header) => {
                 format!("had a body that cannot be decoded as its {header} header says")
             }
             DefectDetail::MissingFields(names) => format!("lost {} from its body", list(names)),
-            DefectDetail::Query(names) => format!("lost {} from its query", list(names)),
-            DefectDetail::Header(name) => format!("lost its {} header", masked(name)),
-            DefectDetail::Path(path) => format!("went to another path, {}", masked(path)),
+            DefectDetail::IncompleteQuery(names) => format!("lost {} from its query", list(names)),
+            DefectDetail::MissingHeader(name) => format!("lost its {} header", masked(name)),
+            DefectDetail::RepeatedPathPart(path) => format!("went to another path, {}", masked(path)),
             DefectDetail::RepeatedField(name) if name == WHOLE_BODY => "repeated the content of its body".to_owned(),
             DefectDetail::RepeatedField(name) => format!("repeated a value of {} in its body", masked(name)),
             DefectDetail::RepeatedParameter(name) => format!("repeated a value of {} in its query", masked(name)),
@@ -141,19 +141,19 @@ impl DefectKind {
     /// The outcome in a table.
     pub(crate) const fn label(self) -> &'static str {
         match self {
-            Self::Content | Self::Fields => "lost body",
-            Self::EncodedTwice | Self::Decoding => "garbled body",
-            Self::Key => "lost key",
-            Self::Query => "lost query",
-            Self::Header => "lost header",
-            Self::Repetition => "doubled value",
-            Self::Path => "wrong path",
+            Self::LostContent | Self::MissingFields => "lost body",
+            Self::EncodedTwice | Self::BodyContradictsHeader => "garbled body",
+            Self::MissingKey => "lost key",
+            Self::IncompleteQuery => "lost query",
+            Self::MissingHeader => "lost header",
+            Self::RepeatedValue => "doubled value",
+            Self::RepeatedPathPart => "wrong path",
         }
     }
 }
 
 /// A retry that went to another path. That alone fails no run, because a client may fall back to another endpoint.
-/// Only a path that repeats its own segments is also a defect, [`DefectKind::Path`].
+/// Only a path that repeats its own segments is also a defect, [`DefectKind::RepeatedPathPart`].
 #[derive(Clone, Debug)]
 pub(crate) struct PathChange {
     route: String,
@@ -184,9 +184,9 @@ impl DefectiveField {
 }
 
 /// Up to `NAMES_MAX` fields and parameters that differ, as a report may show them.
-pub(super) fn changed_names(body: &Differences, query: &Differences) -> Vec<String> {
-    let parameters = query.changed.iter().map(|name| format!("the query's {}", masked(name)));
-    body.changed.iter().map(|name| masked(name)).chain(parameters).take(NAMES_MAX).collect()
+pub(super) fn changed_names(body: &FieldDifferences, query: &FieldDifferences) -> Vec<String> {
+    let parameters = query.changed_fields.iter().map(|name| format!("the query's {}", masked(name)));
+    body.changed_fields.iter().map(|name| masked(name)).chain(parameters).take(NAMES_MAX).collect()
 }
 
 /// The client's own text, without its secrets and in a form that a report can show.

@@ -10,9 +10,9 @@ use std::slice;
 use base64::prelude::{BASE64_STANDARD_NO_PAD, BASE64_URL_SAFE_NO_PAD, Engine as _};
 use memchr::memmem;
 
-use super::content::{Node, unquoted};
-use super::defect::Sizes;
-use super::repetition::{repeats_content, repeats_entries, repeats_item};
+use super::content::{ContentNode, unquoted};
+use super::defect::AttemptSizes;
+use super::repetition::{repeats_content, repeats_delimited_values, repeats_item};
 use crate::evidence::fields;
 
 /// The name of the root of a tree.
@@ -28,16 +28,16 @@ const CONTENT_BYTES_MIN: usize = 256;
 const KEPT_PERCENT_MIN: usize = 75;
 
 #[derive(Debug, Default)]
-pub(super) struct Differences {
+pub(super) struct FieldDifferences {
     /// Up to `NAMES_MAX` fields that the retry does not have.
-    pub missing: Vec<String>,
+    pub missing_fields: Vec<String>,
     /// The first field that is still there, but without all of its content.
-    pub defective: Option<DefectiveField>,
+    pub defective_field: Option<DefectiveField>,
     /// The first field that repeats its content, as `["ann", "ann"]` does after `["ann"]`. It may be [`WHOLE_BODY`].
-    pub repeated: Option<String>,
+    pub repeated_field: Option<String>,
     /// Up to `NAMES_MAX` fields that have another value, or are new.
-    pub changed: Vec<String>,
-    /// Whether any value changed. `changed` can still be empty, if the body has no fields.
+    pub changed_fields: Vec<String>,
+    /// Whether any value changed. `changed_fields` can still be empty, if the body has no fields.
     pub has_change: bool,
     /// Whether an *identifying* field changed: one that may tell two tasks apart. An amount may, but a timestamp or a
     /// remark does not.
@@ -56,10 +56,10 @@ pub(super) struct DefectiveField {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum FieldDefect {
     Emptied,
-    CutText(Sizes),
-    CutFile(Sizes),
+    CutText(AttemptSizes),
+    CutFile(AttemptSizes),
     /// A list has lost items. The sizes count them.
-    CutList(Sizes),
+    CutList(AttemptSizes),
     /// An object or a list has become a plain value, such as `[object Object]`.
     Flattened,
     EncodedTwice,
@@ -84,54 +84,65 @@ struct Field<'a> {
     null_meaning: NullMeaning,
 }
 
-impl Differences {
-    pub(super) fn between(first: &Node, retry: &Node, null_meaning: NullMeaning) -> Self {
+impl FieldDifferences {
+    pub(super) fn between(first: &ContentNode, retry: &ContentNode, null_meaning: NullMeaning) -> Self {
         let mut differences = Self::default();
         differences.compare(Field { name: WHOLE_BODY, is_in_json_string: false, null_meaning }, first, retry);
         differences
     }
 
-    fn compare(&mut self, field: Field<'_>, first: &Node, retry: &Node) {
+    fn compare(&mut self, field: Field<'_>, first: &ContentNode, retry: &ContentNode) {
         if first == retry {
             return;
         }
         match (first, retry) {
-            (Node::Object(first), Node::Object(retry)) => self.compare_members(field, first, retry),
-            (Node::File(first), Node::File(retry)) => self.compare_files(field, first, retry),
+            (ContentNode::Object(first), ContentNode::Object(retry)) => self.compare_members(field, first, retry),
+            (ContentNode::File(first), ContentNode::File(retry)) => self.compare_files(field, first, retry),
 
             // A blank value, such as `null`, `""` or `[]`, has nothing to lose.
             _ if first.is_blank() => self.add_change(field),
             _ if retry.is_blank() => self.add_defect(field, FieldDefect::Emptied),
 
-            (Node::List(first), Node::List(retry)) => self.compare_items(field, first, retry),
-            (Node::Text(first), Node::Text(retry)) => self.compare_texts(field, first, retry),
+            (ContentNode::List(first), ContentNode::List(retry)) => self.compare_items(field, first, retry),
+            (ContentNode::Text(first), ContentNode::Text(retry)) => self.compare_texts(field, first, retry),
 
             // `[1, 2]` has become the string `"[1, 2]"`.
-            (Node::Object(_) | Node::List(_), Node::Text(text)) if Node::of_json(text).is_some() => {
+            (ContentNode::Object(_) | ContentNode::List(_), ContentNode::Text(text))
+                if ContentNode::of_json(text).is_some() =>
+            {
                 self.add_defect(field, FieldDefect::EncodedTwice);
             }
-            (Node::Object(_) | Node::List(_) | Node::File(_), _) => self.add_defect(field, FieldDefect::Flattened),
+            (ContentNode::Object(_) | ContentNode::List(_) | ContentNode::File(_), _) => {
+                self.add_defect(field, FieldDefect::Flattened);
+            }
             // `"ann"` has become `["ann", "ann"]`.
-            (Node::Scalar(_) | Node::Text(_), Node::List(items)) if repeats_item(slice::from_ref(first), items) => {
+            (ContentNode::Scalar(_) | ContentNode::Text(_), ContentNode::List(items))
+                if repeats_item(slice::from_ref(first), items) =>
+            {
                 self.add_repetition(field);
             }
-            (Node::Null | Node::Scalar(_) | Node::Text(_), _) => self.add_change(field),
+            (ContentNode::Null | ContentNode::Scalar(_) | ContentNode::Text(_), _) => self.add_change(field),
         }
     }
 
-    fn compare_members(&mut self, outer: Field<'_>, first: &BTreeMap<String, Node>, retry: &BTreeMap<String, Node>) {
+    fn compare_members(
+        &mut self,
+        outer: Field<'_>,
+        first: &BTreeMap<String, ContentNode>,
+        retry: &BTreeMap<String, ContentNode>,
+    ) {
         for (name, member) in first {
             let field = Field { name, ..outer };
             match (member, retry.get(name)) {
                 (_, Some(retry)) => self.compare(field, member, retry),
                 // Dropping this `null` loses nothing, so it counts only as a change.
-                (Node::Null, None) if field.null_meaning == NullMeaning::Absent => self.add_change(field),
+                (ContentNode::Null, None) if field.null_meaning == NullMeaning::Absent => self.add_change(field),
                 // A multipart field is a list of files. One that has disappeared is reported as lost content, and not
                 // as a missing field.
-                (Node::List(items), None) if matches!(items.first(), Some(Node::File(_))) => {
+                (ContentNode::List(items), None) if matches!(items.first(), Some(ContentNode::File(_))) => {
                     self.add_defect(field, FieldDefect::Emptied);
                 }
-                (_, None) => add_name(&mut self.missing, name),
+                (_, None) => add_name(&mut self.missing_fields, name),
             }
         }
         for name in retry.keys().filter(|name| !first.contains_key(*name)) {
@@ -142,9 +153,9 @@ impl Differences {
     }
 
     /// Equal items match in any order. The others are compared in the order in which they come.
-    fn compare_items(&mut self, field: Field<'_>, first: &[Node], retry: &[Node]) {
+    fn compare_items(&mut self, field: Field<'_>, first: &[ContentNode], retry: &[ContentNode]) {
         if retry.len() < first.len() {
-            self.add_defect(field, FieldDefect::CutList(Sizes { first: first.len(), retry: retry.len() }));
+            self.add_defect(field, FieldDefect::CutList(AttemptSizes { first: first.len(), retry: retry.len() }));
         }
         if repeats_item(first, retry) {
             self.add_repetition(field);
@@ -165,16 +176,16 @@ impl Differences {
             return self.add_defect(field, FieldDefect::EncodedTwice);
         }
         // The whole text is repeated (`ann` becomes `ann, ann`), or one entry is (`ann, bob` becomes `ann, bob, bob`).
-        if repeats_content(first, retry) || repeats_entries(first, retry) {
+        if repeats_content(first, retry) || repeats_delimited_values(first, retry) {
             return self.add_repetition(field);
         }
         if !field.is_in_json_string
-            && let (Some(first), Some(retry)) = (Node::of_json(first), Node::of_json(retry))
+            && let (Some(first), Some(retry)) = (ContentNode::of_json(first), ContentNode::of_json(retry))
         {
             return self.compare(Field { is_in_json_string: true, ..field }, &first, &retry);
         }
 
-        let sizes = Sizes::of(first, retry);
+        let sizes = AttemptSizes::of(first, retry);
         // A number that is a piece of another, as 1000000 is of 10000000, is just another value.
         let is_number = first.iter().all(|byte| byte.is_ascii_digit() || *byte == b'.');
         // Only an identifying field must stay whole. A remark or a timestamp may get shorter in a correct retry.
@@ -194,7 +205,7 @@ impl Differences {
         if repeats_content(first, retry) {
             return self.add_repetition(field);
         }
-        let sizes = Sizes::of(first, retry);
+        let sizes = AttemptSizes::of(first, retry);
         if is_cut_short(first, retry) {
             return self.add_defect(field, FieldDefect::CutFile(sizes));
         }
@@ -213,7 +224,7 @@ impl Differences {
         }
         self.has_change = true;
         self.has_changed_identifying_field |= field.may_identify_task();
-        add_name(&mut self.changed, field.name);
+        add_name(&mut self.changed_fields, field.name);
     }
 
     /// A field such as `attempts` may grow with each attempt.
@@ -221,11 +232,11 @@ impl Differences {
         if fields::is_volatile(field.innermost_name()) {
             return self.add_change(field);
         }
-        self.repeated.get_or_insert_with(|| field.name.to_owned());
+        self.repeated_field.get_or_insert_with(|| field.name.to_owned());
     }
 
     fn add_defect(&mut self, field: Field<'_>, defect: FieldDefect) {
-        self.defective.get_or_insert_with(|| DefectiveField { name: field.name.to_owned(), defect });
+        self.defective_field.get_or_insert_with(|| DefectiveField { name: field.name.to_owned(), defect });
     }
 }
 
@@ -248,8 +259,8 @@ fn add_name(names: &mut Vec<String>, name: &str) {
 }
 
 /// The items that `others` does not have, counting repeats.
-fn unmatched<'a>(items: &'a [Node], others: &[Node]) -> Vec<&'a Node> {
-    let mut counts: HashMap<&Node, usize> = HashMap::new();
+fn unmatched<'a>(items: &'a [ContentNode], others: &[ContentNode]) -> Vec<&'a ContentNode> {
+    let mut counts: HashMap<&ContentNode, usize> = HashMap::new();
     for other in others {
         *counts.entry(other).or_default() += 1;
     }
@@ -287,6 +298,6 @@ fn has_only_deletions(first: &[u8], retry: &[u8]) -> bool {
     retry.len() < first.len() && retry.iter().all(|byte| remaining.any(|other| other == byte))
 }
 
-const fn is_much_smaller(sizes: Sizes) -> bool {
+const fn is_much_smaller(sizes: AttemptSizes) -> bool {
     sizes.retry.saturating_mul(100) < sizes.first.saturating_mul(KEPT_PERCENT_MIN)
 }

@@ -1,11 +1,11 @@
 //! Recognises a retry that was built on top of the first attempt, and so has some of its values twice.
 //!
 //! For example, a client appends its parameters to the same URL before each attempt, so `?to=ann` becomes
-//! `?to=ann&to=ann`. A [`Node`] is one value of a parsed query or body, which may be JSON, a form or XML.
+//! `?to=ann&to=ann`. A [`ContentNode`] is one value of a parsed query or body, which may be JSON, a form or XML.
 
 use std::collections::{HashMap, HashSet};
 
-use super::content::Node;
+use super::content::ContentNode;
 
 /// What clients put between the values in one text, such as a list of recipients.
 const SEPARATORS: [&str; 8] = [",", ", ", ";", "; ", " ", "&", "\n", "\r\n"];
@@ -13,7 +13,7 @@ const SEPARATORS: [&str; 8] = [",", ", ", ";", "; ", " ", "&", "\n", "\r\n"];
 const JOINED_BYTES_MIN: usize = 8;
 
 /// Whether the retry's list is longer, and has one of the first list's items more often.
-pub(super) fn repeats_item(first: &[Node], retry: &[Node]) -> bool {
+pub(super) fn repeats_item(first: &[ContentNode], retry: &[ContentNode]) -> bool {
     if retry.len() <= first.len() {
         return false;
     }
@@ -22,10 +22,10 @@ pub(super) fn repeats_item(first: &[Node], retry: &[Node]) -> bool {
 }
 
 /// How often each item occurs, ignoring the fields that change with each attempt, such as a timestamp.
-fn count_items(items: &[Node]) -> HashMap<Node, usize> {
+fn count_items(items: &[ContentNode]) -> HashMap<ContentNode, usize> {
     let mut counts = HashMap::new();
     // Skip blank items, because every XML element that only holds other elements reads as the same blank text.
-    for item in items.iter().map(Node::without_volatile_fields).filter(|item| !item.is_blank()) {
+    for item in items.iter().map(ContentNode::without_volatile_fields).filter(|item| !item.is_blank()) {
         *counts.entry(item).or_default() += 1;
     }
     counts
@@ -46,7 +46,7 @@ pub(super) fn repeats_content(first: &[u8], retry: &[u8]) -> bool {
 }
 
 /// Whether the retry's text adds only entries that the first one has, as `ann, bob, bob` does after `ann, bob`.
-pub(super) fn repeats_entries(first: &[u8], retry: &[u8]) -> bool {
+pub(super) fn repeats_delimited_values(first: &[u8], retry: &[u8]) -> bool {
     fn entries(text: &[u8]) -> impl Iterator<Item = &[u8]> {
         text.split(|byte| b",;".contains(byte)).map(<[u8]>::trim_ascii)
     }

@@ -52,7 +52,7 @@ struct Features {
 pub(in crate::lab::engine) struct TaskHints<'a> {
     pub options: &'a Options,
     pub contract: &'a Contract,
-    pub tasks: TaskCount,
+    pub task_count: TaskCount,
 }
 
 /// How many effects the client intends, according to `--expect` or the run without a fault.
@@ -191,7 +191,7 @@ impl SentRequest {
     pub(super) fn resembles(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
         let [first, retry] = [self, later].map(|request| request.features(hints).identity);
         // If the client has only one task, any request of the same *kind* (endpoint and field names) is its retry.
-        let is_only_task = hints.tasks == TaskCount::One && first.kind() == retry.kind();
+        let is_only_task = hints.task_count == TaskCount::One && first.request_kind() == retry.request_kind();
         // Similar payloads count only if a key is missing, because two different keys suggest two tasks.
         let is_key_missing = first.has_same_key(&retry).is_none();
         is_only_task || (is_key_missing && first.resembles(&retry))
@@ -206,7 +206,7 @@ impl SentRequest {
     }
 
     /// The places in which `later` repeats an ID that may be a vendor's own key. Empty if this request has a known key.
-    pub(in crate::lab::engine) fn repeated_ids(&self, later: &Self, hints: &TaskHints<'_>) -> Vec<KeyPlace> {
+    pub(in crate::lab::engine) fn repeated_id_places(&self, later: &Self, hints: &TaskHints<'_>) -> Vec<KeyPlace> {
         if self.features(hints).key.is_some() {
             return Vec::new();
         }
@@ -260,7 +260,7 @@ impl SentRequest {
 
     fn features(&self, hints: &TaskHints<'_>) -> &Features {
         self.features.get_or_init(|| {
-            let rule = KeyRule::of(hints.options, hints.contract);
+            let rule = KeyRule::for_lab(hints.options, hints.contract);
             let call = Call::http(&self.head, &self.body, hints.options.task_field(), &rule);
             Features { identity: call.identity, key: call.found_key, procedure: call.procedure }
         })

@@ -4,30 +4,30 @@
 //! loses the response, the client gets silence, a gateway's error, a connection reset or only a part of the response.
 //!
 //! The simulator cannot send a part of a response. It can only break a connection. So sending a part takes two steps:
-//! store what to send in the waiter's field `on_break`, and then break the simulated connection.
+//! store what to send in the waiter's field `on_connection_break`, and then break the simulated connection.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};
 
-use super::State;
-use super::waiter::OnBreak;
+use super::EngineState;
+use super::waiter::OnConnectionBreak;
 use crate::lab::config::faults::LostResponseSubstitute;
 use crate::lab::engine::{CallError, CallHooks, LossMode};
 
 const UPSTREAM_BROKE_OFF_WARNING: &str =
     "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     /// Call this when a fault has lost the response to `call`.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
         // The whole response is lost, so discard any part of it that was already stored for the client.
-        if let Some(waiter) = self.current.waiters.get_mut(&call) {
-            waiter.on_break = OnBreak::Reset;
+        if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
+            waiter.on_connection_break = OnConnectionBreak::Reset;
         }
 
         // Some faults send the client a substitute for the response. Otherwise, the user's option `--lost` decides.
-        let substitute = self.current.waiters.get(&call).and_then(|waiter| waiter.substitute);
+        let substitute = self.current_run.waiters.get(&call).and_then(|waiter| waiter.substitute);
         match substitute {
             Some(LostResponseSubstitute::GatewayError(status)) => self.send_gateway_error(call, status),
             Some(LostResponseSubstitute::BrokenResponse) => {
@@ -41,17 +41,17 @@ impl State {
     }
 
     fn send_gateway_error(&mut self, call: u32, status: StatusCode) {
-        fail_at_gateway(&mut self.live, call);
-        if let Some(waiter) = self.current.waiters.remove(&call) {
+        fail_at_gateway(&mut self.simulator, call);
+        if let Some(waiter) = self.current_run.waiters.remove(&call) {
             // If no call follows, the report says that the client stopped after an error.
-            self.current.last_error_call = Some(call);
+            self.current_run.last_error_call = Some(call);
             _ = waiter.responder.send(Err(CallError::Gateway(status)));
         }
     }
 
     /// Arranges for the lab's HTTP server to start sending the lost response, and to stop within its body.
     fn prepare_partial_response(&mut self, call: u32) {
-        let Some(waiter) = self.current.waiters.get_mut(&call) else { return };
+        let Some(waiter) = self.current_run.waiters.get_mut(&call) else { return };
 
         // The *breaker* is the switch that makes the server stop early. An event stream that has already begun has no
         // breaker, and needs none: its client already has a part of the response.
@@ -59,8 +59,8 @@ impl State {
         breaker.trip();
 
         // The server also needs a response to send. The simulator keeps the lost one as long as the client waits.
-        if let Some(whole_response) = lost_response(&self.live, call) {
-            waiter.on_break = OnBreak::SendTruncated(whole_response);
+        if let Some(whole_response) = lost_response(&self.simulator, call) {
+            waiter.on_connection_break = OnConnectionBreak::SendTruncated(whole_response);
         }
     }
 
@@ -70,16 +70,16 @@ impl State {
             close_stream();
             return;
         }
-        // Break the simulated connection. `State::respond` then gives the real client what `on_break` says.
-        self.live.reset_connection(call);
+        // Break the simulated connection. `EngineState::respond` then gives the real client what `on_connection_break` says.
+        self.simulator.reset_connection(call);
     }
 
     /// Call this if a real service broke off its own response, and then break the simulated connection. The client gets
     /// the bytes that the lab's proxy has received from the service.
     pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
-        if let Some(waiter) = self.current.waiters.get_mut(&call) {
-            waiter.on_break = OnBreak::RelayUpstreamBytes;
+        if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
+            waiter.on_connection_break = OnConnectionBreak::RelayUpstreamBytes;
         }
-        self.live.warn(UPSTREAM_BROKE_OFF_WARNING);
+        self.simulator.warn(UPSTREAM_BROKE_OFF_WARNING);
     }
 }

@@ -16,15 +16,15 @@ use retryscope_core::internal::live::declare_next_write;
 use retryscope_core::model::AgentId;
 use retryscope_core::sim::live::Full;
 
-use super::State;
+use super::EngineState;
 use super::waiter::{Responder, Waiter};
 use crate::evidence::Counting;
 use crate::lab::engine::aim::{self, WriteDetection};
 use crate::lab::engine::call::Call;
 use crate::lab::engine::{CallHooks, Ticket, UrlWrite, call_index};
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     /// Accepts a call, whose result is later sent through `responder`. `hooks` are callbacks for events on its way.
     ///
     /// Returns the call's ID, or `Full` if the run is ending or has reached a size limit.
@@ -36,7 +36,7 @@ impl State {
     ) -> Result<Ticket, Full> {
         // Some faults send the client a substitute for its lost response, such as a 502 page. Look that up before
         // `send_to_simulator`, because the simulator forgets a pending fault once it has given it to a call.
-        let waiter = Waiter::new(responder, hooks, self.live.now(), self.next_substitute());
+        let waiter = Waiter::new(responder, hooks, self.simulator.now(), self.next_substitute_response());
 
         self.mask_and_check_limits(&mut call)?;
         self.start_clock();
@@ -47,26 +47,26 @@ impl State {
         let number = self.send_to_simulator(call, &waiter.hooks)?;
         // The HTTP endpoint has stored the raw request in `attempts`, to compare it with later retries. The call had no
         // number at that time, so add the number now.
-        self.current.attempts.assign_call(call_index(number));
+        self.current_run.attempts.assign_call(call_index(number));
 
         Ok(self.store_waiter(number, waiter))
     }
 
     fn mask_and_check_limits(&mut self, call: &mut Call) -> Result<(), Full> {
-        if self.current.is_closed {
+        if self.current_run.is_closed {
             return Err(Full);
         }
 
         if self.is_payment_mock() {
             // This mock echoes the arguments in its response, where the client must see its real values. So the
             // originals are kept outside the trace, in a store that can fill up.
-            self.current.secrets.mask_payment(call).inspect_err(|_| self.record_refused_write())?;
+            self.current_run.secrets.mask_payment(call).inspect_err(|_| self.record_refused_write())?;
         } else {
-            self.current.secrets.mask_call(call);
+            self.current_run.secrets.mask_call(call);
         }
 
         // The simulator holds a limited number of calls and keys.
-        if !self.live.accepts(call.key_or_task_name.as_deref()) {
+        if !self.simulator.accepts(call.key_or_task_name.as_deref()) {
             self.record_refused_write();
             return Err(Full);
         }
@@ -82,7 +82,7 @@ impl State {
     fn record_for_report(&mut self, call: &mut Call) {
         // The report says where the client puts its keys, such as in the header `Idempotency-Key`.
         if let Some(key) = call.found_key.take() {
-            self.current.key_places.add(key);
+            self.current_run.key_places.add(key);
         }
 
         // The lab may have no way to tell that `POST /orders` writes and `POST /login` does not, unless the user
@@ -91,17 +91,22 @@ impl State {
         let is_only_assumed_to_write =
             self.write_detection() == WriteDetection::OnlyMatchOption && !call.identity.is_declared_write();
         if is_only_assumed_to_write {
-            self.current.request_kinds_taken_for_writes.insert(call.identity.kind());
+            self.current_run.request_kinds_taken_for_writes.insert(call.identity.request_kind());
         }
     }
 
     /// If the client logs in before it orders, a fault on its first call would be wasted on the login. So `aim` guesses
     /// which call is the first real write, and tells the simulator whether this one gets the fault.
     fn aim_fault(&mut self, call: &Call) {
-        let Some(evidence) = &self.evidence else { return };
+        let Some(evidence) = &self.ledger_state else { return };
         if aim::is_fault_meant_for_first_write(&self.setup) {
             let write_detection = self.write_detection();
-            self.current.aim.before_call(&call.identity, write_detection, &evidence.ledger, &mut self.live);
+            self.current_run.fault_aim.before_call(
+                &call.identity,
+                write_detection,
+                &evidence.ledger,
+                &mut self.simulator,
+            );
         }
     }
 
@@ -110,39 +115,39 @@ impl State {
         let Some(ledger) = self.ledger() else { return };
         let task = ledger.add_call(&call.identity);
         // The simulator needs the task in order to mark a duplicate in the trace.
-        self.live.assign_next_call(task);
-        self.refresh_duplicate_marking();
+        self.simulator.assign_next_call(task);
+        self.refresh_task_limit();
     }
 
     /// Returns the call's number, counted from 1.
     fn send_to_simulator(&mut self, call: Call, hooks: &CallHooks) -> Result<u32, Full> {
         // A repeated `PUT /files/a` only overwrites the file. To see that, the mock must know which URL a call changes.
         if let Some(UrlWrite::Resource(write)) = call.url_write {
-            declare_next_write(&mut self.live, write);
+            declare_next_write(&mut self.simulator, write);
         }
 
         // This hook sends an MCP client a progress notification when its request reaches the service.
         let wants_progress = hooks.has_arrival_hook();
         let number =
-            self.live.request(AgentId::default(), call.key_or_task_name.as_deref(), call.args, wants_progress)?;
+            self.simulator.request(AgentId::default(), call.key_or_task_name.as_deref(), call.args, wants_progress)?;
 
         // `PUT /files/a?append=1` may add to the file, so the mock counts the repeat of any PUT with a query as a
         // second effect. Remember the request, so that the report can explain such a duplicate.
         if let Some(UrlWrite::PutWithQuery(request)) = call.url_write {
-            self.current.puts_with_query.insert(number, request);
+            self.current_run.puts_with_query.insert(number, request);
         }
         Ok(number)
     }
 
     fn store_waiter(&mut self, number: u32, mut waiter: Waiter) -> Ticket {
-        let ticket = Ticket { run: self.run, call: number };
+        let ticket = Ticket { run: self.run_number, call: number };
         // The endpoint that submitted the call reads this ID, in order to cancel or resume the call.
         _ = waiter.hooks.ticket.set(ticket);
         // A delayed request must reach the service even after its client has left. So this hook outlives the waiter.
         if let Some(forwarder) = waiter.hooks.take_forwarder() {
-            self.current.forwarders.insert(number, forwarder);
+            self.current_run.forwarders.insert(number, forwarder);
         }
-        self.current.waiters.insert(number, waiter);
+        self.current_run.waiters.insert(number, waiter);
         ticket
     }
 

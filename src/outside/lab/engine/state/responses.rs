@@ -15,23 +15,23 @@ use retryscope_core::model::Time;
 use retryscope_core::sim::live::Outgoing;
 use retryscope_core::trace::{Refusal, Response};
 
-use super::State;
-use super::waiter::OnBreak;
+use super::EngineState;
+use super::waiter::OnConnectionBreak;
 use crate::lab::engine::delays::is_delayed;
 use crate::lab::engine::{CallHooks, Dispatch, LossMode, call_index};
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     /// Acts on everything that the simulator has emitted. `Engine::update` calls this after each change.
     pub(in crate::lab::engine) fn deliver_outgoing(&mut self) {
-        while let Some(outgoing) = self.live.take_outgoing() {
+        while let Some(outgoing) = self.simulator.take_outgoing() {
             match outgoing {
                 Outgoing::Answer { call, answer, .. } => self.respond(call, answer),
                 Outgoing::Found { lookup, found, .. } => {
-                    let Some(client) = self.current.lookup_responders.remove(&lookup) else { continue };
+                    let Some(client) = self.current_run.lookup_responders.remove(&lookup) else { continue };
                     // `found` is `None` if the mock answered with an error.
                     let response = found.map(|matches| {
-                        let first_page = matches.first.into_iter().filter_map(|id| self.charge(id)).collect();
+                        let first_page = matches.first.into_iter().filter_map(|id| self.unmasked_charge(id)).collect();
                         (matches.count, first_page)
                     });
                     _ = client.send(response);
@@ -46,34 +46,34 @@ impl State {
                 // With `--lost hold`, the connection stays open until the client times out.
                 Outgoing::LookupLost { .. } if self.setup.lost == LossMode::Hold => {}
                 Outgoing::LookupLost { lookup } => {
-                    self.live.reset_lookup_connection(lookup);
-                    self.current.lookup_responders.remove(&lookup);
+                    self.simulator.reset_lookup_connection(lookup);
+                    self.current_run.lookup_responders.remove(&lookup);
                 }
                 Outgoing::Work { call, request } => {
-                    if let Some(forward) = self.current.forwarders.get(&call) {
-                        forward(Dispatch { run: self.run, call, request });
+                    if let Some(forward) = self.current_run.forwarders.get(&call) {
+                        forward(Dispatch { run: self.run_number, call, request });
                     }
                 }
-                Outgoing::Over { call } => _ = self.current.forwarders.remove(&call),
+                Outgoing::Over { call } => _ = self.current_run.forwarders.remove(&call),
             }
         }
     }
 
     fn respond(&mut self, call: u32, simulated: Response) {
         self.end_call_in_ledger(call, simulated);
-        let Some(waiter) = self.current.waiters.remove(&call) else { return };
+        let Some(waiter) = self.current_run.waiters.remove(&call) else { return };
         self.record_seen_by_client(call, simulated, waiter.sent_at);
 
         // `Broken` means that the simulated connection has failed. The real connection must now fail too.
         let response = match simulated {
-            Response::Broken { .. } => match waiter.on_break {
+            Response::Broken { .. } => match waiter.on_connection_break {
                 // Dropping the waiter without a response resets the client's connection.
-                OnBreak::Reset => return,
+                OnConnectionBreak::Reset => return,
                 // Hand over the whole response. The HTTP layer will stop partway through its body.
-                OnBreak::SendTruncated(whole_response) => whole_response,
+                OnConnectionBreak::SendTruncated(whole_response) => whole_response,
                 // The real service broke off its response. Wake the proxy, which sends the client the part that
                 // arrived. `refused` is false because the service did accept the connection.
-                OnBreak::RelayUpstreamBytes => Response::Broken { refused: false },
+                OnConnectionBreak::RelayUpstreamBytes => Response::Broken { refused: false },
             },
             intact => intact,
         };
@@ -81,11 +81,11 @@ impl State {
         // If no call follows, the report says that the client stopped after an error response.
         let is_error_response = !matches!(response, Response::Success { .. } | Response::Broken { .. });
         if is_error_response {
-            self.current.last_error_call = Some(call);
+            self.current_run.last_error_call = Some(call);
         }
 
         let charge = match response {
-            Response::Success { charge: Some(id), .. } => self.charge(id),
+            Response::Success { charge: Some(id), .. } => self.unmasked_charge(id),
             _ => None,
         };
         _ = waiter.responder.send(Ok((response, charge)));
@@ -97,29 +97,29 @@ impl State {
             ledger.reject_call(call_index(call));
         }
         // A run is closed once its client has finished. A success after that comes too late for the client to see.
-        let succeeded = matches!(simulated, Response::Success { .. }) && !self.current.is_closed;
+        let succeeded = matches!(simulated, Response::Success { .. }) && !self.current_run.is_closed;
         self.end_call(call, succeeded);
     }
 
     /// Records that a response has reached a client that was still connected.
     fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
         match simulated {
-            // `aim` chooses which request gets the fault, and needs to know when the client has had a success.
-            Response::Success { .. } => self.current.aim.record_success(),
+            // `fault_aim` chooses which request gets the fault, and needs to know when the client has had a success.
+            Response::Success { .. } => self.current_run.fault_aim.record_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(
                 refusal @ (Refusal::KeyMissing | Refusal::KeyReused | Refusal::KeyNotTaken | Refusal::AlreadyUsed),
-            ) => self.current.key_refusal = Some(refusal),
+            ) => self.current_run.key_refusal = Some(refusal),
             _ => {}
         }
 
         // The client has waited out a delay instead of timing out, so the delay may have been too short to test it.
-        if !self.current.is_closed && is_delayed(&self.live, call) {
-            self.current.outlasted_delays.insert(call, self.live.now().since(sent_at));
+        if !self.current_run.is_closed && is_delayed(&self.simulator, call) {
+            self.current_run.waits_for_delayed_responses.insert(call, self.simulator.now().since(sent_at));
         }
     }
 
     pub(super) fn hooks(&mut self, call: u32) -> Option<&mut CallHooks> {
-        self.current.waiters.get_mut(&call).map(|waiter| &mut waiter.hooks)
+        self.current_run.waiters.get_mut(&call).map(|waiter| &mut waiter.hooks)
     }
 }

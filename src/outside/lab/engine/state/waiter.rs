@@ -6,8 +6,8 @@ use retryscope_core::model::Time;
 use retryscope_core::trace::Response;
 use tokio::sync::oneshot;
 
-use super::State;
-use crate::http::broken::Breaker;
+use super::EngineState;
+use crate::http::broken::ResponseBreaker;
 use crate::lab::config::faults::LostResponseSubstitute;
 use crate::lab::engine::{CallError, CallHooks, ChargeResponse, call_index};
 
@@ -19,15 +19,15 @@ pub(super) struct Waiter {
     /// What the client gets if a fault loses its response, such as a gateway's 502.
     pub substitute: Option<LostResponseSubstitute>,
     /// Cuts the response's body short, for the fault `broken-response`. `None` outside an HTTP handler, as over stdio.
-    pub breaker: Option<Breaker>,
-    pub on_break: OnBreak,
+    pub breaker: Option<ResponseBreaker>,
+    pub on_connection_break: OnConnectionBreak,
 }
 
 pub(super) type Responder = oneshot::Sender<Result<ChargeResponse, CallError>>;
 
 /// What the real client gets if its connection breaks in the simulated network.
 #[derive(Clone, Copy)]
-pub(super) enum OnBreak {
+pub(super) enum OnConnectionBreak {
     /// A connection reset, without any response.
     Reset,
     /// The beginning of this response. The waiter's `breaker` cuts the body short while it is being sent.
@@ -43,15 +43,22 @@ impl Waiter {
         sent_at: Time,
         substitute: Option<LostResponseSubstitute>,
     ) -> Self {
-        Self { responder, hooks, sent_at, substitute, breaker: Breaker::current(), on_break: OnBreak::Reset }
+        Self {
+            responder,
+            hooks,
+            sent_at,
+            substitute,
+            breaker: ResponseBreaker::current(),
+            on_connection_break: OnConnectionBreak::Reset,
+        }
     }
 }
 
-/// [`State`] is the engine's data: the lab's set-up, and all that has happened in the current run.
-impl State {
+/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
+impl EngineState {
     /// Records how a call ended for its client. Only the first ending counts.
     pub(super) fn end_call(&mut self, call: u32, succeeded: bool) {
-        if let Some(evidence) = &mut self.evidence {
+        if let Some(evidence) = &mut self.ledger_state {
             evidence.ledger.end_call(call_index(call), succeeded);
         }
     }
@@ -63,19 +70,19 @@ impl State {
     /// Call this when a client stops waiting. If it waited for less than a round trip, no response could have arrived,
     /// and the report blames its short timeout.
     pub(in crate::lab::engine) fn record_if_abandoned_before_response_was_due(&mut self, call: u32) {
-        let Some(waiter) = self.current.waiters.get(&call) else { return };
+        let Some(waiter) = self.current_run.waiters.get(&call) else { return };
         let round_trip_ms = 2 * self.setup.scenario.network.latency.as_ms();
-        if self.live.now().since(waiter.sent_at).as_ms() < round_trip_ms {
-            self.current.call_abandoned_before_response_was_due = Some(call);
+        if self.simulator.now().since(waiter.sent_at).as_ms() < round_trip_ms {
+            self.current_run.call_abandoned_before_response_was_due = Some(call);
         }
     }
 
     pub(in crate::lab::engine) fn disconnect(&mut self, call: u32) {
         self.record_if_abandoned_before_response_was_due(call);
-        if self.current.waiters.remove(&call).is_some() {
-            self.current.abandoned_calls.insert(call);
+        if self.current_run.waiters.remove(&call).is_some() {
+            self.current_run.abandoned_calls.insert(call);
         }
         self.end_call_without_success(call);
-        self.live.hang_up(call);
+        self.simulator.hang_up(call);
     }
 }

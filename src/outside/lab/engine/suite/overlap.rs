@@ -12,7 +12,7 @@ use retryscope_core::sim::live::Live;
 use retryscope_core::trace::{EventKind, Payload, Response};
 
 #[derive(Clone, Default)]
-pub(in crate::lab) struct Overlap {
+pub(in crate::lab) struct OverlapDetector {
     open_tests: u32,
     /// Whether the current run began while another test was open.
     began_during_open_test: bool,
@@ -23,7 +23,7 @@ pub(in crate::lab) struct Overlap {
 
 /// The state of a run's requests when a test resets the lab or reads the result.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::lab) enum Traffic {
+pub(in crate::lab) enum TrafficState {
     None,
     /// A client still waits for a response.
     Waiting,
@@ -32,7 +32,7 @@ pub(in crate::lab) enum Traffic {
     Complete,
 }
 
-impl Traffic {
+impl TrafficState {
     pub(in crate::lab) fn of(live: &Live) -> Self {
         if live.calls() == 0 {
             return Self::None;
@@ -54,14 +54,14 @@ impl Traffic {
     }
 }
 
-impl Overlap {
+impl OverlapDetector {
     pub(in crate::lab) const fn is_detected(&self) -> bool {
         self.is_detected
     }
 
-    pub(in crate::lab) fn record_reset(&mut self, traffic: Traffic) {
+    pub(in crate::lab) fn record_reset(&mut self, traffic: TrafficState) {
         self.began_during_open_test = self.open_tests > 0;
-        let interrupts_client = matches!(traffic, Traffic::Waiting | Traffic::MayRetry);
+        let interrupts_client = matches!(traffic, TrafficState::Waiting | TrafficState::MayRetry);
         if self.began_during_open_test && interrupts_client {
             self.is_detected = true;
         }
@@ -76,8 +76,8 @@ impl Overlap {
     }
 
     /// Records that a test reads the result. Returns whether that result may belong to another test.
-    pub(in crate::lab) fn record_result(&mut self, traffic: Traffic) -> bool {
-        let is_read_too_early = matches!(traffic, Traffic::None | Traffic::Waiting);
+    pub(in crate::lab) fn record_result(&mut self, traffic: TrafficState) -> bool {
+        let is_read_too_early = matches!(traffic, TrafficState::None | TrafficState::Waiting);
         let is_suspect = self.was_result_read || is_read_too_early;
         // Once every test has ended, a further read cannot come from an overlapping test.
         if self.began_during_open_test && self.open_tests > 0 && is_suspect {

@@ -31,7 +31,7 @@ const TWO_API_KEYS: &str = "One idempotency key was sent with two API keys. Stri
 #[derive(Debug)]
 pub(super) struct Account {
     pub(super) engine: Engine,
-    pub(super) run: u32,
+    pub(super) run_number: u32,
     pub(super) customers: Table<Value>,
     pub(super) payment_methods: Table<Value>,
     /// The token or number behind each payment method, by id.
@@ -55,7 +55,7 @@ struct StoredResponse {
 impl Account {
     pub(super) fn new(engine: Engine) -> Self {
         Self {
-            run: engine.run_number(),
+            run_number: engine.run_number(),
             engine,
             // `_lab_` in a prefix keeps the ids apart from ones that a client makes up, such as `cus_1`.
             customers: Table::new("customer", "cus_lab_"),

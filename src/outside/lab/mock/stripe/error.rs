@@ -48,7 +48,7 @@ impl StripeError {
     }
 
     /// A 400 with one of Stripe's error codes.
-    pub(super) fn coded(code: &str, message: impl Into<String>) -> Self {
+    pub(super) fn bad_request_with_code(code: &str, message: impl Into<String>) -> Self {
         Self::from(ApiError::bad(message)).with_field("code", code)
     }
 
@@ -57,12 +57,13 @@ impl StripeError {
     }
 
     pub(super) fn missing(param: &str) -> Self {
-        Self::coded("parameter_missing", format!("Missing required param: {param}.")).with_field("param", param)
+        Self::bad_request_with_code("parameter_missing", format!("Missing required param: {param}."))
+            .with_field("param", param)
     }
 
     pub(super) fn unsupported(param: &str) -> Self {
         let message = format!("The lab does not support the parameter {} here.", quote(param));
-        Self::coded("parameter_unknown", message).with_field("param", param)
+        Self::bad_request_with_code("parameter_unknown", message).with_field("param", param)
     }
 
     pub(super) fn not_found(kind: &str, id: &str) -> Self {
@@ -72,7 +73,7 @@ impl StripeError {
 
     pub(super) fn unexpected_state(action: &str, intent: Value) -> Self {
         let message = format!("You cannot {action} this PaymentIntent because its status is {}.", intent["status"]);
-        Self::coded("payment_intent_unexpected_state", message).with_field("payment_intent", intent)
+        Self::bad_request_with_code("payment_intent_unexpected_state", message).with_field("payment_intent", intent)
     }
 
     pub(super) fn unknown_url(method: &Method, path: &[&str]) -> Self {

@@ -21,7 +21,7 @@ pub(super) struct Intent {
     pub(super) params: Params,
     pub(super) created_unix_s: u64,
     /// For sorting: an intent that is created while the ledger ends at `ch_2` has `ch_3` here.
-    pub(super) created_before: ChargeId,
+    pub(super) next_charge_id_at_creation: ChargeId,
     /// The latest decline, or `Null`.
     pub(super) last_error: Value,
     pub(super) is_canceled: bool,
@@ -38,7 +38,7 @@ impl Account {
             id: self.intents.next_id(),
             params: params.clone(),
             created_unix_s: unix_time_s(),
-            created_before: ChargeId::from_index(next_index),
+            next_charge_id_at_creation: ChargeId::from_index(next_index),
             last_error: Value::Null,
             is_canceled: false,
         };
@@ -48,15 +48,15 @@ impl Account {
     }
 
     pub(super) fn update_intent(&mut self, id: &str, changes: &Params) -> Result<Value, StripeError> {
-        changes.refuse(&["confirm"])?;
+        changes.refuse_if_present(&["confirm"])?;
         if !self.is_intent_open(id) {
-            return Err(StripeError::unexpected_state("update", self.current_intent(id)?));
+            return Err(StripeError::unexpected_state("update", self.render_current_intent(id)?));
         }
         let intent = self.intents.get_mut(id)?;
-        let params = intent.params.updated(changes);
+        let params = intent.params.with_changes(changes);
         params.validate_intent()?;
         intent.params = params;
-        self.current_intent(id)
+        self.render_current_intent(id)
     }
 
     /// Cancels an intent that is unpaid, or whose card is authorised but not yet captured.
@@ -70,7 +70,7 @@ impl Account {
             let charge = self.uncaptured_charge(id, "cancel")?;
             self.release(&charge);
         }
-        self.current_intent(id)
+        self.render_current_intent(id)
     }
 
     /// Records a decline and detaches the card. Always returns `Err`, normally `error` with the intent added to it.
@@ -85,7 +85,7 @@ impl Account {
             intent.last_error["type"] = "card_error".into();
             intent.last_error["message"] = error.message.clone().into();
         }
-        Err(error.with_field("payment_intent", self.current_intent(id)?))
+        Err(error.with_field("payment_intent", self.render_current_intent(id)?))
     }
 
     pub(super) fn is_intent_open(&self, id: &str) -> bool {
@@ -100,7 +100,7 @@ impl Account {
     }
 
     /// An intent of either kind, as Stripe's JSON object.
-    pub(super) fn current_intent(&self, id: &str) -> Result<Value, StripeError> {
+    pub(super) fn render_current_intent(&self, id: &str) -> Result<Value, StripeError> {
         match self.intent_charge(id) {
             Some(charge) => Ok(self.render_paid_intent(&charge, self.settlement(&charge))),
             None => self.intents.get(id).map(objects::render_unpaid_intent),

@@ -158,7 +158,7 @@ impl Account {
                 self.charge(id).ok().map(|charge| self.render_charge(&charge, self.settlement(&charge)))
             }
             "customer" => self.customers.get(id).ok().cloned(),
-            "payment_intent" => self.current_intent(id).ok(),
+            "payment_intent" => self.render_current_intent(id).ok(),
             "payment_method" => self.payment_methods.get(id).ok().cloned(),
             _ => None,
         }

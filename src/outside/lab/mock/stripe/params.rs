@@ -79,7 +79,7 @@ impl Params {
     }
 
     /// Fails if any of these parameters is present.
-    pub(super) fn refuse(&self, names: &[&str]) -> Result<(), StripeError> {
+    pub(super) fn refuse_if_present(&self, names: &[&str]) -> Result<(), StripeError> {
         match names.iter().find(|name| self.fields.contains_key(**name)) {
             Some(name) => Err(StripeError::unsupported(name)),
             None => Ok(()),
@@ -87,7 +87,7 @@ impl Params {
     }
 
     /// These parameters with `changes` applied. Metadata is merged key by key, and a new card replaces the old one.
-    pub(super) fn updated(&self, changes: &Self) -> Self {
+    pub(super) fn with_changes(&self, changes: &Self) -> Self {
         let mut fields = self.fields.clone();
         if changes.fields.contains_key("payment_method") || changes.fields.contains_key("payment_method_data") {
             fields.retain(|name, _| name != "payment_method" && name != "payment_method_data");
@@ -104,7 +104,7 @@ impl Params {
     fn validate_payment(&self) -> Result<(), StripeError> {
         self.payment_amount()?;
         self.required("currency")?;
-        self.refuse(&UNSUPPORTED)
+        self.refuse_if_present(&UNSUPPORTED)
     }
 
     pub(super) fn validate_charge(&self) -> Result<(), StripeError> {
@@ -113,12 +113,12 @@ impl Params {
         if self.flag("confirm")? == Some(false) {
             return Err(StripeError::unsupported("confirm"));
         }
-        self.refuse(&["capture_method", "payment_method_options"])
+        self.refuse_if_present(&["capture_method", "payment_method_options"])
     }
 
     pub(super) fn validate_intent(&self) -> Result<(), StripeError> {
         self.validate_payment()?;
-        self.refuse(&["capture"])?;
+        self.refuse_if_present(&["capture"])?;
         self.flag("confirm")?;
 
         let card_options = &self.get("payment_method_options")["card"];

@@ -14,7 +14,7 @@ use super::account::Account;
 use super::error::StripeError;
 use super::params::Params;
 use super::settlement::Settlement;
-use super::{Stripe, cards, objects};
+use super::{StripeMock, cards, objects};
 use crate::http::{ApiError, BufferedResponse};
 use crate::lab::engine::{CallEnd, CallHooks};
 use crate::lab::error_format::mark_replayed;
@@ -45,9 +45,8 @@ impl Account {
         params.validate_charge()?;
         if !self.has_card(params) {
             return Err(match params.text("customer") {
-                Some(_) => {
-                    StripeError::coded("missing", "This customer has no card to charge.").with_field("param", "card")
-                }
+                Some(_) => StripeError::bad_request_with_code("missing", "This customer has no card to charge.")
+                    .with_field("param", "card"),
                 None => StripeError::missing("source"),
             });
         }
@@ -59,7 +58,7 @@ impl Account {
         params.validate_intent()?;
         if !self.has_card(params) {
             let message = "This PaymentIntent cannot be confirmed without a payment method.";
-            return Err(StripeError::coded("payment_intent_unexpected_state", message));
+            return Err(StripeError::bad_request_with_code("payment_intent_unexpected_state", message));
         }
         match self.check_card_and_build_payment(CONFIRMED_ON_CREATION, params) {
             Err(error) if error.is_decline() => {
@@ -74,15 +73,15 @@ impl Account {
 
     /// `POST /v1/payment_intents/{id}/confirm`.
     pub(super) fn prepare_confirmation(&mut self, id: &str, params: &Params) -> Result<Payment, StripeError> {
-        params.refuse(&["amount", "confirm", "currency", "customer"])?;
-        let intent_json = self.current_intent(id)?;
-        // `current_intent` searches both the ledger and `self.intents`. An intent that is only in the ledger was
+        params.refuse_if_present(&["amount", "confirm", "currency", "customer"])?;
+        let intent_json = self.render_current_intent(id)?;
+        // `render_current_intent` searches both the ledger and `self.intents`. An intent that is only in the ledger was
         // confirmed on creation, and cannot be confirmed again.
         let Ok(intent) = self.intents.get(id) else {
             return Err(StripeError::unexpected_state("confirm", intent_json));
         };
 
-        let mut params = intent.params.updated(params);
+        let mut params = intent.params.with_changes(params);
         params.validate_intent()?;
         params.fields.insert("payment_intent".to_owned(), id.into());
         if self.card_to_charge(&params).is_none() {
@@ -116,7 +115,7 @@ impl Account {
     }
 }
 
-impl Stripe {
+impl StripeMock {
     pub(super) async fn pay(
         &self,
         payment: Payment,
@@ -139,7 +138,7 @@ impl Stripe {
             (Response::Success { replayed, .. }, _) => replayed,
             // The intent was already paid or cancelled when this confirmation arrived.
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
-                let error = StripeError::unexpected_state("confirm", self.account().current_intent(&id)?);
+                let error = StripeError::unexpected_state("confirm", self.account().render_current_intent(&id)?);
                 // The engine has already recorded this refusal. The caller would record an `Err` again, so return a
                 // response. This error always has one, so the fallback is never used.
                 return error.response().ok_or(StripeError::ConnectionReset);

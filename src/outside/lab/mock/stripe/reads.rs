@@ -22,15 +22,15 @@ use super::error::StripeError;
 use super::intents::Intent;
 use super::params::Params;
 use super::payments::CONFIRMED_ON_CREATION;
-use super::{Stripe, objects};
+use super::{StripeMock, objects};
 use crate::http::ApiError;
-use crate::lab::engine::{charge_id, charge_id_excluding_payment_intents};
+use crate::lab::engine::{charge_id, parse_charge_id_only};
 use crate::lab::mock::api;
 
 const DEFAULT_LIMIT: usize = 10;
 
 /// The result of a lookup.
-struct Matches {
+struct LookupMatches {
     count: usize,
     first_page: Vec<Charge>,
 }
@@ -75,15 +75,15 @@ impl<'a> Paging<'a> {
 /// | Stored, also created between `ch_2` and `ch_3` | `ch_3` | 1 |
 /// | Paid on creation, by `ch_3` | `ch_3` | `MAX` |
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Position {
+struct CreationOrder {
     charge: ChargeId,
     /// Breaks ties. For a stored intent, this is its row in the account's table.
     index: usize,
 }
 
-impl Position {
+impl CreationOrder {
     const fn stored(intent: &Intent, index: usize) -> Self {
-        Self { charge: intent.created_before, index }
+        Self { charge: intent.next_charge_id_at_creation, index }
     }
 
     const fn in_ledger(charge: ChargeId) -> Self {
@@ -91,7 +91,7 @@ impl Position {
     }
 }
 
-impl Stripe {
+impl StripeMock {
     pub(super) async fn read(&self, path: &[&str], params: &Params) -> Result<Value, StripeError> {
         match *path {
             ["charges"] => self.list_charges(params).await,
@@ -110,17 +110,17 @@ impl Stripe {
         }
     }
 
-    async fn look_up(&self, query: Query) -> Result<Matches, StripeError> {
+    async fn look_up(&self, query: Query) -> Result<LookupMatches, StripeError> {
         let response_unless_lost = self.engine.lookup(query).await?;
         let matches_unless_failed = response_unless_lost.ok_or(StripeError::ConnectionReset)?;
         let (count, first_page) =
             matches_unless_failed.ok_or_else(|| StripeError::Service(ApiError::lookup_failed()))?;
-        Ok(Matches { count, first_page })
+        Ok(LookupMatches { count, first_page })
     }
 
     async fn retrieve_charge(&self, id: &str) -> Result<Value, StripeError> {
         let not_found = || StripeError::not_found("charge", id);
-        let query = Query::Charge(charge_id_excluding_payment_intents(id).ok_or_else(not_found)?);
+        let query = Query::Charge(parse_charge_id_only(id).ok_or_else(not_found)?);
         let charge = self.look_up(query).await?.first_page.pop().ok_or_else(not_found)?;
         let account = self.account();
         // The settlement says whether the charge has since been captured or refunded.
@@ -135,7 +135,7 @@ impl Stripe {
         let is_charge_visible = self.look_up(Query::Charge(charge)).await?.count > 0;
         let account = self.account();
         if is_charge_visible {
-            return account.current_intent(id);
+            return account.render_current_intent(id);
         }
         // The intent is unpaid, or the lookup lags. In both cases, a stored intent appears unpaid. An intent that was
         // paid on creation is not in this table, so the client gets a 404.
@@ -153,7 +153,7 @@ impl Stripe {
         Ok(paging.render(matches.count, charges))
     }
 
-    /// Lists both kinds of payment intent, in the order of their [`Position`].
+    /// Lists both kinds of payment intent, in the order of their [`CreationOrder`].
     async fn list_intents(&self, params: &Params) -> Result<Value, StripeError> {
         let paging = Paging::parse("payment_intents", params, &["customer"])?;
         let customer = params.text("customer");
@@ -166,7 +166,7 @@ impl Stripe {
         let account = self.account();
         let mut intents = Vec::new();
         for (index, intent) in account.intents.rows.iter().enumerate() {
-            let position = Position::stored(intent, index);
+            let position = CreationOrder::stored(intent, index);
             let matches_customer = customer.is_none() || intent.params.text("customer") == customer;
             let is_older_than_cursor = cursor.is_none_or(|cursor| position < cursor);
             if matches_customer && is_older_than_cursor {
@@ -177,19 +177,19 @@ impl Stripe {
         let count = intents.len() + in_ledger.count;
         for charge in &in_ledger.first_page {
             if let Some(id) = objects::intent_id(charge) {
-                intents.push((Position::in_ledger(charge.id), id));
+                intents.push((CreationOrder::in_ledger(charge.id), id));
             }
         }
         intents.sort_unstable();
-        let newest_first = intents.iter().rev().filter_map(|(_, id)| account.current_intent(id).ok());
+        let newest_first = intents.iter().rev().filter_map(|(_, id)| account.render_current_intent(id).ok());
         Ok(paging.render(count, newest_first))
     }
 
-    fn intent_cursor(&self, paging: &Paging<'_>) -> Result<Option<Position>, ApiError> {
+    fn intent_cursor(&self, paging: &Paging<'_>) -> Result<Option<CreationOrder>, ApiError> {
         let intents = &self.account().intents;
         match paging.after.and_then(|id| intents.index(id).ok()) {
-            Some(index) => Ok(Some(Position::stored(&intents.rows[index], index))),
-            None => Ok(paging.charge_cursor()?.map(Position::in_ledger)),
+            Some(index) => Ok(Some(CreationOrder::stored(&intents.rows[index], index))),
+            None => Ok(paging.charge_cursor()?.map(CreationOrder::in_ledger)),
         }
     }
 }

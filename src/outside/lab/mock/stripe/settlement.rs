@@ -10,7 +10,7 @@ use super::account::Account;
 use super::error::StripeError;
 use super::objects;
 use super::params::Params;
-use crate::lab::engine::charge_id_excluding_payment_intents;
+use crate::lab::engine::parse_charge_id_only;
 
 const UNTESTED_WARNING: &str = "No fault is injected into captures or refunds, and a refund does not undo a duplicate.";
 const REPEATED_REFUND: &str = "A charge received two identical refunds, so one may be a duplicate. If both are \
@@ -50,7 +50,7 @@ impl Account {
 
     pub(super) fn charge(&self, id: &str) -> Result<Charge, StripeError> {
         self.engine
-            .find_charge(|_simulator| charge_id_excluding_payment_intents(id))
+            .find_charge(|_simulator| parse_charge_id_only(id))
             .ok_or_else(|| StripeError::not_found("charge", id))
     }
 
@@ -58,13 +58,13 @@ impl Account {
     pub(super) fn uncaptured_charge(&self, intent: &str, action: &str) -> Result<Charge, StripeError> {
         match self.intent_charge(intent) {
             Some(charge) if self.settlement(&charge) == Settlement::Authorized => Ok(charge),
-            _ => Err(StripeError::unexpected_state(action, self.current_intent(intent)?)),
+            _ => Err(StripeError::unexpected_state(action, self.render_current_intent(intent)?)),
         }
     }
 
     pub(super) fn capture_intent(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
         self.capture(&self.uncaptured_charge(id, "capture")?, params, "amount_to_capture")?;
-        self.current_intent(id)
+        self.render_current_intent(id)
     }
 
     pub(super) fn capture_charge(&mut self, id: &str, params: &Params) -> Result<Value, StripeError> {
@@ -123,10 +123,10 @@ impl Account {
 
     fn charge_to_refund(&self, params: &Params) -> Result<Charge, StripeError> {
         let Some(id) = params.text("payment_intent") else { return self.charge(params.required("charge")?) };
-        params.refuse(&["charge"])?;
+        params.refuse_if_present(&["charge"])?;
         match self.intent_charge(id) {
             Some(charge) if self.settlement(&charge).captured_amount() > 0 => Ok(charge),
-            _ => Err(StripeError::unexpected_state("refund", self.current_intent(id)?)),
+            _ => Err(StripeError::unexpected_state("refund", self.render_current_intent(id)?)),
         }
     }
 
@@ -140,7 +140,7 @@ impl Account {
                 Ok(refund)
             }
             Settlement::Authorized => {
-                params.refuse(&["amount"])?;
+                params.refuse_if_present(&["amount"])?;
                 self.release(charge);
                 Ok(objects::amount(charge))
             }
@@ -150,5 +150,8 @@ impl Account {
 }
 
 fn charge_already_error(state: &str, charge: &Charge) -> StripeError {
-    StripeError::coded(&format!("charge_already_{state}"), format!("Charge {} has already been {state}.", charge.id))
+    StripeError::bad_request_with_code(
+        &format!("charge_already_{state}"),
+        format!("Charge {} has already been {state}.", charge.id),
+    )
 }

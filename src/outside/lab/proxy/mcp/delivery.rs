@@ -2,7 +2,7 @@
 //!
 //! A *delivery* is one forwarding of the call, and a fault can cause none or several. Each has these steps:
 //!
-//! 1. The [`Meter`], which measures each call's effects, reads the server's count if it needs a fresh one.
+//! 1. The [`EffectMeter`], which measures each call's effects, reads the server's count if it needs a fresh one.
 //! 2. The call is sent, and the server responds.
 //! 3. The meter counts again, and passes the response on.
 //!
@@ -20,7 +20,7 @@ use tokio::time::{sleep, timeout};
 use super::POLL_INTERVAL;
 use crate::evidence::{self, Outcome};
 use crate::lab::engine::{Dispatch, Engine, Ticket};
-use crate::lab::proxy::meter::Meter;
+use crate::lab::proxy::meter::EffectMeter;
 use crate::mcp::pending;
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
@@ -58,7 +58,7 @@ impl TrackedCall {
     }
 
     /// Records the client's cancellation, and waits until it may be forwarded to the server.
-    pub(super) async fn cancel(&self) {
+    pub(super) async fn cancel_once_sent(&self) {
         if let Some(ticket) = self.ticket_slot.get() {
             self.engine.cancel(*ticket);
         }
@@ -110,9 +110,9 @@ impl Delivery {
     /// `response_sender`, unless a fault replaces that response.
     pub(super) async fn run<R>(
         self,
-        meter: Arc<Meter>,
+        meter: Arc<EffectMeter>,
         dispatch: Dispatch,
-        unsent_request: impl Future<Output = Exchange<R>>,
+        unsent_request: impl Future<Output = DeliveryResult<R>>,
         response_sender: mpsc::UnboundedSender<ServerResponse<R>>,
     ) {
         // Nothing is sent until the meter awaits this future, between its two counts.
@@ -122,13 +122,13 @@ impl Delivery {
 
     async fn send<R>(
         self,
-        unsent_request: impl Future<Output = Exchange<R>>,
+        unsent_request: impl Future<Output = DeliveryResult<R>>,
     ) -> (evidence::Response, ServerResponse<R>) {
         // A cancellation may now proceed: the request is first polled right below, with no `await` in between.
         drop(self.unsent_guard);
-        let Exchange { evidence, response } = tokio::select! {
-            result = timeout(RESPONSE_TIMEOUT, unsent_request) => result.unwrap_or(Exchange::unanswered()),
-            () = self.call.cancellation_timeout(), if self.is_cancellable => Exchange::unanswered(),
+        let DeliveryResult { evidence, response } = tokio::select! {
+            result = timeout(RESPONSE_TIMEOUT, unsent_request) => result.unwrap_or(DeliveryResult::unanswered()),
+            () = self.call.cancellation_timeout(), if self.is_cancellable => DeliveryResult::unanswered(),
         };
         (evidence, response.map_or(ServerResponse::Missing, ServerResponse::Usable))
     }
@@ -142,14 +142,14 @@ pub(super) enum ServerResponse<R> {
 }
 
 /// The result of one delivery. `R` is the transport's type for a response.
-pub(super) struct Exchange<R> {
+pub(super) struct DeliveryResult<R> {
     /// What the response shows about the effect. After a timeout, for example, the outcome is ambiguous.
     pub(super) evidence: evidence::Response,
     /// The response for the client, if there is a usable one.
     pub(super) response: Option<R>,
 }
 
-impl<R> Exchange<R> {
+impl<R> DeliveryResult<R> {
     pub(super) const fn unanswered() -> Self {
         Self { evidence: evidence::Response::new(Outcome::Ambiguous), response: None }
     }

@@ -25,7 +25,7 @@ use crate::evidence::{self, Fingerprint};
 use crate::http::Reply;
 use crate::http::client::header_pairs;
 use crate::lab::proxy::forward::{Forwarder, HeldRequest};
-use crate::lab::proxy::meter::Meter;
+use crate::lab::proxy::meter::EffectMeter;
 use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER, find_response};
 use crate::mcp::message::Message;
@@ -35,19 +35,19 @@ use crate::mcp::message::Message;
 pub(in crate::lab::proxy) struct McpProxy {
     pub(super) forwarder: Forwarder,
     pub(super) interceptor: Interceptor,
-    pub(super) legacy: LegacyStreams,
-    /// Calls `--count-tool`. The [`Meter`] decides when to count.
+    pub(super) legacy_streams: LegacyStreams,
+    /// Calls `--count-tool`. The [`EffectMeter`] decides when to count.
     counter: Option<Arc<ToolCounter>>,
 }
 
 impl McpProxy {
     pub(in crate::lab::proxy) fn new(
         forwarder: Forwarder,
-        meter: Arc<Meter>,
+        meter: Arc<EffectMeter>,
         counter: Option<Arc<ToolCounter>>,
     ) -> Self {
         let interceptor = Interceptor::new(forwarder.engine.clone(), meter);
-        Self { forwarder, interceptor, legacy: LegacyStreams::default(), counter }
+        Self { forwarder, interceptor, legacy_streams: LegacyStreams::default(), counter }
     }
 
     /// Follows a passed-through response, in case it carries the results of tool calls. The legacy transport's event
@@ -58,16 +58,16 @@ impl McpProxy {
 
     /// With `--lost session`, a lost response also ends the client's session. Later requests in it get this 404.
     pub(in crate::lab::proxy) fn refuse_ended_session(&self, request: &Parts) -> Option<Reply> {
-        self.interceptor.resumption.refuse_ended_session(request)
+        self.interceptor.resume_tracker.refuse_ended_session(request)
     }
 
     /// Parses a decompressed request body, if the request is MCP.
-    pub(in crate::lab::proxy) fn recognize(&self, head: &Parts, body: &[u8]) -> Option<Message> {
+    pub(in crate::lab::proxy) fn parse_if_mcp(&self, head: &Parts, body: &[u8]) -> Option<Message> {
         let text = std::str::from_utf8(body).ok().filter(|text| text.contains("\"jsonrpc\""))?;
         let message = Message::parse(text.to_owned());
         let has_mcp_header = head.headers.contains_key(SESSION_HEADER) || head.headers.contains_key(VERSION_HEADER);
         // JSON-RPC alone is not enough, because other APIs use it too.
-        let is_mcp = has_mcp_header || message.is_mcp() || self.legacy.find(&head.uri).is_some();
+        let is_mcp = has_mcp_header || message.is_mcp() || self.legacy_streams.find(&head.uri).is_some();
         is_mcp.then_some(message)
     }
 }
@@ -79,9 +79,9 @@ pub(in crate::lab::proxy) async fn handle(
     message: Message,
     is_matched: bool,
 ) -> io::Result<Reply> {
-    let McpProxy { interceptor, legacy, counter, .. } = &**proxy;
-    if is_matched && message.tool().is_some_and(|tool| !interceptor.is_read_only(tool)) {
-        let legacy_stream = legacy.find(&request.head.uri);
+    let McpProxy { interceptor, legacy_streams, counter, .. } = &**proxy;
+    if is_matched && message.called_tool_name().is_some_and(|tool| !interceptor.is_read_only(tool)) {
+        let legacy_stream = legacy_streams.find(&request.head.uri);
         // `--count-tool` calls the server with the endpoint and credentials of the run's first intercepted call.
         if let Some(counter) = counter {
             let stream_uri = legacy_stream.as_ref().map(|stream| stream.uri.clone());
@@ -98,7 +98,7 @@ pub(in crate::lab::proxy) async fn handle(
     let reply = proxy.forwarder.pass_through(&request.head, Full::new(request.body)).await?;
     if message.json["method"] == "initialize" {
         // The new session must not be refused, even if it has the id of one that `--lost session` has ended.
-        interceptor.resumption.forget_reissued_session(&reply);
+        interceptor.resume_tracker.forget_reissued_session(&reply);
     }
     Ok(if message.json["method"] == "tools/list" { watch_tool_list(Arc::clone(proxy), reply) } else { reply })
 }

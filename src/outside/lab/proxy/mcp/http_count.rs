@@ -17,7 +17,7 @@ use crate::evidence::fields;
 use crate::http::client::{self, ClientError};
 use crate::http::sse::{self, EventReader};
 use crate::http::{BoxError, remove_body_headers};
-use crate::lab::proxy::disconnect::Disconnect;
+use crate::lab::proxy::disconnect::DisconnectSignal;
 use crate::lab::proxy::forward::Forwarder;
 use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::client::{Channel, Request, Session, initialize, list_tools};
@@ -176,7 +176,7 @@ impl ServerChannel<'_> {
     }
 
     async fn send(&self, head: &Parts, body: Bytes) -> Result<Response<Incoming>, BoxError> {
-        let response = self.forwarder.send(head, &body, Disconnect::never()).await?;
+        let response = self.forwarder.send(head, &body, DisconnectSignal::never()).await?;
         if !response.status().is_success() {
             return Err(format!("the server returned {}", response.status()).into());
         }

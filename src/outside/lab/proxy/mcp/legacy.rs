@@ -14,11 +14,11 @@ use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::http::{HeldCall, McpProxy, request_id_scope};
-use super::{Exchange, Interception};
+use super::{DeliveryResult, Interception};
 use crate::http::reference;
 use crate::http::sse::{self, Event, EventReader, EventSender};
 use crate::http::{Reply, ReplyBody, empty, into_reply, remove_body_headers, reset as connection_reset_error};
-use crate::lab::proxy::disconnect::Disconnect;
+use crate::lab::proxy::disconnect::DisconnectSignal;
 use crate::lab::proxy::forward::failure_evidence;
 use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::http::is_readable_event_stream;
@@ -79,7 +79,7 @@ async fn relay(proxy: Arc<McpProxy>, uri: Uri, mut reader: EventReader<ReplyBody
     let endpoint = resolve_endpoint(proxy.forwarder.upstream_url(), &uri, &endpoint_event.data);
     let stream =
         Arc::new(LegacyStream { uri, client: Mutex::new(Some(client.clone())), pending: PendingRequests::default() });
-    proxy.legacy.by_endpoint.lock().insert(endpoint.clone(), Arc::clone(&stream));
+    proxy.legacy_streams.by_endpoint.lock().insert(endpoint.clone(), Arc::clone(&stream));
     stream.send_to_client(Ok(sse::encode("endpoint", &endpoint))).await;
     tokio::select! {
         () = stream.route_events(&proxy, &mut reader) => {}
@@ -88,7 +88,7 @@ async fn relay(proxy: Arc<McpProxy>, uri: Uri, mut reader: EventReader<ReplyBody
 
     *stream.client.lock() = None;
     stream.pending.close();
-    proxy.legacy.by_endpoint.lock().retain(|_, other| !Arc::ptr_eq(other, &stream));
+    proxy.legacy_streams.by_endpoint.lock().retain(|_, other| !Arc::ptr_eq(other, &stream));
 }
 
 /// Returns the first event if it names an endpoint. Any other stream is copied to the client, to its end.
@@ -152,7 +152,7 @@ impl LegacyStream {
         let exchange = {
             let stream = Arc::clone(&self);
             let call = Arc::clone(&call);
-            move |id| Arc::clone(&stream).exchange(Arc::clone(&call), id)
+            move |id| Arc::clone(&stream).deliver_once(Arc::clone(&call), id)
         };
         let head = &call.request.head;
         let scope = request_id_scope(head);
@@ -171,23 +171,26 @@ impl LegacyStream {
     }
 
     /// Posts the call once, under the request id `id`, and waits for its response on the stream.
-    async fn exchange(self: Arc<Self>, call: Arc<HeldCall>, id: Value) -> Exchange<String> {
+    async fn deliver_once(self: Arc<Self>, call: Arc<HeldCall>, id: Value) -> DeliveryResult<String> {
         let pending = self.pending.register(id);
-        let acknowledgement = match call.send(&pending.id, Disconnect::never()).await {
+        let acknowledgement = match call.send(&pending.id, DisconnectSignal::never()).await {
             Ok(response) => response,
-            Err(error) => return Exchange { evidence: failure_evidence(&error), response: None },
+            Err(error) => return DeliveryResult { evidence: failure_evidence(&error), response: None },
         };
         let status = acknowledgement.status();
         if !status.is_success() {
             let error =
                 rpc::error(ErrorCode::Internal, call.message.id(), &format!("the MCP server returned {status}"));
-            return Exchange {
+            return DeliveryResult {
                 evidence: classify_http_response(status, acknowledgement.headers(), None),
                 response: Some(error.to_string()),
             };
         }
-        let Ok(response) = pending.response.await else { return Exchange::unanswered() };
-        Exchange { evidence: response.evidence(), response: Some(response.with_id(call.message.id())) }
+        let Ok(response) = pending.response.await else { return DeliveryResult::unanswered() };
+        DeliveryResult {
+            evidence: response.classify_tool_response(),
+            response: Some(response.with_id(call.message.id())),
+        }
     }
 }
 

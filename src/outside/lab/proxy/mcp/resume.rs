@@ -27,14 +27,14 @@ use crate::mcp::rpc::{self, ErrorCode};
 const REMEMBERED_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
-pub(super) struct Resumption {
+pub(super) struct ResumeTracker {
     /// The latest calls, by scope (the session or caller) and JSON-RPC request id. A `Ticket` is the engine's id for a
     /// call, which the engine fills in when it accepts the call.
     calls: Mutex<HashMap<Fingerprint, Arc<OnceLock<Ticket>>>>,
     ended_sessions: Mutex<HashSet<Fingerprint>>,
 }
 
-impl Resumption {
+impl ResumeTracker {
     pub(super) fn remember_call(&self, scope: Fingerprint, id: &Value, ticket: Arc<OnceLock<Ticket>>) {
         let mut calls = self.calls.lock();
         if calls.len() >= REMEMBERED_MAX {
@@ -99,8 +99,8 @@ pub(super) fn watch_resumed_stream(proxy: &Arc<McpProxy>, request: &Parts, reply
 
             let messages = events.into_iter().filter(Event::is_message).map(|event| Message::parse(event.data));
             for result in messages.filter(Message::is_response) {
-                if let Some(ticket) = proxy.interceptor.resumption.take_ticket(scope, result.id()) {
-                    proxy.forwarder.engine.record_resumed(ticket, result.evidence());
+                if let Some(ticket) = proxy.interceptor.resume_tracker.take_ticket(scope, result.id()) {
+                    proxy.forwarder.engine.record_resumed(ticket, result.classify_tool_response());
                 }
             }
             frame

@@ -21,12 +21,12 @@ use tokio::sync::watch;
 use tokio::task::{JoinSet, spawn_blocking, yield_now};
 use tokio::time::sleep;
 
-use super::{Exchange, Interception, Interceptor, POLL_INTERVAL, no_response};
+use super::{DeliveryResult, Interception, Interceptor, POLL_INTERVAL, no_response};
 use crate::count::{CountTool, Counter};
 use crate::evidence::{Fingerprint, object_id};
 use crate::http::BoxError;
 use crate::lab::engine::Engine;
-use crate::lab::proxy::meter::Meter;
+use crate::lab::proxy::meter::EffectMeter;
 use crate::mcp::client::Session;
 use crate::mcp::message::Message;
 use crate::mcp::pending::{PendingRequests, fresh_id};
@@ -80,7 +80,7 @@ impl StdioProxy {
         // The proxy owns the meter, which counts the server's effects by calling `--count-tool` through that same
         // proxy.
         let proxy = Arc::new_cyclic(|proxy| {
-            let meter = Meter::new(engine.clone(), effect_counter(&engine, proxy.clone()), SHUTDOWN_TIMEOUT);
+            let meter = EffectMeter::new(engine.clone(), effect_counter(&engine, proxy.clone()), SHUTDOWN_TIMEOUT);
             Self {
                 interceptor: Interceptor::new(engine, meter),
                 tool_patterns,
@@ -133,7 +133,7 @@ impl StdioProxy {
     }
 
     async fn on_client_message(self: &Arc<Self>, message: Message) {
-        if !message.tool().is_some_and(|tool| self.should_intercept(tool)) {
+        if !message.called_tool_name().is_some_and(|tool| self.should_intercept(tool)) {
             self.interceptor.inspect_passing_message(request_id_scope(), &message).await;
             self.send_to_server(message.text).await;
         } else if self.interceptor.engine.inspect(|simulator, _| simulator.waiting()) >= CALLS_MAX {
@@ -157,7 +157,7 @@ impl StdioProxy {
         let exchange = {
             let proxy = Arc::clone(&self);
             let request = Arc::clone(&request);
-            move |id| Arc::clone(&proxy).exchange(Arc::clone(&request), id)
+            move |id| Arc::clone(&proxy).deliver_once(Arc::clone(&request), id)
         };
         let no_headers = HeaderMap::new();
         let mut client = self.client.subscribe();
@@ -178,15 +178,16 @@ impl StdioProxy {
     }
 
     /// Delivers the call to the server once, under the request id `id`, and waits for its response.
-    async fn exchange(self: Arc<Self>, request: Arc<Message>, id: Value) -> Exchange<String> {
+    async fn deliver_once(self: Arc<Self>, request: Arc<Message>, id: Value) -> DeliveryResult<String> {
         let pending = self.pending.register(id);
         self.send_to_server(request.with_id(&pending.id)).await;
-        let Ok(response) = pending.response.await else { return Exchange::unanswered() };
+        let Ok(response) = pending.response.await else { return DeliveryResult::unanswered() };
         // A result such as "done" names no object, so each one counts as an execution. Two results that both name
         // `order_7` may be one execution and its replay.
-        let evidence = response.evidence();
-        let evidence = if object_id(&response.output()).is_some() { evidence } else { evidence.as_execution() };
-        Exchange { evidence, response: Some(response.with_id(request.id())) }
+        let evidence = response.classify_tool_response();
+        let evidence =
+            if object_id(&response.tool_return_value()).is_some() { evidence } else { evidence.as_execution() };
+        DeliveryResult { evidence, response: Some(response.with_id(request.id())) }
     }
 
     async fn count(&self, tool: &CountTool) -> Result<u64, BoxError> {

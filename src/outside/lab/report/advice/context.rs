@@ -8,7 +8,7 @@ use retryscope_core::sim::live::FaultSchedule;
 use crate::evidence::Source;
 use crate::lab::config::options::Options;
 use crate::lab::engine::key::{KeyPlace, Protocol, VendorRule};
-use crate::lab::engine::{Engine, Judgement, LossMode, Shortfall, Violation};
+use crate::lab::engine::{AtMostOnceViolation, Engine, Judgement, LossMode, TestShortfall};
 use crate::lab::report::problem::Problem;
 
 const ERROR_NOT_UNDERSTOOD: &str = "The client stopped at an error that the lab injected, and may not have \
@@ -17,7 +17,7 @@ const ERROR_NOT_UNDERSTOOD: &str = "The client stopped at an error that the lab 
 
 /// What answers the client's requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Service {
+pub(super) enum ServiceKind {
     /// The lab's mock payment API, which is the default.
     PaymentMock,
     /// The mock of `--any-path`, which accepts any request.
@@ -28,14 +28,14 @@ pub(super) enum Service {
 
 /// How a run was set up, and the observations that its advice mentions.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
-pub(in crate::lab::report) struct Context<'a> {
+pub(in crate::lab::report) struct AdviceContext<'a> {
     pub(super) protocol: Protocol,
     pub(super) options: &'a Options,
-    pub(super) service: Service,
+    pub(super) service: ServiceKind,
     /// Whether the effects were counted, and not inferred from responses.
     pub(super) is_counted: bool,
     /// Whether `--every` or `--probability` chooses the requests that get the fault.
-    pub(super) has_every_or_probability: bool,
+    pub(super) has_custom_fault_schedule: bool,
     /// How the client experiences a lost message (`--lost`).
     pub(super) loss_mode: LossMode,
     /// Whether the contract is a vendor's, which says where the key belongs.
@@ -43,12 +43,12 @@ pub(in crate::lab::report) struct Context<'a> {
     /// Whether the lab has seen the client without a fault.
     pub(super) has_fault_free_run: bool,
     /// The headers and fields in which a retry without an idempotency key repeated an ID, such as `X-Request-Id`.
-    pub(super) repeated_ids: Vec<KeyPlace>,
+    pub(super) repeated_id_places: Vec<KeyPlace>,
     has_stopped_at_injected_error: bool,
     /// The factor by which `--time-scale` multiplies a fault's delays.
     pub(super) time_scale: f64,
     /// Why the run tested less than its fault promises, for example because the fault only hit a login.
-    pub(super) shortfall: Option<Shortfall>,
+    pub(super) shortfall: Option<TestShortfall>,
     /// Why the lab could not read the last request that it refused.
     refusal_reason: String,
     /// If the key was in the wrong place, the sentences that say where it was and where it belongs.
@@ -57,16 +57,16 @@ pub(in crate::lab::report) struct Context<'a> {
     stuck_count: Option<u64>,
 }
 
-impl<'a> Context<'a> {
+impl<'a> AdviceContext<'a> {
     pub(in crate::lab::report) fn of(engine: &'a Engine, judgement: &Judgement) -> Self {
         let options = engine.options();
         let service = if options.any_path.is_some() {
-            Service::AnyPath
+            ServiceKind::AnyPath
         } else if engine.inspect(|live, _| live.trace().knows_contract()) {
             // The lab knows only the contracts of its own mocks.
-            Service::PaymentMock
+            ServiceKind::PaymentMock
         } else {
-            Service::Upstream
+            ServiceKind::Upstream
         };
 
         let setup = engine.setup();
@@ -75,16 +75,16 @@ impl<'a> Context<'a> {
             options,
             service,
             is_counted: judgement.assessment.effects == Source::Observed,
-            has_every_or_probability: setup.when != FaultSchedule::AsPlanned,
+            has_custom_fault_schedule: setup.when != FaultSchedule::AsPlanned,
             loss_mode: setup.lost,
-            has_vendor_contract: VendorRule::of(&setup.scenario.contract).is_some(),
+            has_vendor_contract: VendorRule::for_contract(&setup.scenario.contract).is_some(),
             has_fault_free_run: engine.has_baseline(),
             has_stopped_at_injected_error: judgement.has_stopped_at_injected_error,
-            repeated_ids: judgement.repeated_ids.clone(),
+            repeated_id_places: judgement.repeated_id_places.clone(),
             time_scale: setup.time_scale,
             shortfall: judgement.shortfall,
             refusal_reason: engine.refused().why,
-            misplaced_key_advice: judgement.key_places.misplacement(judgement.protocol),
+            misplaced_key_advice: judgement.key_places.misplacement_warning(judgement.protocol),
             stuck_count: judgement.count_stuck_at_page_size,
         }
     }
@@ -114,8 +114,8 @@ impl<'a> Context<'a> {
                 Problem::GaveUp
                     | Problem::GaveUpWithoutKey
                     | Problem::SuccessUnseen
-                    | Problem::Shortfall(Shortfall::WriteNotIdentified)
-                    | Problem::Violation(Violation::FailedWithEffect)
+                    | Problem::Shortfall(TestShortfall::WriteNotIdentified)
+                    | Problem::AtMostOnceViolation(AtMostOnceViolation::FailedWithEffect)
             )
     }
 }

@@ -1,11 +1,11 @@
 //! A run of the lab has failed, and the report suggests a fix. This file has the sentences that depend on the run's
-//! [`Context`]: the user's options, and a few facts about the run.
+//! [`AdviceContext`]: the user's options, and a few facts about the run.
 //!
 //! Each `*_hint` method returns the sentence that fits the run. If the user has already passed an option, the hint says
 //! what to change instead: `settle_hint` is "Pass --settle TIME." without that option, and "Raise --settle." with it. A
 //! hint that does not apply is empty or `None`, and is left out of the advice.
 //!
-//! The client talks to one of three kinds of [`Service`]:
+//! The client talks to one of three kinds of [`ServiceKind`]:
 //!
 //! - `PaymentMock`: the lab's mock payment API, which is the default.
 //! - `AnyPath`: the mock of `--any-path`, which accepts any request, and so can stand in for a vendor's API.
@@ -16,21 +16,21 @@
 
 use retryscope_core::model::SimDuration;
 
-use super::context::{Context, Service};
+use super::context::{AdviceContext, ServiceKind};
 use crate::lab::engine::key::Protocol;
-use crate::lab::engine::{LossMode, Shortfall};
+use crate::lab::engine::{LossMode, TestShortfall};
 use crate::lab::report::problem::Problem;
 
 /// Connecting the client to the service.
-impl Context<'_> {
+impl AdviceContext<'_> {
     /// For a client that fails for a reason other than the injected fault.
     pub(super) const fn check_client_hint(&self) -> &'static str {
         match self.service {
-            Service::Upstream if self.options.keep_host => "Check that the client works without the lab.",
-            Service::Upstream => {
+            ServiceKind::Upstream if self.options.keep_host => "Check that the client works without the lab.",
+            ServiceKind::Upstream => {
                 "Check that the client works without the lab. If the service checks the Host header, pass --keep-host."
             }
-            Service::PaymentMock | Service::AnyPath => {
+            ServiceKind::PaymentMock | ServiceKind::AnyPath => {
                 "Check that the client works without the lab. If it cannot use the mock's responses, run a test \
                  instance of the service, and pass its URL to --upstream."
             }
@@ -40,18 +40,18 @@ impl Context<'_> {
     /// For a client whose write never reached the service.
     pub(super) const fn reach_service_hint(&self) -> &'static str {
         match self.service {
-            Service::PaymentMock => "For a vendor's SDK, pass --any-path. For your own service, pass --upstream.",
-            Service::Upstream if !self.options.keep_host => {
+            ServiceKind::PaymentMock => "For a vendor's SDK, pass --any-path. For your own service, pass --upstream.",
+            ServiceKind::Upstream if !self.options.keep_host => {
                 "If the client follows absolute URLs from the service, pass --keep-host."
             }
-            Service::Upstream | Service::AnyPath => "",
+            ServiceKind::Upstream | ServiceKind::AnyPath => "",
         }
     }
 
     /// For a write that the lab refused. The mock payment API may have refused it only because the client was written
     /// for another API.
     pub(super) fn replace_mock_hint(&self) -> &'static str {
-        if self.service == Service::PaymentMock && self.protocol == Protocol::Http {
+        if self.service == ServiceKind::PaymentMock && self.protocol == Protocol::Http {
             self.reach_service_hint()
         } else {
             ""
@@ -74,7 +74,7 @@ impl Context<'_> {
 
     /// How to give an SDK an error that it can parse. The mock payment API has formats of its own.
     pub(super) fn error_body_hint(&self, problem: Problem) -> Option<&'static str> {
-        if self.service == Service::PaymentMock || !self.may_not_understand_error(problem) {
+        if self.service == ServiceKind::PaymentMock || !self.may_not_understand_error(problem) {
             return None;
         }
         Some(if self.options.error_body.is_some() {
@@ -90,10 +90,10 @@ impl Context<'_> {
 ///
 /// `--match` selects the requests that count as writes. The user either passed it (`has_explicit_match`) or left it out
 /// (`has_default_match`). Both flags are false if the lab runs as a library, without a command line.
-impl Context<'_> {
+impl AdviceContext<'_> {
     /// For a run in which no request counted as a write.
     pub(super) const fn no_write_matched_hint(&self) -> &'static str {
-        if matches!(self.service, Service::PaymentMock) {
+        if matches!(self.service, ServiceKind::PaymentMock) {
             ""
         } else if self.options.has_default_match {
             "If the write is not a POST, select it with --match."
@@ -126,7 +126,7 @@ impl Context<'_> {
 
     /// For a run in which no fault touched one of the tasks.
     pub(super) const fn reach_other_tasks_hint(&self) -> &'static str {
-        if self.has_every_or_probability {
+        if self.has_custom_fault_schedule {
             "Inject the fault more often: lower --every, or raise --probability."
         } else if self.options.has_explicit_match {
             "Narrow --match to one task, or repeat the fault with --every."
@@ -146,7 +146,7 @@ impl Context<'_> {
 
     /// For a client that waited until an injected delay was over, and so never retried.
     pub(super) fn lengthen_delay_hint(&self) -> String {
-        let Some(Shortfall::DelayOutlasted(delay)) = self.shortfall else { return String::new() };
+        let Some(TestShortfall::ClientOutlastedDelay(delay)) = self.shortfall else { return String::new() };
 
         // Suggest half the delay as a timeout, rounded down to whole seconds if it is that long.
         let half_ms = delay.as_ms() / 2;
@@ -185,7 +185,7 @@ impl Context<'_> {
 /// - By default, a mock honours idempotency keys. Under `--at-most-once`, the `AnyPath` mock ignores them instead.
 /// - With `--contract keyed`, the `AnyPath` mock always honours keys, and also deduplicates by the task name.
 /// - A *vendor's contract*, such as `--contract square`, reads the key from the same place as that vendor's API.
-impl Context<'_> {
+impl AdviceContext<'_> {
     /// For a run in which the lab could not tell a retry from a second task.
     pub(super) const fn name_tasks_hint(&self) -> &'static str {
         if self.options.key.is_some() {
@@ -206,7 +206,7 @@ impl Context<'_> {
 
     /// For a duplicate that the real API might have prevented, by recognising the task name.
     pub(super) const fn deduplicate_by_name_hint(&self) -> &'static str {
-        if matches!(self.service, Service::AnyPath) && self.options.has_default_contract {
+        if matches!(self.service, ServiceKind::AnyPath) && self.options.has_default_contract {
             "If the real API does deduplicate by that field, pass --contract keyed."
         } else {
             ""
@@ -223,7 +223,8 @@ impl Context<'_> {
     /// Changing `--key` cannot help with the mock payment API or with a vendor's contract, because each has its own
     /// rule for where the key belongs.
     pub(super) const fn other_key_place_hint(&self) -> &'static str {
-        if self.options.key.is_some() && !self.has_vendor_contract && !matches!(self.service, Service::PaymentMock) {
+        if self.options.key.is_some() && !self.has_vendor_contract && !matches!(self.service, ServiceKind::PaymentMock)
+        {
             "If the API does read it there, change --key to the name of that place."
         } else {
             ""
@@ -233,7 +234,7 @@ impl Context<'_> {
     /// For a retry that has no key, but repeats an ID such as `$insert_id`. That ID may be a key under a name that the
     /// lab does not know, so the hint suggests passing that name to `--key`.
     pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
-        let place = self.repeated_ids.first()?;
+        let place = self.repeated_id_places.first()?;
         let could_id_be_key = match problem {
             // The lab saw no idempotency key. At most it saw a task name such as `order_id`, which is not a key.
             Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName => true,
@@ -256,9 +257,9 @@ impl Context<'_> {
         let key = format!("--key {quote}{}{quote}", place.name());
         let contract = if self.options.has_default_contract { " --contract keyed" } else { "" };
         let remedy = match self.service {
-            Service::AnyPath => format!("If the real API deduplicates by it, use {key}{contract}"),
-            Service::PaymentMock => format!("If the real API deduplicates by it, use --any-path {key}{contract}"),
-            Service::Upstream => {
+            ServiceKind::AnyPath => format!("If the real API deduplicates by it, use {key}{contract}"),
+            ServiceKind::PaymentMock => format!("If the real API deduplicates by it, use --any-path {key}{contract}"),
+            ServiceKind::Upstream => {
                 format!("If the service should deduplicate by it, test that with `retryscope probe` and {key}")
             }
         };
@@ -267,7 +268,7 @@ impl Context<'_> {
 }
 
 /// Clients that give up and report unknown, which `--at-most-once` allows.
-impl Context<'_> {
+impl AdviceContext<'_> {
     /// Follows advice about idempotency keys, in case the API does not support them.
     pub(super) fn keyless_api_hint(&self) -> String {
         let test =
@@ -283,7 +284,7 @@ impl Context<'_> {
     /// For a client that sends idempotency keys and may have to report unknown. Names the options that let it pass.
     pub(super) fn accept_unknown_hint(&self) -> String {
         // `--at-most-once` alone would make the mock of `--any-path` ignore the keys.
-        let turns_keys_off = self.service == Service::AnyPath && self.options.has_default_contract;
+        let turns_keys_off = self.service == ServiceKind::AnyPath && self.options.has_default_contract;
         let contract = if turns_keys_off { " --contract keyed" } else { "" };
         self.missing_at_most_once_options()
             .map(|options| format!("To accept that report, pass {options}{contract}."))
@@ -304,7 +305,7 @@ impl Context<'_> {
 }
 
 /// Counting the effects.
-impl Context<'_> {
+impl AdviceContext<'_> {
     /// Follows "The requests do not show how many effects the client intends."
     pub(super) const fn unknown_expectation_hint(&self) -> &'static str {
         if self.options.expect.is_some() {
@@ -334,7 +335,11 @@ impl Context<'_> {
 
     /// For a run with too few effects.
     pub(super) fn check_count_hint(&self) -> &'static str {
-        if self.service == Service::Upstream && self.is_counted { "Check that the count covers every row." } else { "" }
+        if self.service == ServiceKind::Upstream && self.is_counted {
+            "Check that the count covers every row."
+        } else {
+            ""
+        }
     }
 
     /// For a service that writes in the background. `--settle` sets how long the lab waits for late effects.
@@ -345,8 +350,8 @@ impl Context<'_> {
     /// For an effect that may only be late. `--settle` applies only to a real service whose effects are counted.
     pub(super) const fn background_writes_hint(&self) -> &'static str {
         match (self.service, self.is_counted, self.options.settle) {
-            (Service::Upstream, true, None) => "If the service writes in the background, pass --settle.",
-            (Service::Upstream, true, Some(_)) => "If the service writes in the background, raise --settle.",
+            (ServiceKind::Upstream, true, None) => "If the service writes in the background, pass --settle.",
+            (ServiceKind::Upstream, true, Some(_)) => "If the service writes in the background, raise --settle.",
             _ => "",
         }
     }

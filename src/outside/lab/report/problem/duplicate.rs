@@ -23,7 +23,7 @@ use retryscope_core::model::fault::ServiceOutcome;
 use retryscope_core::sim::live::Live;
 
 use super::{Problem, fault_of, is_mock};
-use crate::evidence::NameComparison;
+use crate::evidence::TaskNameComparison;
 use crate::lab::config::options::Options;
 use crate::lab::engine::{Judgement, RepeatedEffect};
 
@@ -47,7 +47,7 @@ impl Problem {
 
         // A key is *misplaced* if the client sent it where the service does not look, such as in the body instead of a
         // header. That is the better explanation, unless the API has no keys or there is no retry to blame.
-        let is_key_misplaced = judgement.key_places.misplacement(judgement.protocol).is_some();
+        let is_key_misplaced = judgement.key_places.misplacement_warning(judgement.protocol).is_some();
         let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::UnexplainedEffects);
         if is_key_misplaced && could_key_help { Self::MisplacedKey } else { problem }
     }
@@ -71,11 +71,11 @@ impl Problem {
             return match name_comparison {
                 // A new name looks like a new task. But if any request followed a failure or repeated a task, the
                 // client may have renamed a retry.
-                NameComparison::Different if judgement.may_have_retry => Self::NewTaskName,
-                NameComparison::Different => Self::UnexplainedEffects,
+                TaskNameComparison::Different if judgement.has_possible_retry => Self::NewTaskName,
+                TaskNameComparison::Different => Self::UnexplainedEffects,
                 // A real service may use the task name as its key.
-                NameComparison::Same if were_simultaneous && !is_mock(live) => Self::KeyNotLocked,
-                NameComparison::Same => Self::SameTaskName,
+                TaskNameComparison::Same if were_simultaneous && !is_mock(live) => Self::KeyNotLocked,
+                TaskNameComparison::Same => Self::SameTaskName,
             };
         }
 
@@ -121,7 +121,7 @@ impl Problem {
     /// request that had an effect.
     fn of_unknown_request_pair(judgement: &Judgement, live: &Live) -> Self {
         // No request repeated a task or followed a failure, so there is no retry to blame.
-        if !judgement.may_have_retry {
+        if !judgement.has_possible_retry {
             return Self::UnexplainedEffects;
         }
         // If a request has no idempotency key, `live` stores its task name in that place. The rules below would then

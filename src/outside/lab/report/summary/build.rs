@@ -15,8 +15,8 @@ use retryscope_core::trace::Report;
 
 use super::{COMPLETION_UNCHECKED, ExpectationSource, ExpectedEffects, RunSummary, Sources, UncheckedCompletion};
 use crate::evidence::Expectation;
-use crate::lab::engine::{Baseline, Engine, Judgement, Shortfall};
-use crate::lab::report::advice::Context;
+use crate::lab::engine::{Baseline, Engine, Judgement, TestShortfall};
+use crate::lab::report::advice::AdviceContext;
 use crate::lab::report::problem::Problem;
 use crate::lab::report::request_facts::RequestFacts;
 use crate::lab::report::result::LabResult;
@@ -39,7 +39,7 @@ impl RunSummary {
             }
 
             // The advice and the note depend on whether the run fails, so they must follow the steps above.
-            let context = Context::of(engine, &judgement);
+            let context = AdviceContext::of(engine, &judgement);
             summary.add_advice(engine, &judgement, &context);
             if judgement.is_completion_unchecked {
                 summary.note_unchecked_completion(engine, &context);
@@ -86,19 +86,19 @@ impl RunSummary {
         self.expected_effects = judgement.expectation.and_then(ExpectedEffects::of);
         // A shortfall is a reason why the run tested too little, such as a fault that only hit a login.
         self.shortfall = *shortfall;
-        self.delay_too_short = matches!(shortfall, Some(Shortfall::DelayOutlasted(_)));
+        self.delay_too_short = matches!(shortfall, Some(TestShortfall::ClientOutlastedDelay(_)));
         self.request_facts = RequestFacts::of(judgement);
-        self.at_most_once_violation = judgement.violation;
-        self.may_have_retry = judgement.may_have_retry;
+        self.at_most_once_violation = judgement.at_most_once_violation;
+        self.may_have_retry = judgement.has_possible_retry;
     }
 
-    fn add_advice(&mut self, engine: &Engine, judgement: &Judgement, context: &Context<'_>) {
+    fn add_advice(&mut self, engine: &Engine, judgement: &Judgement, context: &AdviceContext<'_>) {
         // An error in the lab or the real service has its own message, and needs no advice.
         if self.result.trouble.is_some() {
             return;
         }
         // The run may become a table row, so prepare advice even if it would pass as a single run.
-        if self.failure_as_table_row().is_some() {
+        if self.failure_in_fault_table().is_some() {
             let problem = engine.inspect(|live, _| Problem::of(self, judgement, live, engine.options()));
             self.advice = problem.map(|problem| problem.advice(context));
         }
@@ -109,22 +109,22 @@ impl RunSummary {
     /// For example, a request is lost, and the client gives up. `--at-most-once` allows that, so even a client that
     /// never works would pass. The `lab` command can then run the client again without a fault. If the client does not
     /// complete then either, this run fails after all.
-    fn note_unchecked_completion(&mut self, engine: &Engine, context: &Context<'_>) {
+    fn note_unchecked_completion(&mut self, engine: &Engine, context: &AdviceContext<'_>) {
         // A run that fails in both ways has no pass to mark.
         let setup = engine.setup();
-        let fails_as_table_row = self.failure_as_table_row().is_some();
+        let fails_as_table_row = self.failure_in_fault_table().is_some();
         let fails_as_single_run = || self.failure(setup.scenario.expect.as_ref()).is_some();
         if fails_as_table_row && fails_as_single_run() {
             return;
         }
         // Under a test suite, only the suite's result counts.
-        if engine.suite().is_active() {
+        if engine.lock_suite().is_active() {
             return;
         }
 
         self.result.notes.push(Text::new(COMPLETION_UNCHECKED));
         // Prepare advice now, in case this run fails after all.
-        let fallback_advice = Problem::Shortfall(Shortfall::FailsWithoutFault).advice(context);
+        let fallback_advice = Problem::Shortfall(TestShortfall::FailsWithoutFault).advice(context);
         self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
     }
 }

@@ -16,7 +16,7 @@ use retryscope_core::trace::{Report, Verdict};
 
 use super::{COMPLETION_UNCHECKED, RunSummary, UncheckedCompletion};
 use crate::evidence::Expectation;
-use crate::lab::engine::{Engine, Shortfall};
+use crate::lab::engine::{Engine, TestShortfall};
 use crate::lab::report::result::LabResult;
 
 impl Engine {
@@ -63,7 +63,7 @@ impl RunSummary {
         }
 
         // Record why the run with the fault tested nothing.
-        let shortfall = Shortfall::FailsWithoutFault;
+        let shortfall = TestShortfall::FailsWithoutFault;
         self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
         self.shortfall = Some(shortfall);
         if let Some(passes) = &mut self.passes_at_most_once {

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crate::probe::Check;
 use crate::probe::catalog::LOCKED_RETRIES_MAX;
-use crate::probe::history::{self, OPERATIONS, Step};
+use crate::probe::history::{self, OPERATION_COUNT, Step};
 use crate::probe::judge::{self, Defect};
 use crate::probe::runner::Runner;
 use crate::probe::trial::{Role, Trial};
@@ -39,10 +39,10 @@ impl Runner<'_> {
         }
 
         // If another check has shown this defect already, a short history adds less, so it gets half the time.
-        let budget = SHRINK_TIME + SHRINK_LATENCIES * self.observations.latency;
+        let budget = SHRINK_TIME + SHRINK_LATENCIES * self.observations.shortest_response_time;
         let deadline = Instant::now() + if is_only_in_history { budget } else { budget / 2 };
         let failed_trial = &self.observations.trials_of(Check::History)[0];
-        let trial_time = failed_trial.last().ended.saturating_sub(failed_trial.first().sent);
+        let trial_time = failed_trial.last().ended_at.saturating_sub(failed_trial.first().sent_at);
 
         // For a duplicate that no other check has found, first try the steps of the suspect operation alone.
         let mut steps = self.planned_history();
@@ -68,14 +68,14 @@ impl Runner<'_> {
         deadline: Instant,
         mut latest_trial_time: Duration,
     ) {
-        let mut candidates = history::reductions(steps, suspect).into_iter();
+        let mut candidates = history::shorter_plans(steps, suspect).into_iter();
         while let Some(candidate) = candidates.next() {
             let start = Instant::now();
-            if start + latest_trial_time > deadline || !self.can_afford_history(&candidate) {
+            if start + latest_trial_time > deadline || !self.has_budget_for_history(&candidate) {
                 return;
             }
             if self.reproduce_with(&candidate, defect).await {
-                candidates = history::reductions(&candidate, suspect).into_iter();
+                candidates = history::shorter_plans(&candidate, suspect).into_iter();
             }
             latest_trial_time = start.elapsed();
         }
@@ -86,7 +86,7 @@ impl Runner<'_> {
     async fn reproduce_duplicate_alone(&mut self, steps: &[Step], suspect: usize) -> Option<Vec<Step>> {
         let alone: Vec<Step> = steps.iter().copied().filter(|step| step.operation == suspect).collect();
         for _ in 0..ISOLATION_TRIES {
-            if self.can_afford_history(&alone) && self.reproduce_with(&alone, Defect::Duplicate).await {
+            if self.has_budget_for_history(&alone) && self.reproduce_with(&alone, Defect::Duplicate).await {
                 return Some(alone);
             }
         }
@@ -105,11 +105,11 @@ impl Runner<'_> {
         history::operations(steps).get(position).copied()
     }
 
-    fn can_afford_history(&self, steps: &[Step]) -> bool {
+    fn has_budget_for_history(&self, steps: &[Step]) -> bool {
         // Each operation ends with a retry, which is repeated while its key is locked.
         let final_retries = history::operations(steps).len() * LOCKED_RETRIES_MAX;
         // If an effect is missing, one more request tests whether effects are still being counted.
-        self.can_afford(steps.len() + final_retries + 1)
+        self.has_request_budget_for(steps.len() + final_retries + 1)
     }
 
     /// Runs `steps`, and returns whether they show `defect` too. If so, they replace the failing history.
@@ -122,30 +122,30 @@ impl Runner<'_> {
     /// Tests whether keys evict or overwrite one another: completes the operations one after another, and retries the
     /// first. Returns whether that shows `defect` too. If so, it replaces the failing history.
     async fn reproduce_without_overlap(&mut self, defect: Defect) -> bool {
-        if !self.can_afford(OPERATIONS + LOCKED_RETRIES_MAX) {
+        if !self.has_request_budget_for(OPERATION_COUNT + LOCKED_RETRIES_MAX) {
             return false;
         }
 
         let previous = self.observations.trials.remove(&Check::History).unwrap_or_default();
-        let requests: [_; OPERATIONS] = std::array::from_fn(|_| self.target.template.new_request());
+        let requests: [_; OPERATION_COUNT] = std::array::from_fn(|_| self.target.template.new_request());
         for request in &requests {
             self.send(Role::First, request).await;
         }
-        self.count_until_effects_reach(OPERATIONS as u64).await;
+        self.count_until_effects_reach(OPERATION_COUNT as u64).await;
         self.retry_until_final(&requests[0]).await;
-        self.finish_trial(Check::History, OPERATIONS as u64).await;
+        self.finish_trial(Check::History, OPERATION_COUNT as u64).await;
         self.keep_if_reproduced(previous, defect)
     }
 
     /// Returns whether the history that has just run shows `defect`. If not, `previous` takes its place again. The
-    /// discarded trial goes to `auxiliary`, so that the report's totals still include its requests.
+    /// discarded trial goes to `unjudged_trials`, so that the report's totals still include its requests.
     fn keep_if_reproduced(&mut self, previous: Vec<Trial>, defect: Defect) -> bool {
         let is_reproduced = judge::finding_of(Check::History, &self.observations).defect == Some(defect);
         if is_reproduced {
-            self.observations.auxiliary.extend(previous);
+            self.observations.unjudged_trials.extend(previous);
         } else {
             let latest = self.observations.trials.insert(Check::History, previous).unwrap_or_default();
-            self.observations.auxiliary.extend(latest);
+            self.observations.unjudged_trials.extend(latest);
         }
         is_reproduced
     }

@@ -7,7 +7,7 @@
 //! A request *runs* if the service executes its handler. The probe knows that a request ran if the service's count of
 //! effects rises. Without a count, it looks for a new result, such as a new order ID.
 
-use crate::probe::comparison::{Comparison, Relation};
+use crate::probe::comparison::{ResponseComparison, ResultRelation};
 use crate::probe::judge::Cause;
 use crate::probe::observations::Observations;
 use crate::probe::reply::Reply;
@@ -30,15 +30,15 @@ pub(super) enum RepeatPattern {
 ///
 /// `None` if the trial is missing, or cannot show which repeats ran.
 pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPattern> {
-    let trial = observations.diagnosis.as_ref()?;
+    let trial = observations.diagnosis_trial.as_ref()?;
     let retries_sent = trial.with_role(Role::Retry).count() as u64;
     if trial.problem.is_some() || retries_sent == 0 {
         return None;
     }
 
     // Without a count, the responses must tell a run from a replay. `{"ok": true}` every time does not.
-    let comparison = observations.comparison();
-    let has_count = observations.effects(trial).is_some();
+    let comparison = observations.learn_comparison();
+    let has_count = observations.counted_effects(trial).is_some();
     let shows_which_ran =
         has_count || comparison.can_tell_results_apart() || any_result_differs_from_first(trial, &comparison);
     if !shows_which_ran {
@@ -84,7 +84,7 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
 /// How often the handler ran for the selected requests of a trial: by the count, or else by their new results.
 pub(super) fn handler_runs(trial: &Trial, observations: &Observations, select: impl Fn(&Exchange) -> bool) -> u64 {
     let selected = trial.exchanges.iter().enumerate().filter(|(_, exchange)| select(exchange));
-    let has_count = observations.effects(trial).is_some();
+    let has_count = observations.counted_effects(trial).is_some();
     if has_count {
         // One run of the handler may write several rows.
         return selected
@@ -93,7 +93,7 @@ pub(super) fn handler_runs(trial: &Trial, observations: &Observations, select: i
             .div_ceil(observations.increase_per_effect());
     }
 
-    let comparison = observations.comparison();
+    let comparison = observations.learn_comparison();
     let mut new_results = 0;
     for (index, exchange) in selected {
         let Some(reply) = exchange.success() else { continue };
@@ -105,7 +105,7 @@ pub(super) fn handler_runs(trial: &Trial, observations: &Observations, select: i
     new_results
 }
 
-fn any_result_differs_from_first(trial: &Trial, comparison: &Comparison) -> bool {
+fn any_result_differs_from_first(trial: &Trial, comparison: &ResponseComparison) -> bool {
     trial
         .first()
         .success()
@@ -113,12 +113,13 @@ fn any_result_differs_from_first(trial: &Trial, comparison: &Comparison) -> bool
 }
 
 /// Whether it is certain that no repeat got the first request's result.
-fn is_first_result_gone(trial: &Trial, comparison: &Comparison) -> bool {
+fn is_first_result_gone(trial: &Trial, comparison: &ResponseComparison) -> bool {
     let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
-    // Even a replay may differ a little from the original, so `Relation::Unclear` does not count as another result.
+    // Even a replay may differ a little from the original, so `ResultRelation::Unclear` does not count as another result.
     let is_certainly_other_result = |repeat: &Exchange| {
         let results = repeat.success().zip(first.success());
-        results.is_some_and(|(reply, original)| comparison.relation(reply, original) == Relation::Different)
+        results
+            .is_some_and(|(reply, original)| comparison.compare_results(reply, original) == ResultRelation::Different)
     };
     // A copy that was told to come back later got no result at all, so it did not get the first result either.
     repeats
@@ -127,20 +128,19 @@ fn is_first_result_gone(trial: &Trial, comparison: &Comparison) -> bool {
 }
 
 /// Whether a result was replayed after a later one had been made. A single key store would have replaced it.
-fn replays_older_result(trial: &Trial, comparison: &Comparison) -> bool {
+fn replays_older_result(trial: &Trial, comparison: &ResponseComparison) -> bool {
     let results: Vec<(&Exchange, &Reply)> =
         trial.exchanges.iter().filter_map(|exchange| Some((exchange, exchange.success()?))).collect();
 
     // Look for three requests, one after another, with the results A, B and A.
     for (first, result) in &results {
         for (second, other_result) in &results {
-            if second.sent < first.ended || !are_probably_different(comparison, other_result, result) {
+            if second.sent_at < first.ended_at || !are_probably_different(comparison, other_result, result) {
                 continue;
             }
-            if results
-                .iter()
-                .any(|(third, again)| third.sent >= second.ended && !are_probably_different(comparison, again, result))
-            {
+            if results.iter().any(|(third, again)| {
+                third.sent_at >= second.ended_at && !are_probably_different(comparison, again, result)
+            }) {
                 return true;
             }
         }
@@ -148,11 +148,11 @@ fn replays_older_result(trial: &Trial, comparison: &Comparison) -> bool {
     false
 }
 
-fn are_probably_different(comparison: &Comparison, one: &Reply, other: &Reply) -> bool {
-    match comparison.relation(one, other) {
-        Relation::Same => false,
-        Relation::Different => true,
-        Relation::Unclear => one.has_other_id_or_numbers(other),
+fn are_probably_different(comparison: &ResponseComparison, one: &Reply, other: &Reply) -> bool {
+    match comparison.compare_results(one, other) {
+        ResultRelation::ProbablySame => false,
+        ResultRelation::Different => true,
+        ResultRelation::Unclear => one.has_other_id_or_numbers(other),
     }
 }
 
@@ -164,14 +164,14 @@ fn are_probably_different(comparison: &Comparison, one: &Reply, other: &Reply) -
 /// - `ClaimNotAtomic`: two copies both found the key free, before either had marked it.
 /// - `RefusalFreesOrOverwritesKey`: refusing one copy freed the key for the next.
 ///
-/// Returns `ClaimOrRefusal` if the evidence fits both.
+/// Returns `NonAtomicClaimOrRefusalFreesKey` if the evidence fits both.
 pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
     // If no copy was refused, no refusal can have freed the key.
     if !race.with_role(Role::Copy).any(counts_as_refused) {
         return Cause::ClaimNotAtomic;
     }
-    let proven_cause = observations.staggered.iter().find_map(|trial| staggered_cause(trial, observations));
-    proven_cause.unwrap_or(Cause::ClaimOrRefusal)
+    let proven_cause = observations.staggered_trials.iter().find_map(|trial| staggered_cause(trial, observations));
+    proven_cause.unwrap_or(Cause::NonAtomicClaimOrRefusalFreesKey)
 }
 
 /// A *staggered* trial tells the two mistakes apart. It starts a request, and sends two copies in turn while that
@@ -189,13 +189,13 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
     }
 
     // The second copy shows what the refusal did only if it was sent afterwards.
-    if second_copy.sent < first_copy.ended {
+    if second_copy.sent_at < first_copy.ended_at {
         return None;
     }
     if counts_as_refused(second_copy) {
         // A service may also refuse a copy because the original has completed. So a refusal that comes after the end
         // of the original does not show that the key stayed taken.
-        if second_copy.ended >= original.ended {
+        if second_copy.ended_at >= original.ended_at {
             return None;
         }
         // Both copies were refused while the original ran, so a refusal does not free the key. That leaves a

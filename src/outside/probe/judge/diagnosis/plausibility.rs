@@ -29,7 +29,7 @@ impl Diagnosis<'_> {
 
     fn fits_repeats(&self, cause: Cause, defect: Defect) -> bool {
         // An unknown pattern contradicts no cause.
-        let Some(pattern) = self.repeats else { return true };
+        let Some(pattern) = self.repeat_pattern else { return true };
         match cause {
             // If the service ignored the key, every repeat would run, unless a lock turned it away.
             Cause::KeyIgnored => matches!(pattern, RepeatPattern::AllRun | RepeatPattern::AllRunUnlessLocked),

@@ -85,8 +85,8 @@ impl Diagnosis<'_> {
         let Some(trial) = self.failed_trial(check) else { return false };
         let [first, second, ..] = trial.exchanges.as_slice() else { return false };
         // After a hang-up, `disconnect` either retries at once, or gives the handler time to end.
-        let retried_right_after_hang_up =
-            first.role == Role::Abandoned && second.sent < first.sent + self.observations.handler_time_allowed();
+        let retried_right_after_hang_up = first.role == Role::Abandoned
+            && second.sent_at < first.sent_at + self.observations.assumed_handler_time_max();
         let were_sent_simultaneously = first.role == Role::Copy;
         were_sent_simultaneously || retried_right_after_hang_up
     }

@@ -9,7 +9,7 @@
 //! credentials.
 
 use crate::probe::Check;
-use crate::probe::comparison::Relation;
+use crate::probe::comparison::ResultRelation;
 use crate::probe::judge::{Defect, Judge, NEEDS_COUNT, RuleResult, fail, unknown};
 use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
@@ -39,7 +39,7 @@ impl Judge<'_> {
         }
 
         // The probe sends no control if even Ann's request failed.
-        let control = control.ok_or_else(|| self.new_operation_failed_finding())?;
+        let control = control.ok_or_else(|| self.first_request_failed_finding())?;
         // Without a successful control, a refusal may only mean that Bob's request is invalid.
         let Some(control_reply) = control.first().success() else {
             return Err(unknown(format!(
@@ -89,7 +89,7 @@ impl Judge<'_> {
         // If each user has their own ids, both Ann and Bob can get order 1. So the content must match too.
         let has_original_content =
             self.comparison.is_equal_ignoring_retry_changes(reply, original) || reply.contains_body_of(original);
-        let has_same_id = self.comparison.relation(reply, original) == Relation::Same;
+        let has_same_id = self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame;
         if !has_original_content || !has_same_id {
             return false;
         }
@@ -101,7 +101,7 @@ impl Judge<'_> {
     /// Whether the unchanged retries of the `replay` check had effects.
     fn writes_on_ordinary_retry(&self) -> bool {
         let replay_trials = self.observations.trials_of(Check::Replay);
-        replay_trials.iter().filter_map(|trial| self.observations.effects(trial)).any(|effects| effects > 1)
+        replay_trials.iter().filter_map(|trial| self.observations.counted_effects(trial)).any(|effects| effects > 1)
     }
 
     /// What became of a second request that got an error or no response.
@@ -122,12 +122,14 @@ impl Judge<'_> {
 
     /// Whether `reply` is the same kind of response as the control got, and clearly differs from `original`.
     fn is_new_result(&self, reply: &Reply, original: &Reply, control_reply: &Reply) -> bool {
-        let differs = match self.comparison.relation(reply, original) {
-            Relation::Same => false,
-            Relation::Different => true,
-            Relation::Unclear => has_other_words(reply, original) || !reply.fields.has_same_paths(&original.fields),
+        let differs = match self.comparison.compare_results(reply, original) {
+            ResultRelation::ProbablySame => false,
+            ResultRelation::Different => true,
+            ResultRelation::Unclear => {
+                has_other_words(reply, original) || !reply.fields.has_same_paths(&original.fields)
+            }
         };
-        differs && reply.resembles(control_reply)
+        differs && reply.is_same_kind_as(control_reply)
     }
 }
 

@@ -16,7 +16,7 @@
 
 use super::TOO_MANY_EFFECTS;
 use super::handling::Handling;
-use crate::probe::comparison::Relation;
+use crate::probe::comparison::ResultRelation;
 use crate::probe::judge::{Defect, Finding, Judge, RuleResult, SUCCESS_NOT_COUNTED, fail, pass, unknown, warn};
 use crate::probe::reply::Reply;
 use crate::probe::trial::Trial;
@@ -27,7 +27,7 @@ const SECOND_WAS_LOST: &str =
 
 impl Judge<'_> {
     /// Only the book was sent. It should get a success, or a 400 without an effect.
-    pub(in crate::probe::judge) fn missing_key(&self) -> Finding {
+    pub(in crate::probe::judge) fn judge_one_keyless_request(&self) -> Finding {
         let book = self.trial.first();
         let status = book.describe_status();
         if self.counted_more_than(1) {
@@ -44,7 +44,7 @@ impl Judge<'_> {
             fail(Defect::RefusedWrite, format!("a request without a key got {status}, but took effect"))
         } else if !self.observations.accepts_new_operations() {
             // The service also refused new orders that had a key, so this refusal says nothing about the missing one.
-            self.new_operation_failed_finding()
+            self.first_request_failed_finding()
         } else if book.is_refused_with(400) {
             pass(format!("a key is required: a request without one gets {status}"))
         } else {
@@ -56,9 +56,9 @@ impl Judge<'_> {
     ///
     /// `control` sends the lamp again under a new key, to show whether it is valid at all. The probe always sends a
     /// control after the lamp, so `None` is not expected. `Err` is a finding too, so that `?` can return it early.
-    pub(in crate::probe::judge) fn two_missing_keys(&self, control: Option<&Trial>) -> RuleResult<Finding> {
+    pub(in crate::probe::judge) fn judge_two_keyless_requests(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         // The book must get a success. It need not have an effect, because that success may be a replay.
-        let book_reply = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
+        let book_reply = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
         let lamp = self.trial.last();
         if self.counted_more_than(2) {
             return Ok(unknown(TOO_MANY_EFFECTS));
@@ -93,8 +93,9 @@ impl Judge<'_> {
 
         // 1. The book got order 7, and the lamp got order 3. An earlier check ordered a lamp too, and a service that
         //    recognises repeats by their payload replays that order.
-        let lamp_has_own_order =
-            lamp.success().is_some_and(|reply| self.comparison.relation(reply, book_reply) == Relation::Different);
+        let lamp_has_own_order = lamp
+            .success()
+            .is_some_and(|reply| self.comparison.compare_results(reply, book_reply) == ResultRelation::Different);
         // 2. The count rose after the lamp's request, so the lamp was carried out. The missing effect is then the
         //    book's, for example because the book got a replay.
         let lamp_had_effect = lamp.has_raised_count();

@@ -8,26 +8,26 @@
 //! second operation has the same arguments, that line wrongly skips it. The highlight then ends on that line, although
 //! it was the second agent that executed it.
 
-use retryscope_core::internal::steps::unsent_call;
+use retryscope_core::internal::steps::call_ended_unsent;
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::world::Activity;
 use retryscope_core::trace::{EventKind, Report, Snapshot, Trace};
 
-use super::LineId;
+use super::HarnessLineId;
 use super::return_line::return_line;
 
 /// `None` before the first agent starts, and while it is down.
-pub(in crate::explain::code) fn current_line(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<LineId> {
+pub(in crate::explain::code) fn current_line(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<HarnessLineId> {
     let first_agent = AgentId::default();
     match snapshot.doing_of(first_agent) {
         Activity::Nothing | Activity::Down { .. } => None,
-        Activity::Attempting(_) => Some(LineId::Call),
-        Activity::Pausing { .. } => Some(LineId::Backoff),
-        Activity::LookingUp(_) => Some(LineId::Verify),
+        Activity::Attempting(_) => Some(HarnessLineId::Call),
+        Activity::Pausing { .. } => Some(HarnessLineId::Backoff),
+        Activity::LookingUp(_) => Some(HarnessLineId::Verify),
         Activity::Reported => {
             let (reported_at, report) = snapshot.report_of(first_agent)?;
             if report == Report::Completed && has_skipped_an_operation(trace, snapshot) {
-                return Some(LineId::Cache);
+                return Some(HarnessLineId::Cache);
             }
             return_line(trace, snapshot, report, reported_at)
         }
@@ -53,8 +53,8 @@ fn has_used_cache(trace: &Trace, agent: AgentId, at: Time) -> bool {
         return false;
     }
 
-    // The earlier success came either from the cache or from a pinned key's record. `unsent_call` finds only the calls
+    // The earlier success came either from the cache or from a pinned key's record. `call_ended_unsent` finds only the calls
     // that a record has ended.
-    let came_from_record = unsent_call(trace, agent, at).is_some();
+    let came_from_record = call_ended_unsent(trace, agent, at).is_some();
     !came_from_record
 }

@@ -21,19 +21,20 @@
 //! In the pseudocode, "refused" means that the service answered and rejected the request. Any connection error is
 //! called "reset". A key is "too old" once the service may have forgotten it.
 //!
-//! Each line comes with a [`LineId`], which names its role. `harness::listing` sorts the lines by those IDs.
-//! A [`Reaction`] is what the strategy alone would do after an attempt: retry, or report a status. A [`Pin`] holds the
+//! Each line comes with a [`HarnessLineId`], which names its role. `harness::listing` sorts the lines by those IDs.
+//! A [`Reaction`] is what the strategy alone would do after an attempt: retry, or report a status. A [`PinOptions`] holds the
 //! settings of the pinned key.
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
-use retryscope_core::internal::names::{Names, RATE_LIMITED, REFUSED, RESET};
-use retryscope_core::internal::spec::{Pin, RunSpec};
+use retryscope_core::internal::names::{MessageNames, RATE_LIMITED, REFUSED, RESET};
+use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use retryscope_core::internal::steps::wait_before_resend;
 use retryscope_core::model::strategy::Reaction;
 use retryscope_core::model::text::{fit, truncated_name};
 
 use super::{
-    LOOKUP_FAILED, LineId, after_failed_lookup, after_last_attempt, any_of, code_for, exit_line, results_leading_to,
+    HarnessLineId, LOOKUP_FAILED, after_failed_lookup, after_last_attempt, any_of, code_for, exit_line,
+    results_leading_to,
 };
 
 const AMOUNT: &str = "amountCents";
@@ -42,11 +43,11 @@ const NAME_COLUMNS: usize = 16;
 /// The condition under which a record allows "failed".
 const NO_EFFECT: &str = "nothing can have run";
 
-pub(super) fn lines(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
+pub(super) fn lines(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
     [before_attempt(run, pin), after_attempt(run, pin), after_loop(run)].concat()
 }
 
-fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
+fn before_attempt(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
     let stop = if stops_with_break(run) { "break" } else { code_for(Reaction::Escalate) };
     let args_changed = material_name(run, pin).map(|name| format!("{name} changed"));
     // `sends_once` means that the service takes no keys, so the harness never repeats a request that may have run.
@@ -56,31 +57,31 @@ fn before_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     if can_start_after_success(run) {
         // The order of the checks matters. A call with another amount is stopped even if the operation has succeeded.
         // An unchanged call gets that success even if its key is too old to resend.
-        lines.extend(args_changed.map(|changed| (LineId::ArgsChanged, format!("if {changed}: {stop}"))));
+        lines.extend(args_changed.map(|changed| (HarnessLineId::ArgsChanged, format!("if {changed}: {stop}"))));
         if has_circumstance(run, CircumstanceKind::SecondWorker) {
             let longest_wait = wait_before_resend(run.settings().strategy.timeout);
-            lines.push((LineId::InFlight, format!("if op in flight: wait(up to {longest_wait})")));
+            lines.push((HarnessLineId::InFlight, format!("if op in flight: wait(up to {longest_wait})")));
         }
-        lines.push((LineId::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));
-        lines.push((LineId::CannotResend, format!("if {cannot_resend}: {stop}")));
+        lines.push((HarnessLineId::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));
+        lines.push((HarnessLineId::CannotResend, format!("if {cannot_resend}: {stop}")));
     } else {
         // There is no success to look for, so one line is enough: `if amount changed or key too old: break`.
         let condition = match args_changed {
             Some(changed) => format!("{changed} or {cannot_resend}"),
             None => cannot_resend.to_owned(),
         };
-        lines.push((LineId::CannotResend, format!("if {condition}: {stop}")));
+        lines.push((HarnessLineId::CannotResend, format!("if {condition}: {stop}")));
     }
 
     // Most strategies return as soon as a request is refused. A strategy that retries instead comes back to the top of
     // the loop. If the service has refused every attempt, the record then ends the call without sending it again.
     if !fails_on_refusal(run) {
-        lines.push((LineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
+        lines.push((HarnessLineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
     lines
 }
 
-fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
+fn after_attempt(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
     let strategy = &run.settings().strategy;
     let failed = code_for(Reaction::Fail);
     let mut lines = Vec::new();
@@ -92,29 +93,29 @@ fn after_attempt(run: &RunSpec, pin: &Pin) -> Vec<(LineId, String)> {
     provable_failures.retain(|result| may_prove_no_effect(result, pin));
     if provable_failures == [REFUSED] {
         // The usual case gets a shorter wording.
-        lines.push((LineId::Fail, format!("if all attempts refused: {failed}")));
+        lines.push((HarnessLineId::Fail, format!("if all attempts refused: {failed}")));
     } else if !provable_failures.is_empty() {
-        lines.push((LineId::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
+        lines.push((HarnessLineId::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
     }
 
     // Without that proof, a failure is reported as unknown.
     let results_reported_as_unknown = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
     if !results_reported_as_unknown.is_empty() {
-        lines.push((LineId::Escalate, exit_line(&results_reported_as_unknown, Reaction::Escalate)));
+        lines.push((HarnessLineId::Escalate, exit_line(&results_reported_as_unknown, Reaction::Escalate)));
     }
 
     if let Some(reaction) = after_failed_lookup(strategy) {
         if reaction == Reaction::Fail {
             let text = format!("if lookup failed, and {NO_EFFECT}: {failed}");
-            lines.push((LineId::LookupFailedWithoutEffect, text));
+            lines.push((HarnessLineId::LookupFailedWithoutEffect, text));
         }
-        lines.push((LineId::LookupFailed, exit_line(&[LOOKUP_FAILED], failure_as_unknown(reaction))));
+        lines.push((HarnessLineId::LookupFailed, exit_line(&[LOOKUP_FAILED], failure_as_unknown(reaction))));
     }
     lines
 }
 
 /// Whether this result can ever prove that its attempt had no effect. A timeout, for example, never can.
-fn may_prove_no_effect(result: &Names, pin: &Pin) -> bool {
+fn may_prove_no_effect(result: &MessageNames, pin: &PinOptions) -> bool {
     match *result {
         // The service rejected the request, or the connection may never have opened.
         REFUSED | RESET => true,
@@ -126,13 +127,13 @@ fn may_prove_no_effect(result: &Names, pin: &Pin) -> bool {
     }
 }
 
-fn after_loop(run: &RunSpec) -> Vec<(LineId, String)> {
+fn after_loop(run: &RunSpec) -> Vec<(HarnessLineId, String)> {
     let reaction = after_last_attempt(&run.settings().strategy);
     let mut lines = Vec::new();
     if reaction == Reaction::Fail {
-        lines.push((LineId::ExhaustedWithoutEffect, format!("if {NO_EFFECT}: {}", code_for(reaction))));
+        lines.push((HarnessLineId::ExhaustedWithoutEffect, format!("if {NO_EFFECT}: {}", code_for(reaction))));
     }
-    lines.push((LineId::Exhausted, code_for(failure_as_unknown(reaction)).to_owned()));
+    lines.push((HarnessLineId::Exhausted, code_for(failure_as_unknown(reaction)).to_owned()));
     lines
 }
 
@@ -145,7 +146,7 @@ fn failure_as_unknown(reaction: Reaction) -> Reaction {
 ///
 /// The check names only one material argument. It prefers an argument that this run changes, then the amount, and then
 /// the first in the list.
-fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
+fn material_name(run: &RunSpec, pin: &PinOptions) -> Option<String> {
     // Without a list of material arguments, all of them are material.
     let Some(material) = &pin.material else { return Some("args".to_owned()) };
     // A retry's arguments can change in two ways: by the strategy's `drift` setting, or by the model's rewording.
@@ -162,38 +163,40 @@ fn material_name(run: &RunSpec, pin: &Pin) -> Option<String> {
 }
 
 /// Whether a line is among the first to be hidden if the listing is too long for its area.
-pub(super) fn is_detail(id: LineId, pin: &Pin) -> bool {
+pub(super) fn is_hidden_first(id: HarnessLineId, pin: &PinOptions) -> bool {
     match id {
         // If the strategy sets a lifetime other than the default, the reader needs to see where it is checked.
-        LineId::CannotResend => pin.key_lifetime == Pin::KEY_LIFETIME,
-        LineId::ArgsChanged | LineId::RecordCompleted | LineId::RecordFailed | LineId::Escalate | LineId::Backoff => {
-            true
-        }
+        HarnessLineId::CannotResend => pin.key_lifetime == PinOptions::DEFAULT_KEY_LIFETIME,
+        HarnessLineId::ArgsChanged
+        | HarnessLineId::RecordCompleted
+        | HarnessLineId::RecordFailed
+        | HarnessLineId::Escalate
+        | HarnessLineId::Backoff => true,
         _ => false,
     }
 }
 
 /// The line that returns if the record stops a call because its key is too old, or it was already sent.
-pub(super) fn line_of_blocked_repeat(run: &RunSpec) -> LineId {
+pub(super) fn line_of_blocked_repeat(run: &RunSpec) -> HarnessLineId {
     // A `break` leads to the `return` after the loop.
-    if stops_with_break(run) { LineId::Exhausted } else { LineId::CannotResend }
+    if stops_with_break(run) { HarnessLineId::Exhausted } else { HarnessLineId::CannotResend }
 }
 
 /// The line that returns if the record stops a call because a material argument has changed.
-pub(super) fn line_of_blocked_change(run: &RunSpec) -> LineId {
+pub(super) fn line_of_blocked_change(run: &RunSpec) -> HarnessLineId {
     if stops_with_break(run) {
-        LineId::Exhausted
+        HarnessLineId::Exhausted
     } else if can_start_after_success(run) {
-        LineId::ArgsChanged
+        HarnessLineId::ArgsChanged
     } else {
         // `before_attempt` has written the combined line `if amount changed or key too old`.
-        LineId::CannotResend
+        HarnessLineId::CannotResend
     }
 }
 
 /// The line to highlight if the record has answered "failed", because every attempt was refused.
-pub(super) fn line_of_stored_failure(run: &RunSpec) -> LineId {
-    if fails_on_refusal(run) { LineId::Fail } else { LineId::RecordFailed }
+pub(super) fn line_of_stored_failure(run: &RunSpec) -> HarnessLineId {
+    if fails_on_refusal(run) { HarnessLineId::Fail } else { HarnessLineId::RecordFailed }
 }
 
 fn fails_on_refusal(run: &RunSpec) -> bool {

@@ -29,15 +29,20 @@ use retryscope_core::model::{AgentId, Strategy, Time};
 use retryscope_core::trace::world::{AttemptEnd, LookupEnd};
 use retryscope_core::trace::{Action, ActionSubject, EventKind, Refusal, Report, Response, Snapshot, Trace};
 
-use super::{LineId, after_last_attempt, record};
+use super::{HarnessLineId, after_last_attempt, record};
 
-pub(super) fn return_line(trace: &Trace, snapshot: &Snapshot<'_>, report: Report, reported_at: Time) -> Option<LineId> {
+pub(super) fn return_line(
+    trace: &Trace,
+    snapshot: &Snapshot<'_>,
+    report: Report,
+    reported_at: Time,
+) -> Option<HarnessLineId> {
     if let Some(line) = line_of_unsent_call(trace, reported_at) {
         return Some(line);
     }
 
     let exit = exit_of_strategy_alone(trace, snapshot)?;
-    let is_key_pinned = trace.spec().key().pin().is_some();
+    let is_key_pinned = trace.spec().key_source().pin_options().is_some();
     if !is_key_pinned {
         return Some(exit.line);
     }
@@ -45,28 +50,30 @@ pub(super) fn return_line(trace: &Trace, snapshot: &Snapshot<'_>, report: Report
     // A pinned key's record can overrule the strategy.
     Some(match (report, exit.line) {
         // The strategy saw no success, but the record holds one, such as another agent's.
-        (Report::Completed, _) if exit.reaction != Reaction::Completed => LineId::RecordCompleted,
+        (Report::Completed, _) if exit.reaction != Reaction::Completed => HarnessLineId::RecordCompleted,
         // The strategy would report "failed", but the record holds an attempt that may have taken effect.
-        (Report::UnknownEscalate, LineId::Fail) => LineId::Escalate,
+        (Report::UnknownEscalate, HarnessLineId::Fail) => HarnessLineId::Escalate,
         // With a record, "failed" comes from a line of its own, which checks that no attempt can have taken effect.
-        (Report::Failed | Report::FailedBecause(_), LineId::LookupFailed) => LineId::LookupFailedWithoutEffect,
-        (Report::Failed | Report::FailedBecause(_), LineId::Exhausted) => LineId::ExhaustedWithoutEffect,
+        (Report::Failed | Report::FailedBecause(_), HarnessLineId::LookupFailed) => {
+            HarnessLineId::LookupFailedWithoutEffect
+        }
+        (Report::Failed | Report::FailedBecause(_), HarnessLineId::Exhausted) => HarnessLineId::ExhaustedWithoutEffect,
         _ => exit.line,
     })
 }
 
 /// If the record stopped or answered the last call before it was sent, the line that ended that call.
-fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<LineId> {
+fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<HarnessLineId> {
     let spec = trace.spec();
     let first_agent = AgentId::default();
     let last_step_of_harness = steps::at(trace, first_agent, reported_at)
-        .rfind(|step| !matches!(step.what, StepKind::WaitsForPerson(_) | StepKind::PersonDecides { .. }))?;
-    match last_step_of_harness.what {
+        .rfind(|step| !matches!(step.kind, StepKind::WaitsForPerson(_) | StepKind::PersonDecides { .. }))?;
+    match last_step_of_harness.kind {
         // A material argument, such as the amount, differs from the saved one.
         StepKind::BlocksChangedCall(_) => Some(record::line_of_blocked_change(spec)),
         // The service may have forgotten the key.
         StepKind::BlocksRepeat => Some(record::line_of_blocked_repeat(spec)),
-        StepKind::ReturnsStoredResult(RecordState::Completed) => Some(LineId::RecordCompleted),
+        StepKind::ReturnsStoredResult(RecordState::Completed) => Some(HarnessLineId::RecordCompleted),
         StepKind::ReturnsStoredResult(_) => Some(record::line_of_stored_failure(spec)),
         _ => None,
     }
@@ -75,7 +82,7 @@ fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<LineId> {
 /// A line that ends the task, and the strategy's reaction in that line, such as `Fail`.
 #[derive(Clone, Copy)]
 struct Exit {
-    line: LineId,
+    line: HarnessLineId,
     reaction: Reaction,
 }
 
@@ -83,10 +90,10 @@ struct Exit {
 fn exit_of_strategy_alone(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit> {
     let strategy = &trace.scenario().strategy;
     // The agent has reported. So if its last action called for a retry, it had no attempts left.
-    let out_of_attempts = Exit { line: LineId::Exhausted, reaction: after_last_attempt(strategy) };
+    let out_of_attempts = Exit { line: HarnessLineId::Exhausted, reaction: after_last_attempt(strategy) };
     let after_failed_lookup = match strategy.on_unverified {
         Reaction::Retry => out_of_attempts,
-        reaction => Exit { line: LineId::LookupFailed, reaction },
+        reaction => Exit { line: HarnessLineId::LookupFailed, reaction },
     };
 
     let first_agent = AgentId::default();
@@ -97,15 +104,15 @@ fn exit_of_strategy_alone(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit
             let reaction = reaction_to(strategy, end);
             Some(match reaction {
                 Reaction::Retry => out_of_attempts,
-                Reaction::Fail => Exit { line: LineId::Fail, reaction },
-                Reaction::Escalate => Exit { line: LineId::Escalate, reaction },
-                Reaction::Completed => Exit { line: LineId::Complete, reaction },
+                Reaction::Fail => Exit { line: HarnessLineId::Fail, reaction },
+                Reaction::Escalate => Exit { line: HarnessLineId::Escalate, reaction },
+                Reaction::Completed => Exit { line: HarnessLineId::Complete, reaction },
             })
         }
         ActionSubject::Lookup(index) => {
             let (_, end) = snapshot.lookup(index).ended?;
             Some(match end {
-                LookupEnd::Found(Some(_)) => Exit { line: LineId::Verify, reaction: Reaction::Completed },
+                LookupEnd::Found(Some(_)) => Exit { line: HarnessLineId::Verify, reaction: Reaction::Completed },
                 // The lookup found nothing, or a crash cut it off.
                 LookupEnd::Found(None) | LookupEnd::Abandoned => out_of_attempts,
                 LookupEnd::TimedOut | LookupEnd::Failed => after_failed_lookup,
@@ -113,7 +120,7 @@ fn exit_of_strategy_alone(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit
         }
         ActionSubject::Other(index) => match trace.event(index)?.what {
             // The harness found the result in its own cache, and sent nothing.
-            EventKind::Remembered => Some(Exit { line: LineId::Cache, reaction: Reaction::Completed }),
+            EventKind::Remembered => Some(Exit { line: HarnessLineId::Cache, reaction: Reaction::Completed }),
             // No lookup was possible.
             EventKind::NothingToRead { .. } => Some(after_failed_lookup),
             _ => None,

@@ -10,16 +10,16 @@ use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::what_if::has_restart;
 use retryscope_core::model::AgentId;
 
-use crate::explain::causes::initiator::Initiator;
-use crate::explain::what_if::facts::Facts;
+use crate::explain::causes::initiator::RetryInitiator;
+use crate::explain::what_if::facts::RunFacts;
 
 /// What if the agent restarts?
-pub(super) fn restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String> {
+pub(super) fn restart_reason(original: RunFacts<'_>, changed: RunFacts<'_>) -> Option<String> {
     if !has_restart(changed.trace) {
         return Some("The agent has finished before the time of the restart.".to_owned());
     }
 
-    let is_resent_after_restart = changed.initiator_of_second_request() == Some(Initiator::Restart);
+    let is_resent_after_restart = changed.initiator_of_second_request() == Some(RetryInitiator::Restart);
     let attempts = changed.attempts_that_took_effect();
     let both_took_effect = attempts.contains(&1) && attempts.contains(&2);
     if is_resent_after_restart && both_took_effect {
@@ -43,17 +43,17 @@ pub(super) fn restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String>
 }
 
 /// Why request 1 and its repeat by the restarted agent both took effect.
-fn duplicate_after_restart(original: Facts<'_>, changed: Facts<'_>) -> Option<String> {
+fn duplicate_after_restart(original: RunFacts<'_>, changed: RunFacts<'_>) -> Option<String> {
     // The original run has at least as many effects, so the restart alone cannot be blamed.
     if changed.effect_count() <= original.effect_count() {
         let retry_also_duplicates =
-            original.is_duplicated_by_retry() && original.initiator_of_second_request() == Some(Initiator::Agent);
+            original.is_duplicated_by_retry() && original.initiator_of_second_request() == Some(RetryInitiator::Agent);
         let other_cause = if retry_also_duplicates { "its retry does the same" } else { "there is a duplicate too" };
         return Some(format!("The restarted agent sends request 1 again. Without the restart, {other_cause}."));
     }
 
-    let noun = changed.noun();
-    let verb = changed.verb();
+    let noun = changed.effect_noun();
+    let verb = changed.effect_verb();
     let sentence = if changed.has_no_key() && changed.looks_up_before_retry() {
         "The restarted agent has forgotten request 1, and it makes no lookup before a first attempt.".to_owned()
     } else if changed.has_no_key() {
@@ -70,8 +70,8 @@ fn duplicate_after_restart(original: Facts<'_>, changed: Facts<'_>) -> Option<St
 }
 
 /// What if the customer buys it again? That adds an agent at the end of the list, with an operation of its own.
-pub(super) fn second_operation(changed: Facts<'_>) -> Option<String> {
-    let noun = changed.noun();
+pub(super) fn second_operation(changed: RunFacts<'_>) -> Option<String> {
+    let noun = changed.effect_noun();
     let second_agent = changed.trace.agents().last()?;
     let id = &changed.trace.task_of(second_agent).id;
     let first_id = &changed.trace.scenario().task.id;
@@ -97,8 +97,8 @@ pub(super) fn second_operation(changed: Facts<'_>) -> Option<String> {
 }
 
 /// Why the second operation took effect, although it looks like a retry of the first.
-fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> String {
-    let noun = changed.noun();
+fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) -> String {
+    let noun = changed.effect_noun();
     let id = &changed.trace.task_of(second_agent).id;
 
     let because_of_id =
@@ -130,7 +130,7 @@ fn effect_despite_equal_arguments(changed: Facts<'_>, second_agent: AgentId) -> 
 }
 
 /// What if two workers take the task? That adds an agent at the end of the list, with the same operation.
-pub(super) fn second_worker(changed: Facts<'_>) -> Option<String> {
+pub(super) fn second_worker(changed: RunFacts<'_>) -> Option<String> {
     let first_worker = AgentId::default();
     let second_worker = changed.trace.agents().last()?;
 
@@ -157,7 +157,7 @@ pub(super) fn second_worker(changed: Facts<'_>) -> Option<String> {
     Some(sentence.to_owned())
 }
 
-fn why_both_workers_took_effect(changed: Facts<'_>) -> Option<&'static str> {
+fn why_both_workers_took_effect(changed: RunFacts<'_>) -> Option<&'static str> {
     let sentence = if changed.has_no_key() {
         "Neither worker knows of the other, and without a key, the service acts for both."
     } else if changed.has_key_per_attempt() {

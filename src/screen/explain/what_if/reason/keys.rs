@@ -10,10 +10,10 @@ use retryscope_core::internal::steps::StepKind;
 use retryscope_core::trace::{Refusal, Response};
 
 use crate::explain::what_if::counterfactual::OutcomeWithTrueLifetime;
-use crate::explain::what_if::facts::Facts;
+use crate::explain::what_if::facts::RunFacts;
 
 /// What if the service ignores keys?
-pub(super) fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+pub(super) fn ignored_keys(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
     // A service that required a key stops doing so once it ignores keys, which affects even a strategy without one.
     if before.has_received(|response| response == Response::Refused(Refusal::KeyMissing)) {
         return Some(format!("The service no longer refuses a request without a key. {}", after.general_explanation()));
@@ -47,7 +47,7 @@ pub(super) fn ignored_keys(before: Facts<'_>, after: Facts<'_>) -> Option<String
 }
 
 /// What if the key expires early?
-pub(super) fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+pub(super) fn key_expiry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
     let retention = after.trace.scenario().contract.retention.limit()?.human();
     let ends_as_before = after.ends_like(before);
     if after.has_no_key() {
@@ -90,15 +90,15 @@ pub(super) fn key_expiry(before: Facts<'_>, after: Facts<'_>) -> Option<String> 
 ///
 /// A harness resends for as long as it believes that the service keeps a key: the key's *lifetime*. This function
 /// simulates the run with that belief corrected.
-fn advice_to_stop_resending(after: Facts<'_>) -> Option<String> {
-    let OutcomeWithTrueLifetime { sends_once, asks_person } = after.with_true_lifetime()?;
+fn advice_to_stop_resending(after: RunFacts<'_>) -> Option<String> {
+    let OutcomeWithTrueLifetime { sends_once, asks_person } = after.outcome_with_true_lifetime()?;
     let limit = if sends_once { "send once" } else { "stop in time" };
     let person = if asks_person { " and ask a person" } else { "" };
     Some(format!("tell the harness to {limit}{person}"))
 }
 
 /// What if the model rewords its retry?
-pub(super) fn rewording(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+pub(super) fn rewording_reason(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
     const TRY_HASHED_KEY: &str = "New words break a hashed key: open the run, and compare.";
     let task = &after.trace.scenario().task;
     if !after.has_changed_call() {

@@ -11,15 +11,15 @@ use retryscope_core::internal::steps::StepKind;
 use retryscope_core::model::AgentId;
 use retryscope_core::trace::{EventKind, OutcomeKind, Refusal, Report, Response};
 
-use crate::explain::causes::initiator::Initiator;
-use crate::explain::what_if::facts::Facts;
+use crate::explain::causes::initiator::RetryInitiator;
+use crate::explain::what_if::facts::RunFacts;
 
 /// What if the service is slow?
-pub(super) fn slow_service(after: Facts<'_>) -> Option<String> {
+pub(super) fn slow_service(after: RunFacts<'_>) -> Option<String> {
     let scenario = after.trace.scenario();
     let processing = scenario.contract.processing.human();
     let timeout = scenario.strategy.timeout.human();
-    let noun = after.noun();
+    let noun = after.effect_noun();
 
     let is_too_slow = scenario.contract.processing > scenario.strategy.timeout;
     if after.is_duplicated_by_retry() && is_too_slow && after.retries_during_work() && after.retry_adds_effect() {
@@ -41,8 +41,8 @@ pub(super) fn slow_service(after: Facts<'_>) -> Option<String> {
 }
 
 /// What if the service charges, then returns 500?
-pub(super) fn error_after_effect(after: Facts<'_>) -> Option<String> {
-    let noun = after.noun();
+pub(super) fn error_after_effect(after: RunFacts<'_>) -> Option<String> {
+    let noun = after.effect_noun();
     let has_received_error = after.has_received(|response| matches!(response, Response::Error { .. }));
     let lookup_finds_effect = after.has_event(|event| matches!(event, EventKind::Read { found: Some(_), .. }));
 
@@ -66,7 +66,7 @@ pub(super) fn error_after_effect(after: Facts<'_>) -> Option<String> {
     }
     if !lookup_finds_effect && after.is_duplicated_by_retry() && after.retry_adds_effect() {
         // Such as "makes" for a charge, or "sends" for an e-mail.
-        let verb = after.verb();
+        let verb = after.effect_verb();
         return Some(format!(
             "A 500 does not mean that nothing happened: the {noun} exists, and the retry {verb} another."
         ));
@@ -75,7 +75,7 @@ pub(super) fn error_after_effect(after: Facts<'_>) -> Option<String> {
 }
 
 /// What if we wait longer?
-pub(super) fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
+pub(super) fn longer_timeout(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
     let ends_as_before = after.ends_like(before);
     if !has_timeout_or_sdk_retry(before) {
         if ends_as_before {
@@ -103,7 +103,7 @@ pub(super) fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<Stri
     if ends_as_before && let Some(lost) = after.trace.messages().find(|message| message.arrives_at().is_none()) {
         return Some(format!(
             "A lost {} never arrives, however long the agent waits.",
-            names::noun(lost.payload).short
+            names::of_message_kind(lost.payload).short
         ));
     }
     if after.has_timeout() && after.longest_delay() > after.trace.scenario().strategy.timeout {
@@ -119,13 +119,13 @@ pub(super) fn longer_timeout(before: Facts<'_>, after: Facts<'_>) -> Option<Stri
     ))
 }
 
-fn has_timeout_or_sdk_retry(run: Facts<'_>) -> bool {
+fn has_timeout_or_sdk_retry(run: RunFacts<'_>) -> bool {
     run.has_timeout() || run.has_event(|event| matches!(event, EventKind::Resending { .. }))
 }
 
 /// What if we never retry?
-pub(super) fn no_retry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
-    let noun = after.noun();
+pub(super) fn no_retry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<String> {
+    let noun = after.effect_noun();
     let is_alone = after.trace.agents().len() == 1;
     if !before.has_retry() && after.ends_like(before) {
         let copy =
@@ -148,11 +148,11 @@ pub(super) fn no_retry(before: Facts<'_>, after: Facts<'_>) -> Option<String> {
 }
 
 /// What if no response ever comes?
-pub(super) fn no_responses(after: Facts<'_>) -> Option<String> {
-    let noun = after.noun();
+pub(super) fn no_responses(after: RunFacts<'_>) -> Option<String> {
+    let noun = after.effect_noun();
     let first_agent = AgentId::default();
     let report = after.trace.tally().reports[first_agent.index()];
-    let retries_and_gives_up = report == Some(Report::Failed) && after.has_request_by(Initiator::Agent);
+    let retries_and_gives_up = report == Some(Report::Failed) && after.has_request_by(RetryInitiator::Agent);
     if retries_and_gives_up && after.is_duplicated_by_retry() && after.retry_adds_effect() {
         return Some(
             "The requests take effect, but the agent takes silence for failure and keeps retrying.".to_owned(),
@@ -167,13 +167,14 @@ pub(super) fn no_responses(after: Facts<'_>) -> Option<String> {
 }
 
 /// What if the request is lost instead?
-pub(super) fn lost_request(after: Facts<'_>) -> Option<String> {
+pub(super) fn lost_request(after: RunFacts<'_>) -> Option<String> {
     let succeeds_on_attempt_2 = after.outcome() == OutcomeKind::Right && after.attempts_that_took_effect() == [2];
     if !succeeds_on_attempt_2 || !after.retry_adds_effect() {
         return None;
     }
     // For example, "... the retry makes the only charge."
-    let retry = format!("Request 1 never arrives, so the retry {} the only {}.", after.verb(), after.noun());
+    let retry =
+        format!("Request 1 never arrives, so the retry {} the only {}.", after.effect_verb(), after.effect_noun());
 
     // Add a warning if the service could not have recognised the retry, had request 1 arrived.
     let retry_has_new_key = after.has_key_per_attempt() || (after.has_hashed_key() && after.model_rewords());

@@ -1,10 +1,10 @@
 //! Changes the answers of the Advice screen's questionnaire, singly or by picking a preset contract for the service.
 //!
-//! The answers are stored as one run, `self.described_run`, and choosing an answer changes that run's settings. If the
+//! The answers are stored as one run, `self.run_from_answers`, and choosing an answer changes that run's settings. If the
 //! run would become invalid, the answer contradicts the others, and is refused.
 
 use retryscope_core::advise;
-use retryscope_core::internal::advise::{all_questions, answer_index_in, answered_spec, is_relevant, usual_task};
+use retryscope_core::internal::advise::{all_questions, answer_index_in, default_task, is_relevant, spec_with_answers};
 use retryscope_core::internal::spec::RunSpec;
 
 use super::{AdviceState, RetentionStatus};
@@ -16,7 +16,7 @@ impl AdviceState {
     pub fn cycle_answer(&mut self, direction: StepDirection) {
         let question = self.question();
         let count = question.answers.len();
-        let current = answer_index_in(question, &self.described_run);
+        let current = answer_index_in(question, &self.run_from_answers);
         let next = current.map_or(0, |index| wrapping_step(index, count, direction));
         let candidates = std::iter::successors(Some(next), |index| Some(wrapping_step(*index, count, direction)));
         self.choose_first_valid(candidates.take(count));
@@ -33,9 +33,9 @@ impl AdviceState {
         let question = self.question();
         let mut refusal_message = None;
         for answer in indices.into_iter().filter_map(|index| question.answers.get(index)) {
-            let Ok(answered) = answered_spec(&self.described_run, &[answer]) else {
+            let Ok(answered) = spec_with_answers(&self.run_from_answers, &[answer]) else {
                 // An answer's text says "charge". If the task sends an e-mail, the message must say "e-mail".
-                let answer_text = self.described_run.settings().task.effect().substitute_nouns(&answer.say);
+                let answer_text = self.run_from_answers.settings().task.effect().substitute_nouns(&answer.say);
                 refusal_message
                     .get_or_insert(format!("Skipped \"{answer_text}\", because it contradicts your other answers."));
                 continue;
@@ -49,18 +49,18 @@ impl AdviceState {
 
     /// Replaces the answers about the service with those of the next or previous preset contract.
     pub fn cycle_contract(&mut self, direction: StepDirection) {
-        let contract = &self.described_run.settings().contract;
+        let contract = &self.run_from_answers.settings().contract;
         let presets = named_contracts(contract);
         let current = presets.iter().position(|preset| preset.name == contract.name);
         let next_index = current.map_or(0, |index| wrapping_step(index, presets.len(), direction));
         let next = &presets[next_index];
 
-        // The new contract must apply unchanged. `flattened` removes circumstances that would override the contract,
+        // The new contract must apply unchanged. `with_circumstances_inlined` removes circumstances that would override the contract,
         // such as `key-expires`, which makes any service forget its keys early.
-        let answered = self.described_run.flattened().with(|parts| {
+        let answered = self.run_from_answers.with_circumstances_inlined().edited(|parts| {
             parts.base_scenario.contract.clone_from(next);
             if self.may_replace_task() {
-                parts.base_scenario.task = usual_task(next);
+                parts.base_scenario.task = default_task(next);
             }
         });
 
@@ -75,19 +75,19 @@ impl AdviceState {
     fn may_replace_task(&self) -> bool {
         // A circumstance, or a pinned or hashed key, may depend on the task's arguments. For example, a pinned key can
         // list `amountCents` as material, and launching a server has no such argument.
-        let may_depend_on_arguments = !self.described_run.is_bare_scenario();
+        let may_depend_on_arguments = !self.run_from_answers.is_bare_scenario();
         if may_depend_on_arguments {
             return false;
         }
         // Replace only the old contract's usual task. Any other task is the user's own.
-        self.described_run.settings().task == usual_task(&self.selected_contract)
+        self.run_from_answers.settings().task == default_task(&self.selected_contract)
     }
 
     /// Replaces the answers. This returns to the questions, and discards the search, its result and any typed text.
     pub(super) fn set_answers(&mut self, answered: &RunSpec) {
         // The user may change an answer about the service and then change it back. The answers then describe the
         // selected contract again, so restore that contract, including its name.
-        let answered = answered.with(|parts| {
+        let answered = answered.edited(|parts| {
             if advise::is_same_service(&parts.base_scenario.contract, &self.selected_contract) {
                 parts.base_scenario.contract.clone_from(&self.selected_contract);
             }
@@ -105,7 +105,7 @@ impl AdviceState {
             selected_contract: self.selected_contract.clone(),
             retention_status: self.retention_status,
             has_described_client: self.has_described_client,
-            ..Self::of(&answered)
+            ..Self::prefilled_from(&answered)
         };
     }
 }

@@ -30,11 +30,11 @@ impl AdviceState {
             return;
         }
 
-        let answers_have_rewording = self.described_run.rewording().is_some();
+        let answers_have_rewording = self.run_from_answers.rewording().is_some();
         // The recommended run includes test conditions that the search added: a reworded retry, and a processing time
         // in the contract. They are not the user's answers, so take them out again.
-        let fixed_run = advice.recommended().with(|parts| {
-            parts.base_scenario.contract.clone_from(&self.described_run.base_scenario().contract);
+        let fixed_run = advice.recommended_spec().edited(|parts| {
+            parts.base_scenario.contract.clone_from(&self.run_from_answers.base_scenario().contract);
             if !answers_have_rewording {
                 parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
             }

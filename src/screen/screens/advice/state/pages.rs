@@ -78,7 +78,7 @@ impl AdviceState {
     /// Shows the advice, or first the question on key retention if the advice would rely on an assumed answer.
     pub(crate) fn show_advice(&mut self) {
         self.accept_answer();
-        let contract = &self.described_run.settings().contract;
+        let contract = &self.run_from_answers.settings().contract;
         let keeps_keys_forever = contract.stores_keys() && contract.retention == Retention::Forever;
         let needs_confirmation = keeps_keys_forever && self.retention_status != RetentionStatus::Given;
         if needs_confirmation && let Some(index) = self.retention_question_index() {

@@ -16,7 +16,7 @@ use crate::runs::task::Task as BackgroundTask;
 impl AdviceState {
     /// Prefills the answers from a scenario.
     pub fn new(scenario: Scenario) -> Self {
-        Self::of(&RunSpec::from_scenario(scenario))
+        Self::prefilled_from(&RunSpec::from_scenario(scenario))
     }
 
     /// The client and the service that the answers describe.
@@ -37,7 +37,7 @@ impl AdviceState {
     /// Whether the answers should be kept if the user reopens the screen while watching `run`. They are kept if `run`
     /// is the *linked run*, which at first is the run given to [`Self::new`]. The comparison ignores faults.
     pub fn is_about(&self, run: &Scenario) -> bool {
-        self.is_about_run(&RunSpec::from_scenario(run.clone()))
+        self.keeps_answers_for(&RunSpec::from_scenario(run.clone()))
     }
 
     /// Returns an example run for the user to watch. The example also becomes the linked run, so the answers are kept

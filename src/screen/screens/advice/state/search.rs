@@ -24,7 +24,7 @@ impl AdviceState {
         if !self.search().is_due() {
             return;
         }
-        let described_run = self.described_run.clone();
+        let described_run = self.run_from_answers.clone();
         let stage_one_advice = self.latest_advice().map(|advice| self.spec_advice(advice));
         let needs_fix = self.is_fix_requested();
         self.simulated_runs = Arc::default();
@@ -64,7 +64,7 @@ impl AdviceState {
 
     /// Pairs `advice` with the run that the answers describe.
     pub(crate) fn spec_advice(&self, advice: &Advice) -> SpecAdvice {
-        SpecAdvice::new(self.described_run.clone(), advice.clone())
+        SpecAdvice::new(self.run_from_answers.clone(), advice.clone())
     }
 
     /// [`Self::completed_advice`], paired with the run that the answers describe.

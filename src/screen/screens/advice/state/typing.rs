@@ -3,7 +3,7 @@
 //! The question on key retention offers only a few answers. A user whose service keeps keys for 90 seconds types `90s`,
 //! and [`AdviceState::apply_typed`] makes that the answer. For invalid text, it puts an error message in `refused`.
 
-use retryscope_core::internal::advise::{answered_spec, retention_answer};
+use retryscope_core::internal::advise::{retention_answer, spec_with_answers};
 
 use super::AdviceState;
 
@@ -51,8 +51,8 @@ impl AdviceState {
     /// Takes the typed duration as the answer. Invalid text stays for correction.
     pub(crate) fn apply_typed(&mut self) {
         let answer = self.typed_retention().and_then(|typed| retention_answer(typed).ok());
-        // The answers are stored as the settings of `described_run`. `set_answers` also closes the text field.
-        match answer.and_then(|answer| answered_spec(&self.described_run, &[&answer]).ok()) {
+        // The answers are stored as the settings of `run_from_answers`. `set_answers` also closes the text field.
+        match answer.and_then(|answer| spec_with_answers(&self.run_from_answers, &[&answer]).ok()) {
             Some(changed) => self.set_answers(&changed),
             None => {
                 self.refused = Some("Type a whole number and a unit, such as 90s, 5m or 7d, up to 366d.".to_owned());

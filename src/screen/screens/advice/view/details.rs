@@ -20,11 +20,11 @@ use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::recipe::fix::FixLine;
 
 use super::{COLUMNS_MAX, draw_prompt, wrap_sentence};
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::screens::advice::state::{AdviceState, Page};
 use crate::theme::Appearance;
-use crate::widgets::lines::{columns_in, write_paragraph};
+use crate::widgets::lines::{width_inside_margins, write_paragraph};
 
 /// The title bar and the footer.
 const FRAME_ROWS: u16 = 2;
@@ -44,7 +44,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
 
     let text: Vec<Line<'_>> =
         shown.flat_map(|index| sentence_rows(input.appearance, &sentences, index, area)).collect();
-    input.announce_lines_to_screen_reader(Topic::Result, &text);
+    input.announce_lines_to_screen_reader(AnnouncementTopic::Result, &text);
     let above_prompt = draw_prompt(frame, area, input.appearance, &prompt);
     write_paragraph(frame, above_prompt, &text);
 }
@@ -100,7 +100,7 @@ fn sentence_rows(appearance: Appearance, sentences: &[FixLine], index: usize, bo
             FixLine::Step(_) => false,
         };
 
-    let mut rows = wrap_sentence(appearance, sentence, columns_in(body));
+    let mut rows = wrap_sentence(appearance, sentence, width_inside_margins(body));
     if starts_group {
         rows.insert(0, Line::default());
     }

@@ -15,17 +15,17 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::advise::Question;
-use retryscope_core::internal::advise::{RETENTION, answer_index_in, answer_text_in, faultless};
+use retryscope_core::internal::advise::{RETENTION, answer_index_in, answer_text_in, without_fault_or_expectations};
 use retryscope_core::model::text::width;
 
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::keys::Action;
 use crate::screens::advice::state::AdviceState;
 use crate::stage::preview;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{self, LineBuilder, capped_u16, columns_in, skip_rows, write_paragraph};
+use crate::widgets::lines::{self, LineBuilder, capped_u16, skip_rows, width_inside_margins, write_paragraph};
 use crate::widgets::list;
 
 /// The list of answers shrinks to this many rows to make room for the verdict.
@@ -39,7 +39,7 @@ const GAP_COLUMNS: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
     let appearance = input.appearance;
-    let columns = columns_in(area);
+    let columns = width_inside_margins(area);
     let questions = &state.questions;
     let question_text = in_words_of_task(state, &state.question().ask);
     let current_choices = choice_lines(input, state.question(), state, columns);
@@ -55,9 +55,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
         // A seat appears in a browser, where the user can tap a choice or use a screen reader.
         make_choices_clickable(below_question, input, state);
         let answer = answer_text_in(state.question(), state.spec());
-        input.announce_to_screen_reader(Topic::Goal, &question_text);
-        input.announce_to_screen_reader(Topic::Prompt, &format!("Your answer: {answer}."));
-        input.announce_lines_to_screen_reader(Topic::Result, &verdict_or_notice);
+        input.announce_to_screen_reader(AnnouncementTopic::Goal, &question_text);
+        input.announce_to_screen_reader(AnnouncementTopic::Prompt, &format!("Your answer: {answer}."));
+        input.announce_lines_to_screen_reader(AnnouncementTopic::Result, &verdict_or_notice);
     }
 
     // The choices of some questions take more rows than others. If there is room, always reserve the maximum, so that
@@ -75,7 +75,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     } else {
         // The user has yet to describe their client, so a notice replaces the verdict. A failing run would suggest
         // "not safe", so show a run without a fault.
-        let faultless_run = faultless(state.spec()).simulate().ok();
+        let faultless_run = without_fault_or_expectations(state.spec()).simulate().ok();
         preview::draw_text_and_run(frame, verdict_area, appearance, &verdict_or_notice, faultless_run.as_ref());
     }
 }
@@ -114,9 +114,9 @@ fn in_words_of_task(state: &AdviceState, text: &str) -> String {
 /// Makes the choices at the top of `area` clickable, except for the extra one that takes a typed time.
 fn make_choices_clickable(area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
     let question = state.question();
-    let columns = columns_in(area);
+    let columns = width_inside_margins(area);
     let places = lines::flow_places(&choices(input, question, state, columns), columns);
-    let start = lines::indented(area);
+    let start = lines::without_left_margin(area);
     for (index, place) in places.into_iter().take(question.answers.len()).enumerate() {
         let place = Rect { x: start.x + place.x, y: start.y + place.y, ..place }.intersection(area);
         input.add_click_target(place, Action::Value { row: state.cursor, index });
@@ -124,7 +124,7 @@ fn make_choices_clickable(area: Rect, input: &ViewInput<'_>, state: &AdviceState
 }
 
 fn choice_lines(input: &ViewInput<'_>, question: &Question, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
-    lines::flow(input.appearance, choices(input, question, state, columns), columns)
+    lines::flow_into_lines(input.appearance, choices(input, question, state, columns), columns)
 }
 
 /// One radio button for each of a question's choices.
@@ -163,7 +163,7 @@ fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, colu
 /// its place.
 fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
     let appearance = input.appearance;
-    let wrapped = |role, text: &str| lines::wrapped(appearance, role, text, columns);
+    let wrapped = |role, text: &str| lines::wrap_styled(appearance, role, text, columns);
     if let Some(error_message) = &state.refused {
         return wrapped(StyleRole::WARNING, error_message);
     }

@@ -11,10 +11,10 @@ use crate::frame::chrome;
 use crate::screens::advice::state::AdviceState;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::code::break_wide_line;
-use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
-use crate::widgets::lines::{capped_u16, columns_in, skip_rows, write_paragraph};
+use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
+use crate::widgets::lines::{capped_u16, skip_rows, width_inside_margins, write_paragraph};
 use crate::widgets::listing::Listing;
-use crate::widgets::text_block::prose;
+use crate::widgets::text_block::wrap_prose;
 
 const RECIPE_HEADLINE: &str = "Pin the key. If the outcome stays unknown, ask a person.";
 /// The columns before a line of the recipe: a margin and the number of its step.
@@ -39,10 +39,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, st
 /// The code of the lesson's recipe page, and its numbered steps. On a phone, long lines wrap, so the line number of
 /// each step moves down by the rows that were added above it.
 fn wrapped_code(columns: u16) -> (CodeView, Vec<Step>) {
-    let source = recipe::outline();
+    let source = recipe::code_outline();
     let mut code = CodeView::from_lesson_listing(source);
-    let mut steps = lesson::steps(&Code::Own(source.clone())).to_vec();
-    if columns >= PHONE_BELOW_COLUMNS {
+    let mut steps = lesson::code_steps(&Code::Own(source.clone())).to_vec();
+    if columns >= DESKTOP_COLUMNS_MIN {
         return (code, steps);
     }
 
@@ -60,7 +60,7 @@ fn wrapped_code(columns: u16) -> (CodeView, Vec<Step>) {
 
 /// Draws the listing with its steps, and below it the command that writes runnable code.
 fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listing: &Listing<'_>) {
-    let next_step = prose(appearance, StyleRole::Text, recipe::STARTER_HINT, columns_in(area));
+    let next_step = wrap_prose(appearance, StyleRole::Text, recipe::STARTER_HINT, width_inside_margins(area));
     let free_rows = area.height.saturating_sub(capped_u16(next_step.len()));
     let height_with_gap = free_rows.min(listing.boxed_rows() + SPARE_ROWS_MAX);
     // If there are spare rows, keep one blank between the listing and the sentence below it.

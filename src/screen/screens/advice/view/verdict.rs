@@ -13,20 +13,20 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::internal::advise::SpecAdvice;
-use retryscope_core::internal::assumption::proviso;
+use retryscope_core::internal::assumption::if_clause_suffix;
 use retryscope_core::internal::recipe::fix::FixLine;
 use retryscope_core::model::number::counted;
 
 use super::{draw_prompt, wrap_sentence};
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::screens::advice::state::AdviceState;
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::Appearance;
-use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
-use crate::widgets::lines::{capped_u16, columns_in, write_paragraph};
+use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
+use crate::widgets::lines::{capped_u16, width_inside_margins, write_paragraph};
 
 const STEPS_MAX: usize = 3;
 const PROMPT_ROWS: usize = 1;
@@ -41,8 +41,8 @@ const SPARE_ROWS_FOR_GAPS: usize = 5;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState, advice: &SpecAdvice) {
     let appearance = input.appearance;
-    let columns = columns_in(area);
-    let is_phone = area.width < PHONE_BELOW_COLUMNS;
+    let columns = width_inside_margins(area);
+    let is_phone = area.width < DESKTOP_COLUMNS_MIN;
     let (headline, reasons) = verdict(advice, is_phone);
     let reasons = wrap_all(appearance, &reasons, columns);
     let fix: Vec<FixLine> =
@@ -71,12 +71,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     if let Some(run) = state.example_trace()
         && picture.height >= PICTURE_ROWS_MIN
     {
-        preview::draw_current(frame, picture, &Scene::finished(appearance, run));
+        preview::draw_at_clock_time(frame, picture, &Scene::at_end_of_run(appearance, run));
     }
     write_paragraph(frame, steps_area, &steps);
 
-    input.announce_to_screen_reader(Topic::Goal, &headline);
-    input.announce_lines_to_screen_reader(Topic::Result, reasons.iter().chain(&steps));
+    input.announce_to_screen_reader(AnnouncementTopic::Goal, &headline);
+    input.announce_lines_to_screen_reader(AnnouncementTopic::Result, reasons.iter().chain(&steps));
 }
 
 fn picture_and_steps_areas(area: Rect, step_rows: usize) -> [Rect; 2] {
@@ -91,7 +91,8 @@ fn picture_and_steps_areas(area: Rect, step_rows: usize) -> [Rect; 2] {
 /// their style. For example, a `Step` is drawn with a bullet.
 fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<FixLine>) {
     if !advice.results().is_safe() {
-        let example = advice.failure().map(|failure| FixLine::Remark(format!("Example: {}.", failure.describe())));
+        let example =
+            advice.smallest_failure().map(|failure| FixLine::Remark(format!("Example: {}.", failure.describe())));
         return (advice.negative_verdict(), example.into_iter().collect());
     }
 
@@ -100,7 +101,7 @@ fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<FixLine>) {
     // A single assumption goes into the headline, except on a phone. Otherwise they are listed below it.
     let fits_in_headline = assumptions.is_empty() || (assumptions.len() == 1 && !is_phone);
     if fits_in_headline {
-        return (format!("Safe{}.", proviso(&assumptions)), vec![example]);
+        return (format!("Safe{}.", if_clause_suffix(&assumptions)), vec![example]);
     }
     let conditions = assumptions.iter().map(|assumption| FixLine::Step(assumption.sentence()));
     let headline = if assumptions.len() == 1 { "Safe, if this holds:" } else { "Safe, if all of these hold:" };

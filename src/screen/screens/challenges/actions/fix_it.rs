@@ -9,26 +9,26 @@ use retryscope_core::model::strategy::Verify;
 use super::submission::submit;
 use crate::keys::{Action, Direction};
 use crate::runs::task::Spawner;
-use crate::screens::challenges::settings::Setting;
+use crate::screens::challenges::settings::FixSetting;
 use crate::screens::challenges::state::Challenges;
 use crate::screens::editor::actions as editor;
 use crate::screens::editor::state::Edit;
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 
-pub(super) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: &Spawner) -> Reply {
+pub(super) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, spawner: &Spawner) -> ScreenReply {
     match action {
         // After a win, Home (`Start`) or an arrow closes the banner, so that the player can change the settings again.
         Action::Start | Action::Move(_) if challenges.shows_solved_fix() => {
             challenges.clear_feedback();
-            Reply::Handled
+            ScreenReply::Handled
         }
         Action::Open => submit(challenges, edit, spawner),
         _ => act_on_settings(challenges, edit, action),
     }
 }
 
-fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> Reply {
-    let rows = Setting::offered_by(challenges.selected_spec()).len();
+fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> ScreenReply {
+    let rows = FixSetting::offered_by(challenges.selected_spec()).len();
     // A click on a value also selects its row.
     if let Action::Value { row, .. } | Action::NextValue(row) = action {
         challenges.selected_setting_index = row.min(rows - 1);
@@ -39,22 +39,22 @@ fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action)
     let new_spec = match action {
         // An arrow stops at the first or last value.
         Action::Move(direction @ (Direction::Left | Direction::Right)) => {
-            setting.step(level, edit.spec(), direction.way())
+            setting.run_with_adjacent_value(level, edit.spec(), direction.way())
         }
-        Action::Value { index, .. } => setting.choose(level, edit.spec(), index),
-        // `cycle` skips invalid values, and wraps around after the last value.
-        Action::NextValue(_) => setting.cycle(level, edit.spec()),
+        Action::Value { index, .. } => setting.run_with_value_at(level, edit.spec(), index),
+        // `run_with_next_valid_value` skips invalid values, and wraps around after the last value.
+        Action::NextValue(_) => setting.run_with_next_valid_value(level, edit.spec()),
         _ => {
             let has_moved = action.move_selection(&mut challenges.selected_setting_index, rows);
             // The editor handles the remaining actions, such as undo.
-            return if has_moved { Reply::Handled } else { editor::act(edit, action) };
+            return if has_moved { ScreenReply::Handled } else { editor::act(edit, action) };
         }
     };
-    new_spec.map_or(Reply::Handled, |new_spec| change_setting(edit, new_spec))
+    new_spec.map_or(ScreenReply::Handled, |new_spec| change_setting(edit, new_spec))
 }
 
 /// Applies a changed setting or, if that makes the run invalid, shows the reason.
-fn change_setting(edit: &mut Edit, new_spec: RunSpec) -> Reply {
+fn change_setting(edit: &mut Edit, new_spec: RunSpec) -> ScreenReply {
     if let Err(errors) = new_spec.check() {
         // A lookup by key is valid only if other settings match it. So if the run has one, assume that it is the cause.
         edit.refused = Some(if new_spec.base_scenario().strategy.verify == Verify::ByKey {
@@ -62,8 +62,8 @@ fn change_setting(edit: &mut Edit, new_spec: RunSpec) -> Reply {
         } else {
             errors.without_lines().to_string()
         });
-        return Reply::Handled;
+        return ScreenReply::Handled;
     }
     edit.replace_spec(new_spec);
-    Reply::Edited
+    ScreenReply::RunChanged
 }

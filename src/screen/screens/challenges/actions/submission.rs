@@ -17,19 +17,23 @@ use retryscope_core::search::safety::Failure;
 
 use crate::runs::task::Spawner;
 use crate::screens::challenges::state::Challenges;
-use crate::screens::challenges::state::grading::Finished;
+use crate::screens::challenges::state::grading::FinishedSearch;
 use crate::screens::editor::state::Edit;
-use crate::screens::reply::Reply;
+use crate::screens::reply::ScreenReply;
 
-pub(super) fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner) -> Reply {
+pub(super) fn submit(challenges: &mut Challenges, edit: &Edit, spawner: &Spawner) -> ScreenReply {
     // In a game, the player claims that no moves can win, so submit the run from before their first move.
-    let run = if challenges.game().is_some() { challenges.selected_spec().initial_run() } else { edit.spec().clone() };
+    let run = if challenges.game_on_screen().is_some() {
+        challenges.selected_spec().initial_run()
+    } else {
+        edit.spec().clone()
+    };
     challenges.submit(run, spawner);
-    Reply::Handled
+    ScreenReply::Handled
 }
 
 /// The grade from a background search, and the run that the app should show with it.
-pub(crate) struct Graded {
+pub(crate) struct GradeAndRun {
     pub(crate) grade: Grade,
     /// Whether the run that the player is editing now includes the moves of a counterexample.
     pub(crate) is_failing_run_in_editor: bool,
@@ -44,19 +48,23 @@ pub(crate) struct Graded {
 pub(crate) fn apply_finished_search(
     challenges: &mut Challenges,
     edit: &mut Edit,
-    finished: Finished,
-) -> Option<Graded> {
+    finished: FinishedSearch,
+) -> Option<GradeAndRun> {
     match finished {
         // The player may have won before the par was known, so grade that game again.
-        Finished::Par => {
+        FinishedSearch::Par => {
             let winning_grade = challenges.current_game_grade().filter(is_solved)?;
-            Some(Graded { grade: winning_grade, is_failing_run_in_editor: false, failing_run_outside_editor: None })
+            Some(GradeAndRun {
+                grade: winning_grade,
+                is_failing_run_in_editor: false,
+                failing_run_outside_editor: None,
+            })
         }
-        Finished::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),
+        FinishedSearch::Submission(submission) => Some(apply_submission(challenges, edit, *submission)),
     }
 }
 
-fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: GradedSubmission) -> Graded {
+fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: GradedSubmission) -> GradeAndRun {
     let GradedSubmission { grade, failing_moves, failure_outside_moves } = submission;
     if let Some(moves) = &failing_moves {
         let failing_run = challenges.selected_spec().run_with_moves(edit.spec(), moves);
@@ -66,7 +74,7 @@ fn apply_submission(challenges: &mut Challenges, edit: &mut Edit, submission: Gr
     if is_solved(&grade) {
         show_win(challenges, edit);
     }
-    Graded {
+    GradeAndRun {
         grade,
         is_failing_run_in_editor: failing_moves.is_some(),
         failing_run_outside_editor: failure_outside_moves,

@@ -26,7 +26,7 @@ impl Challenges {
         }
 
         // A challenge from the user's files may offer no playable trick, so it requires none.
-        let tricks_before_claim = if self.is_own { 0 } else { BUILT_IN_TRICKS_BEFORE_CLAIM };
+        let tricks_before_claim = if self.is_from_user_files { 0 } else { BUILT_IN_TRICKS_BEFORE_CLAIM };
         Some(GameState::new(game, self.new_tricks(), tricks_before_claim))
     }
 

@@ -10,10 +10,10 @@
 use std::sync::Arc;
 
 use retryscope_core::challenge::Kind;
-use retryscope_core::internal::challenge::{ChallengeSpec, GradedSubmission, Monitor};
+use retryscope_core::internal::challenge::{ChallengeSpec, GradedSubmission, SearchMonitor};
 use retryscope_core::internal::spec::RunSpec;
 
-use super::results::{ResultCache, Slot};
+use super::results::{ResultCache, ResultSlot};
 use crate::runs::task::{AnyTask as _, Spawner, Task};
 
 /// A cache of the searches' results, so that an equal challenge or submission is not searched again.
@@ -32,7 +32,7 @@ pub(crate) struct Grading {
 }
 
 /// A search that has ended.
-pub(crate) enum Finished {
+pub(crate) enum FinishedSearch {
     Par,
     Submission(Box<GradedSubmission>),
 }
@@ -61,8 +61,8 @@ impl Grading {
     }
 
     /// The number of runs so far, while a submission is being graded.
-    pub(crate) fn submission_run_count(&self) -> Option<u64> {
-        Some(self.submission_search.as_ref()?.monitor.runs())
+    pub(crate) fn runs_graded_so_far(&self) -> Option<u64> {
+        Some(self.submission_search.as_ref()?.monitor.run_count())
     }
 
     /// Whether [`Self::poll`] has yet to collect the par. Until it has, no game is graded as optimal.
@@ -94,12 +94,13 @@ impl Grading {
     }
 
     /// Takes the result of a search that has ended.
-    pub(crate) fn poll(&mut self) -> Option<Finished> {
+    pub(crate) fn poll(&mut self) -> Option<FinishedSearch> {
         if let Some(par) = Search::take_result(&mut self.par_search) {
             self.par = par;
-            return Some(Finished::Par);
+            return Some(FinishedSearch::Par);
         }
-        Search::take_result(&mut self.submission_search).map(|submission| Finished::Submission(Box::new(submission)))
+        Search::take_result(&mut self.submission_search)
+            .map(|submission| FinishedSearch::Submission(Box::new(submission)))
     }
 }
 
@@ -108,23 +109,23 @@ impl Grading {
 struct Search<T> {
     task: Task<T>,
     /// Counts the simulated runs, and tells the search when it is cancelled.
-    monitor: Arc<Monitor>,
+    monitor: Arc<SearchMonitor>,
 }
 
 impl<T: Clone + Send + 'static> Search<T> {
     /// Takes the result from `slot`, or else searches for it and leaves it there.
     fn start(
         challenge: &ChallengeSpec,
-        slot: Slot<T>,
+        slot: ResultSlot<T>,
         spawner: &Spawner,
         search: impl FnOnce(&ChallengeSpec) -> T + Send + 'static,
     ) -> Self {
-        let monitor = Arc::new(Monitor::default());
+        let monitor = Arc::new(SearchMonitor::default());
         if let Some(cached) = slot.try_lock().and_then(|cached| cached.clone()) {
-            return Self { task: Task::done(cached), monitor };
+            return Self { task: Task::from_result(cached), monitor };
         }
 
-        let monitored_challenge = challenge.watched_by(Arc::clone(&monitor));
+        let monitored_challenge = challenge.with_monitor(Arc::clone(&monitor));
         let worker_monitor = Arc::clone(&monitor);
         // In a workshop, a long search may be stopped to let another player's search run. That gains nothing if the two
         // searches are equal, so give the spawner an ID by which to recognise equal searches. They share a slot, so the

@@ -11,10 +11,10 @@ const CAPACITY: usize = 256;
 
 /// The place of one result. A search holds its lock, so an equal search waits for the result instead of repeating the
 /// work.
-pub(super) type Slot<T> = Arc<Mutex<Option<T>>>;
+pub(super) type ResultSlot<T> = Arc<Mutex<Option<T>>>;
 
 #[derive(Debug)]
-pub(super) struct ResultCache<K, T>(Mutex<VecDeque<(K, Slot<T>)>>);
+pub(super) struct ResultCache<K, T>(Mutex<VecDeque<(K, ResultSlot<T>)>>);
 
 impl<K, T> Default for ResultCache<K, T> {
     fn default() -> Self {
@@ -24,7 +24,7 @@ impl<K, T> Default for ResultCache<K, T> {
 
 impl<K: PartialEq, T> ResultCache<K, T> {
     /// Finds or creates the slot for `key`, and moves it to the front as the most recently used.
-    pub(super) fn slot(&self, key: K) -> Slot<T> {
+    pub(super) fn slot(&self, key: K) -> ResultSlot<T> {
         let mut entries = self.0.lock();
         let earlier = entries.iter().position(|(other, _)| *other == key).and_then(|index| entries.remove(index));
         let slot = earlier.map(|(_, slot)| slot).unwrap_or_default();

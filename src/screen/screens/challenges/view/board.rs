@@ -17,12 +17,13 @@ use retryscope_core::model::text::width;
 
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
-use crate::screens::challenges::audience::{Audience, Counts};
+use crate::screens::challenges::audience::{Audience, SeatCounts};
 use crate::screens::challenges::state::Challenges;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry::{self, split_at_column};
 use crate::widgets::lines::{
-    LineBuilder, best_fit, capped_u16, columns_in, indented, skip_rows, wrapped, write, write_all, write_paragraph,
+    LineBuilder, best_fit, capped_u16, skip_rows, width_inside_margins, without_left_margin, wrap_styled, write_all,
+    write_line, write_paragraph,
 };
 use crate::widgets::{list, qr_code};
 
@@ -58,13 +59,13 @@ pub(crate) fn draw(
     let address = &audience.address;
     let headlines = [format!("Play in your browser: {address}"), format!("Play at {address}"), address.clone()];
     let headline = best_fit(appearance, &headlines, chrome::headline_columns(body));
-    let who_can_join = wrapped(appearance, StyleRole::Text, audience.who_can_join, columns_in(body));
+    let who_can_join = wrap_styled(appearance, StyleRole::Text, audience.who_can_join, width_inside_margins(body));
     let table_heading_rows = 1;
     let table_rows = challenges.iter_with_status().len() + table_heading_rows;
 
     // Take the largest QR code that fits, if any.
     let fits = |qr: &Vec<Line<'_>>| {
-        let fits_beside_table = qr[0].width() + TABLE_COLUMNS_MIN <= columns_in(body);
+        let fits_beside_table = qr[0].width() + TABLE_COLUMNS_MIN <= width_inside_margins(body);
         let leaves_row_for_headline = qr.len() + who_can_join.len() < body.height.into();
         fits_beside_table && leaves_row_for_headline
     };
@@ -89,15 +90,15 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
     let counts_x = free_columns.min(NUMBER_COLUMNS + longest);
     let [area, _] = split_at_column(area, capped_u16(counts_x + COUNTS_WIDTH + LIST_MARGIN_COLUMNS));
     let heading = LineBuilder::new(appearance).pad_to(counts_x).text(StyleRole::Title, HEADINGS.concat());
-    write(frame, indented(area), &heading.line());
+    write_line(frame, without_left_margin(area), &heading.into_line());
 
     let row = |index: usize| {
-        let Counts { playing, solved, at_par } = audience.counts(index);
+        let SeatCounts { playing, solved, solved_at_par } = audience.seat_counts(index);
         let mut line = LineBuilder::new(appearance)
             .text(StyleRole::Key, format!("{:>2} ", index + 1))
             .truncated_text(StyleRole::Text, names[index], counts_x)
             .pad_to(counts_x);
-        let cells = [(playing, StyleRole::Title), (solved, StyleRole::Good), (at_par, StyleRole::Good)];
+        let cells = [(playing, StyleRole::Title), (solved, StyleRole::Good), (solved_at_par, StyleRole::Good)];
         for ((count, role), heading) in cells.into_iter().zip(HEADINGS) {
             let role = if count == 0 { StyleRole::Dim } else { role };
             line = line.text(role, format!("{count:>width$}", width = heading.len()));

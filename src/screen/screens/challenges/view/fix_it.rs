@@ -26,18 +26,20 @@ use super::open::ChallengeInput;
 use super::{messages, result, setting_rows};
 use crate::explain::code::CodeView;
 use crate::explain::wording;
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
-use crate::screens::challenges::settings::Setting;
+use crate::screens::challenges::settings::FixSetting;
 use crate::screens::challenges::state::OpenChallenge;
 use crate::screens::game::view::{HEIGHT_MIN_FOR_GAPS, content_area};
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
 use crate::widgets::code;
-use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
-use crate::widgets::lines::{capped_u16, columns_in, indented, skip_rows, styled, wrap_to_rows, write_paragraph};
+use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
+use crate::widgets::lines::{
+    capped_u16, skip_rows, styled, width_inside_margins, without_left_margin, wrap_to_rows, write_paragraph,
+};
 
 /// The width from which the code is beside the settings.
 const CODE_BESIDE_SETTINGS_FROM: u16 = 116;
@@ -51,15 +53,15 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     let Some((challenge, open)) = input.challenges.opened() else { return };
     let view = input.view;
     let goal = &challenge.ask;
-    let is_phone = area.width < PHONE_BELOW_COLUMNS;
+    let is_phone = area.width < DESKTOP_COLUMNS_MIN;
     let title = messages::title(input.challenges);
-    let status = if is_phone { String::new() } else { titles::status(view, area.width) };
+    let status = if is_phone { String::new() } else { titles::status_label(view, area.width) };
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &title, &status));
-    view.announce_to_screen_reader(Topic::Goal, &format!("{title}. {goal}"));
+    view.announce_to_screen_reader(AnnouncementTopic::Goal, &format!("{title}. {goal}"));
 
     let scene = scene(view);
     if let Some(grade) = open.winning_grade() {
-        return result::win(input, grade).draw(frame, body, view, &scene);
+        return result::win_panel(input, grade).draw(frame, body, view, &scene);
     }
 
     // The goal gets blank rows around it only if the area below stays tall enough for blank rows too.
@@ -70,11 +72,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
     let is_heading_optional = open.failing_grade().is_some() || is_phone;
     // Drop an optional heading if the stage needs every row to show the outcome.
     if is_heading_optional && run_area.height <= rows_to_show_outcome(&scene) {
-        return preview::draw_current(frame, run_area, &scene);
+        return preview::draw_at_clock_time(frame, run_area, &scene);
     }
     let [heading, stage] = Layout::vertical([Length(1), Fill(1)]).areas(run_area);
     draw_heading(frame, heading, input, open);
-    preview::draw_current(frame, stage, &scene);
+    preview::draw_at_clock_time(frame, stage, &scene);
 }
 
 /// Draws the settings and, if the run keeps enough rows, the code beside or below them. Returns the area for the run.
@@ -96,13 +98,13 @@ fn draw_settings_and_code(
     if below_settings.height < CODE_ROWS + COMFORTABLE_RUN_ROWS {
         return below_settings;
     }
-    draw_code(frame, indented(below_settings), scene);
+    draw_code(frame, without_left_margin(below_settings), scene);
     skip_rows(below_settings, CODE_ROWS.into())
 }
 
 /// The height that the stage needs to show the outcome of the finished run, such as both charges of a duplicate.
 fn rows_to_show_outcome(scene: &Scene<'_>) -> u16 {
-    preview::heights(&Scene::finished(scene.appearance, scene.trace)).up_to_outcome
+    preview::heights(&Scene::at_end_of_run(scene.appearance, scene.trace)).up_to_outcome
 }
 
 /// The run as far as it has played. `page_end` spaces its rows for the whole run, so that they do not move meanwhile.
@@ -111,11 +113,16 @@ fn scene<'a>(view: &ViewInput<'a>) -> Scene<'a> {
     if view.clock.at >= trace.end() {
         return Scene::of_result(view.appearance, trace);
     }
-    Scene { shows_future: false, page_end: Some(trace.end()), allows_large_type: false, ..Scene::of(view, trace) }
+    Scene {
+        shows_future: false,
+        page_end: Some(trace.end()),
+        allows_large_type: false,
+        ..Scene::at_clock_time(view, trace)
+    }
 }
 
 fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
-    let listing = CodeView::harness(scene.trace, &scene.snapshot, None);
+    let listing = CodeView::for_harness(scene.trace, &scene.snapshot, None);
     let height = capped_u16(listing.lines.len() + 1).min(CODE_ROWS);
     code::draw(frame, Rect { height, ..area }, scene.appearance, &listing);
 }
@@ -129,13 +136,14 @@ fn draw_settings(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, 
 
     let appearance = input.view.appearance;
     let is_seat = input.view.is_seat();
-    let setting_count = capped_u16(Setting::offered_by(input.challenges.selected_spec()).len());
+    let setting_count = capped_u16(FixSetting::offered_by(input.challenges.selected_spec()).len());
 
     let feedback = feedback(input, open);
     let is_explanation = feedback.is_none();
     let (role, text) = feedback.unwrap_or_else(|| (StyleRole::Text, explanation_of_selected_value(input)));
     let mut message: Vec<Line<'_>> =
-        styled(appearance, role, wrap_to_rows(appearance, &text, columns_in(area), MESSAGE_ROWS_MAX)).collect();
+        styled(appearance, role, wrap_to_rows(appearance, &text, width_inside_margins(area), MESSAGE_ROWS_MAX))
+            .collect();
 
     // In a seat, the browser also shows the settings as buttons. A seat therefore keeps the explanation, and makes room
     // for the run by shrinking the list further.
@@ -158,18 +166,18 @@ fn draw_settings(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, 
 
 /// A message that replaces the explanation: an error, a rejection, the grader's progress, or a hint.
 fn feedback(input: &ChallengeInput<'_>, open: &OpenChallenge) -> Option<(StyleRole, String)> {
-    if let Some(error) = &input.edit.refused {
+    if let Some(error) = &input.editor.refused {
         return Some((StyleRole::Lost, error.clone()));
     }
     if let Some(grade) = open.failing_grade() {
-        return Some((StyleRole::Lost, result::rejection(input, grade)));
+        return Some((StyleRole::Lost, result::rejection_reason(input, grade)));
     }
     messages::grading_progress(input.view, input.challenges)
         .or_else(|| messages::hint(input.challenges.selected_challenge(), open))
 }
 
 fn explanation_of_selected_value(input: &ChallengeInput<'_>) -> String {
-    let run = input.edit.spec();
+    let run = input.editor.spec();
     let value = input.challenges.selected_setting().value_in(input.challenges.selected_spec(), run);
     run.base_scenario().task.effect().substitute_nouns(value.explanation())
 }
@@ -189,17 +197,17 @@ fn draw_heading(frame: &mut Frame<'_>, row: Rect, input: &ChallengeInput<'_>, op
 fn describe_run(input: &ChallengeInput<'_>) -> String {
     // The grader also tries runs that the level's own tricks cannot produce, such as one with a 503. Such a failure
     // describes itself.
-    if let Some(failure) = &input.challenges.failure {
+    if let Some(failure) = &input.challenges.shown_failure {
         return failure.describe();
     }
     let scenario = input.view.trace().scenario();
     let level_rules = input.challenges.selected_spec().rules();
     // The grader chooses among the level's optional circumstances, such as a restart, as a player would in a game.
-    let added_by_grader = level_rules.chosen_in(input.view.spec());
+    let added_by_grader = level_rules.chosen_circumstances_in(input.view.spec());
     let mut clauses: Vec<String> = added_by_grader.map(|circumstance| circumstance.describe(&scenario.task)).collect();
     let has_faults = !scenario.fault.plan.is_empty();
     if has_faults || clauses.is_empty() {
-        clauses.push(wording::faults(&scenario.fault.plan));
+        clauses.push(wording::faults_clause(&scenario.fault.plan));
     }
     clauses.join(", and ")
 }

@@ -8,7 +8,7 @@ use retryscope_core::challenge::{Challenge, Kind, facts};
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::model::number::thousands;
 
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::screens::challenges::state::{Challenges, OpenChallenge};
 use crate::theme::{Glyph, StyleRole};
@@ -21,7 +21,7 @@ pub(super) fn title(challenges: &Challenges) -> String {
 }
 
 /// The ledger and reports that a `read` challenge asks the player to reproduce.
-pub(super) fn target(spec: &ChallengeSpec) -> Option<String> {
+pub(super) fn result_to_reproduce_text(spec: &ChallengeSpec) -> Option<String> {
     if spec.challenge().kind != Kind::Read {
         return None;
     }
@@ -48,17 +48,21 @@ pub(super) fn status_line(
         line.text(StyleRole::WARNING, "Not solved yet.")
     };
 
-    line.truncated_text(StyleRole::Text, &format!(" This run: {}.", effect_count_text(view.trace())), columns).line()
+    line.truncated_text(StyleRole::Text, &format!(" This run: {}.", effect_count_text(view.trace())), columns)
+        .into_line()
 }
 
 /// Passes the status on to a screen reader.
 pub(super) fn announce_status(view: &ViewInput<'_>, open: &OpenChallenge, status: &str) {
-    view.announce_to_screen_reader(if open.grade().is_some() { Topic::Result } else { Topic::Prompt }, status);
+    view.announce_to_screen_reader(
+        if open.grade().is_some() { AnnouncementTopic::Result } else { AnnouncementTopic::Prompt },
+        status,
+    );
 }
 
 /// The progress of a submission that is being graded.
 pub(super) fn grading_progress(view: &ViewInput<'_>, challenges: &Challenges) -> Option<(StyleRole, String)> {
-    let runs = thousands(challenges.grading.submission_run_count()?);
+    let runs = thousands(challenges.grading.runs_graded_so_far()?);
     // A *seat* is a participant's browser, which has buttons instead of keys.
     let stop = if view.is_seat() { "" } else { " Esc stops." };
     Some((StyleRole::WARNING, format!("Trying every combination: {runs} simulations so far.{stop}")))

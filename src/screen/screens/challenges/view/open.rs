@@ -20,7 +20,7 @@ use retryscope_core::model::strategy::KeyPolicy;
 
 use super::{fix_it, messages};
 use crate::explain::wording;
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
 use crate::screens::challenges::state::{Challenges, OpenChallenge};
@@ -30,7 +30,7 @@ use crate::screens::game::view::{self as game, GameInput};
 use crate::stage::preview;
 use crate::stage::scene::Scene;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{capped_u16, columns_in, styled, wrap, wrap_to_rows};
+use crate::widgets::lines::{capped_u16, styled, width_inside_margins, wrap, wrap_to_rows};
 
 /// The height of the status and the guidance.
 const PANEL_ROWS: u16 = 5;
@@ -41,20 +41,20 @@ pub(crate) struct ChallengeInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
     pub(crate) challenges: &'a Challenges,
     /// The run as the player has changed it.
-    pub(crate) edit: &'a Edit,
+    pub(crate) editor: &'a Edit,
 }
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
     let ChallengeInput { view, challenges, .. } = *input;
     let Some((challenge, open)) = challenges.opened() else { return };
-    if let Some(state) = challenges.game() {
+    if let Some(state) = challenges.game_on_screen() {
         let input = GameInput {
             view,
             state,
             title: messages::title(challenges),
             par: challenges.grading.par,
             grade: open.grade(),
-            result_to_reproduce: messages::target(challenges.selected_spec()),
+            result_to_reproduce: messages::result_to_reproduce_text(challenges.selected_spec()),
             notice: messages::grading_progress(view, challenges).or_else(|| messages::hint(challenge, open)),
         };
         return game::draw(frame, area, &input);
@@ -72,12 +72,12 @@ fn draw_field_editor(
     challenge: &Challenge,
     open: &OpenChallenge,
 ) {
-    let ChallengeInput { view, challenges, edit } = *input;
+    let ChallengeInput { view, challenges, editor: edit } = *input;
     let goal = &challenge.ask;
-    view.announce_to_screen_reader(Topic::Goal, goal);
-    let title_status = format!("{}{}", change_count(input), titles::playback(view));
+    view.announce_to_screen_reader(AnnouncementTopic::Goal, goal);
+    let title_status = format!("{}{}", change_count(input), titles::playback_label(view));
     let body = chrome::draw_title_and_footer(frame, area, view, &messages::title(challenges), &title_status);
-    let rows_needed_below_goal = editor::ROWS_MIN - 1;
+    let rows_needed_below_goal = editor::ROWS_MIN_FOR_PADDED_HEADLINE - 1;
     let body = chrome::draw_headline(frame, body, view.appearance, goal, rows_needed_below_goal);
 
     let [list, stage] = editor::list_and_stage(body);
@@ -85,7 +85,7 @@ fn draw_field_editor(
     let [fields, panel] = Layout::vertical([Constraint::Length(field_rows), Constraint::Fill(1)]).areas(list);
     editor::draw_fields(frame, fields, view.appearance, edit, in_lesson_words);
     draw_panel(frame, panel, input, challenge, open);
-    preview::draw_current(frame, stage, &Scene::of(view, view.trace()));
+    preview::draw_at_clock_time(frame, stage, &Scene::at_clock_time(view, view.trace()));
 }
 
 /// A count for the title bar, with two trailing spaces. If the player is fixing an agent, it counts their edits.
@@ -93,10 +93,10 @@ fn draw_field_editor(
 fn change_count(input: &ChallengeInput<'_>) -> String {
     let level = input.challenges.selected_spec();
     if level.challenge().kind == Kind::Mend {
-        return editor::edit_count(input.edit);
+        return editor::edit_count(input.editor);
     }
     let rules = level.rules();
-    format!("{} of {}  ", rules.moves_in(input.edit.spec()), level.moves_text(rules.move_limit as usize))
+    format!("{} of {}  ", rules.move_count_in(input.editor.spec()), level.moves_text(rules.move_limit as usize))
 }
 
 /// Translates a value of a scenario file into the words that the player knows from the lesson, such as `escalate` into
@@ -105,7 +105,7 @@ fn in_lesson_words(value: String, spec: &RunSpec) -> String {
     let strategy = &spec.base_scenario().strategy;
     match value.as_str() {
         "pinned" | "hashed" => format!("{value} key"),
-        "per-intent" if spec.key().is_hashed() => "hashed key".to_owned(),
+        "per-intent" if spec.key_source().is_hashed() => "hashed key".to_owned(),
         // A strategy has a `drift` if its retry changes the arguments.
         "per-intent" if strategy.drift.is_some() => "same key, new words".to_owned(),
         "per-intent" => wording::key(KeyPolicy::PerIntent).to_owned(),
@@ -124,7 +124,7 @@ fn draw_panel(
     open: &OpenChallenge,
 ) {
     let appearance = input.view.appearance;
-    if let Some(error) = &input.edit.refused {
+    if let Some(error) = &input.editor.refused {
         let no_status_lines = Vec::new();
         return editor::draw_panel(
             frame,
@@ -136,11 +136,11 @@ fn draw_panel(
         );
     }
 
-    let columns = columns_in(area);
+    let columns = width_inside_margins(area);
     let (role, guidance) = messages::grading_progress(input.view, input.challenges)
         .unwrap_or_else(|| messages::guidance(input.view, challenge, open));
     messages::announce_status(input.view, open, &guidance);
-    let lines = match messages::target(input.challenges.selected_spec()) {
+    let lines = match messages::result_to_reproduce_text(input.challenges.selected_spec()) {
         Some(target) => {
             let rows = usize::from(area.height).saturating_sub(wrap(&guidance, columns).len());
             target_and_facts(input.view, &target, columns, rows)

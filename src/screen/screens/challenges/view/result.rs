@@ -5,21 +5,21 @@ use retryscope_core::internal::recipe;
 use retryscope_core::trace::Snapshot;
 
 use super::open::ChallengeInput;
-use crate::explain::causes::History;
+use crate::explain::causes::RunHistory;
 use crate::screens::game::buttons;
-use crate::screens::game::view::win::{Note, NotePriority, Win};
+use crate::screens::game::view::win::{NotePriority, WinNote, WinPanel};
 
 /// The banner and notes for an accepted fix. A note's priority decides whether a small screen shows it.
-pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
+pub(super) fn win_panel<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> WinPanel<'a> {
     let challenge = input.challenges.selected_spec();
     let feedback = grade.told.clone();
-    let scope = format!("Not tested: {}.", challenge.untested(input.edit.spec()));
+    let scope = format!("Not tested: {}.", challenge.describe_untested(input.editor.spec()));
     let buttons = buttons::after_fix();
 
     if !grade.at_par {
         let notes = vec![
-            Note { heading: "Tests", text: feedback, priority: NotePriority::Shortfall },
-            Note { heading: "Scope", text: scope, priority: NotePriority::Main },
+            WinNote { heading: "Tests", text: feedback, priority: NotePriority::Shortfall },
+            WinNote { heading: "Scope", text: scope, priority: NotePriority::Main },
         ];
         // An accepted fix can still fail a run beyond the challenge's rules. The stage then shows that run.
         let is_flawed = !input.view.trace().worst().is_honest();
@@ -28,23 +28,23 @@ pub(super) fn win<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> Win<'a> {
         } else {
             "Solved, but there is a better fix."
         };
-        return Win { verdict: verdict.to_owned(), is_flawed, moral: None, notes, buttons };
+        return WinPanel { verdict: verdict.to_owned(), is_flawed, moral: None, notes, buttons };
     }
 
     let notes = vec![
-        Note { heading: "Tests", text: feedback, priority: NotePriority::Evidence },
-        Note { heading: "Scope", text: scope, priority: NotePriority::Evidence },
-        Note {
+        WinNote { heading: "Tests", text: feedback, priority: NotePriority::SearchCoverage },
+        WinNote { heading: "Scope", text: scope, priority: NotePriority::SearchCoverage },
+        WinNote {
             heading: "Code",
             text: format!("For real code, run {}.", recipe::COMMAND),
             priority: NotePriority::Aside,
         },
     ];
-    Win { verdict: "Solved!".to_owned(), is_flawed: false, moral: challenge.moral(), notes, buttons }
+    WinPanel { verdict: "Solved!".to_owned(), is_flawed: false, moral: challenge.moral(), notes, buttons }
 }
 
 /// Why a fix was not accepted. If the grade has a counterexample, that is the run on screen.
-pub(super) fn rejection(input: &ChallengeInput<'_>, grade: &Grade) -> String {
+pub(super) fn rejection_reason(input: &ChallengeInput<'_>, grade: &Grade) -> String {
     if grade.counterexample.is_some() {
         format!("Not solved. {} Try another setting.", cause(input))
     } else {
@@ -56,7 +56,7 @@ pub(super) fn rejection(input: &ChallengeInput<'_>, grade: &Grade) -> String {
 fn cause(input: &ChallengeInput<'_>) -> String {
     let trace = input.view.trace();
     let snapshot = Snapshot::at(trace, trace.end());
-    let cause = History { trace, snapshot: &snapshot }.explain();
+    let cause = RunHistory { trace, snapshot: &snapshot }.explain();
     // For a duplicate, the detail says why the key did not help. It comes first, because the player can change the key
     // but cannot change the fault.
     let sentences =

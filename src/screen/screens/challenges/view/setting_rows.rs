@@ -9,12 +9,12 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 
 use super::open::ChallengeInput;
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::keys::Action;
-use crate::screens::challenges::settings::{Setting, Value};
+use crate::screens::challenges::settings::{FixSetting, SettingValue};
 use crate::theme::StyleRole;
 use crate::widgets::geometry::split_at_column;
-use crate::widgets::lines::{LineBuilder, capped_u16, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, write_line};
 use crate::widgets::list;
 
 const VALUE_COLUMN: usize = 18;
@@ -23,7 +23,7 @@ const LABEL_PADDING: usize = 2;
 
 /// Draws as many settings around the selected one as fit.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>) {
-    let settings = Setting::offered_by(input.challenges.selected_spec());
+    let settings = FixSetting::offered_by(input.challenges.selected_spec());
     let visible = list::visible_range(input.challenges.selected_setting_index, settings.len(), area.height);
     for (row, row_area) in visible.zip(area.rows()) {
         draw_setting(frame, row_area, input, row, settings[row]);
@@ -31,11 +31,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
 }
 
 /// Draws a setting with all its values, or with only the current one if they do not fit.
-fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, row: usize, setting: Setting) {
+fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, row: usize, setting: FixSetting) {
     let appearance = input.view.appearance;
     let is_selected = setting == input.challenges.selected_setting();
     let level = input.challenges.selected_spec();
-    let edited_run = input.edit.spec();
+    let edited_run = input.editor.spec();
     let current = setting.value_in(level, edited_run);
     let values = setting.values(level, edited_run);
     let current_style =
@@ -63,14 +63,16 @@ fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, r
     }
 
     if is_selected {
-        input.view.announce_to_screen_reader(Topic::Prompt, &format!("{}: {}.", setting.name(), current.label()));
+        input
+            .view
+            .announce_to_screen_reader(AnnouncementTopic::Prompt, &format!("{}: {}.", setting.name(), current.label()));
     }
-    write(frame, area, &line.line());
+    write_line(frame, area, &line.into_line());
 }
 
 /// The full labels of all values if they fit in a row of `columns`, or else the short labels if those fit.
-fn labels_that_fit(values: &[Value], columns: usize) -> Option<Vec<String>> {
-    for label_of in [Value::label, Value::short_label] {
+fn labels_that_fit(values: &[SettingValue], columns: usize) -> Option<Vec<String>> {
+    for label_of in [SettingValue::label, SettingValue::short_label] {
         let labels: Vec<String> = values.iter().copied().map(label_of).collect();
         let width: usize = labels.iter().map(|label| label.len() + LABEL_PADDING).sum();
         if VALUE_COLUMN + width <= columns {

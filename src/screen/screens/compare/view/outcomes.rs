@@ -25,7 +25,7 @@ const NAMED_MAX: usize = 3;
 struct Outcomes<'a> {
     runs: Vec<JudgedRun<'a>>,
     /// Such as "4 runs", or "3 judged runs" if one is left out.
-    counted_runs: String,
+    run_count_phrase: String,
     /// Such as "exactly one charge".
     one_effect: String,
 }
@@ -93,12 +93,12 @@ impl<'a> Outcomes<'a> {
             })
             .collect();
         let qualifier = if runs.len() < compared.rows.len() { " judged" } else { "" };
-        let counted_runs = format!("{}{qualifier} runs", runs.len());
+        let run_count_phrase = format!("{}{qualifier} runs", runs.len());
 
         let scenario = input.trace().scenario();
         let per_task = if scenario.tasks().len() > 1 { " per task" } else { "" };
         let one_effect = format!("exactly one {}{per_task}", scenario.task.effect().noun);
-        Self { runs, counted_runs, one_effect }
+        Self { runs, run_count_phrase, one_effect }
     }
 
     fn headline_about_faults(&self) -> String {
@@ -111,31 +111,31 @@ impl<'a> Outcomes<'a> {
     }
 
     fn which_are_right(&self) -> String {
-        let Self { runs, counted_runs, one_effect } = self;
+        let Self { runs, run_count_phrase, one_effect } = self;
         let right = self.with_judgement(Judgement::Right);
         match right.len() {
-            0 => format!("none of the {counted_runs} ends with {one_effect}"),
-            count if count == runs.len() => format!("all {counted_runs} end with {one_effect}"),
+            0 => format!("none of the {run_count_phrase} ends with {one_effect}"),
+            count if count == runs.len() => format!("all {run_count_phrase} end with {one_effect}"),
             1 => format!("only \"{}\" ends with {one_effect}", right[0].row.name),
             2..=NAMED_MAX => format!("only runs {} end with {one_effect}", listed_numbers(&right)),
-            count => format!("{count} of the {counted_runs} end with {one_effect}"),
+            count => format!("{count} of the {run_count_phrase} end with {one_effect}"),
         }
     }
 
     fn which_go_wrong(&self) -> String {
-        let Self { runs, counted_runs, .. } = self;
+        let Self { runs, run_count_phrase, .. } = self;
         let wrong = self.with_judgement(Judgement::Wrong);
         match wrong.len() {
             0 => self.clause_without_wrong_runs(),
             1 => format!("run {} goes wrong", wrong[0].number),
-            count if count == runs.len() => format!("all {counted_runs} go wrong"),
+            count if count == runs.len() => format!("all {run_count_phrase} go wrong"),
             2..=NAMED_MAX => format!("runs {} go wrong", listed_numbers(&wrong)),
-            count => format!("{count} of the {counted_runs} go wrong"),
+            count => format!("{count} of the {run_count_phrase} go wrong"),
         }
     }
 
     fn clause_without_wrong_runs(&self) -> String {
-        let Self { runs, counted_runs, one_effect } = self;
+        let Self { runs, run_count_phrase, one_effect } = self;
         if runs.is_empty() {
             return "no run can be judged".to_owned();
         }
@@ -151,21 +151,21 @@ impl<'a> Outcomes<'a> {
             }
         }
         if honest_reports.is_empty() {
-            return format!("all {counted_runs} end with {one_effect}");
+            return format!("all {run_count_phrase} end with {one_effect}");
         }
 
         // A true report of "failed" is not judged wrong. But the task is not done, so avoid "none goes wrong".
         if failures == runs.len() {
-            format!("all {counted_runs} fail to do the task, and report that")
+            format!("all {run_count_phrase} fail to do the task, and report that")
         } else if failures > 0 {
             format!("no run has a duplicate, but {}", join_with_and(&honest_reports))
         } else {
-            format!("none of the {counted_runs} goes wrong, but {}", join_with_and(&honest_reports))
+            format!("none of the {run_count_phrase} goes wrong, but {}", join_with_and(&honest_reports))
         }
     }
 
     fn with_judgement(&self, judgement: Judgement) -> Vec<&JudgedRun<'a>> {
-        self.runs.iter().filter(|run| Judgement::of(run.kind) == judgement).collect()
+        self.runs.iter().filter(|run| Judgement::of_outcome(run.kind) == judgement).collect()
     }
 }
 

@@ -3,7 +3,7 @@
 //! The schema offers both fields for every strategy, so this module corrects the editor's rows and its *document*: the
 //! edited run as JSON.
 
-use retryscope_core::internal::spec::{Parts, RunSpec};
+use retryscope_core::internal::spec::{RunSpec, SpecParts};
 use serde_json::{Value, json};
 
 use super::form::{Row, RowKind, yes_or_no};
@@ -14,11 +14,11 @@ const PINNED_KEY_FIELDS: [&str; 2] = ["keyLifetime", "material"];
 /// and a key that is not pinned loses both fields. `before` is the run before the edit.
 pub(super) fn update_after_edit(document: &mut Value, before: &RunSpec) {
     let strategy = &mut document["strategy"];
-    let was_pinned = before.key().pin().is_some();
+    let was_pinned = before.key_source().pin_options().is_some();
     if strategy["key"] == "pinned" && !was_pinned {
         // Pin the key in a copy of the old run, only to learn the suggested material arguments, such as `amountCents`.
-        let pinned = before.with(Parts::pin_key);
-        strategy["material"] = json!(pinned.key().pin().and_then(|pin| pin.material.as_ref()));
+        let pinned = before.edited(SpecParts::pin_key);
+        strategy["material"] = json!(pinned.key_source().pin_options().and_then(|pin| pin.material.as_ref()));
     }
 
     remove_unless_pinned(strategy);

@@ -25,7 +25,7 @@ use crate::frame::chrome::{self, SIDE_BY_SIDE_COLUMNS_MIN};
 use crate::screens::game::words;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{
-    LineBuilder, capped_u16, columns_in, flow, skip_rows, wrapped, write_all, write_paragraph,
+    LineBuilder, capped_u16, flow_into_lines, skip_rows, width_inside_margins, wrap_styled, write_all, write_paragraph,
 };
 use crate::widgets::{code, list, pane};
 
@@ -45,7 +45,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap
     let game = input.state.game();
     let is_narrow = area.width < SIDE_BY_SIDE_COLUMNS_MIN;
     let is_low = gap == 0;
-    let code = CodeView::of_game(game, input.now());
+    let code = CodeView::of_game(game, input.time_on_screen());
     let code = if is_narrow || is_low { without_details(code) } else { code };
     let panel_rows = capped_u16(code.lines.len().max(PANEL_ROWS_MIN));
     let briefing = Briefing { appearance: input.view.appearance, game, code };
@@ -67,7 +67,7 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let rows_needed_below = usize::from(area.height);
     let below_goal = chrome::draw_headline(frame, area, appearance, &goal, rows_needed_below);
     let Some(target) = &input.result_to_reproduce else { return below_goal };
-    write_paragraph(frame, below_goal, &wrapped(appearance, StyleRole::Title, target, columns_in(area)))
+    write_paragraph(frame, below_goal, &wrap_styled(appearance, StyleRole::Title, target, width_inside_margins(area)))
 }
 
 /// Shortens long code for a small screen, by dropping the lines that are marked as details, topmost first.
@@ -99,12 +99,12 @@ impl Briefing<'_> {
         let deadlines = self.deadlines();
         let mut lines = Vec::new();
         for note in self.game.level().notes() {
-            let note = wrapped(appearance, StyleRole::Text, note, usize::from(side.width) - 1);
+            let note = wrap_styled(appearance, StyleRole::Text, note, usize::from(side.width) - 1);
             if lines.len() + note.len() + deadlines.len() <= usize::from(side.height) {
                 lines.extend(note);
             }
         }
-        lines.extend(deadlines.into_iter().map(LineBuilder::line));
+        lines.extend(deadlines.into_iter().map(LineBuilder::into_line));
 
         self.draw_code(frame, code);
         pane::fill(frame, divider, appearance.glyph(Glyph::Vertical), appearance.style(StyleRole::Dim));
@@ -119,7 +119,7 @@ impl Briefing<'_> {
         const ROWS_BELOW: u16 = 14;
         const ROWS_BELOW_MIN: u16 = 12;
 
-        let columns = columns_in(area);
+        let columns = width_inside_margins(area);
         let briefing_rows = usize::from(area.height.saturating_sub(ROWS_BELOW));
         // These rows are reserved even if fewer deadlines are running, so that the code keeps its height between moves.
         let deadline_rows = match briefing_rows {
@@ -127,7 +127,7 @@ impl Briefing<'_> {
             3..=7 => 2,
             _ => 3,
         };
-        let mut deadlines = flow(self.appearance, self.deadlines(), columns);
+        let mut deadlines = flow_into_lines(self.appearance, self.deadlines(), columns);
         deadlines.truncate(deadline_rows);
 
         // A level cannot be solved without its notes, so they may take the code's rows, and some of the stage's.
@@ -160,19 +160,19 @@ impl Briefing<'_> {
         }
         let shown = &lines[list::visible_range(current.unwrap_or(0), lines.len(), area.height)];
         let styled = |line| code::with_text(code::line_markers(self.appearance, &self.code, line), line, area.width);
-        write_all(frame, area, shown.iter().map(styled).map(LineBuilder::line));
+        write_all(frame, area, shown.iter().map(styled).map(LineBuilder::into_line));
     }
 
     /// All notes as one paragraph, if there are any.
     fn notes(&self, columns: usize) -> Option<Vec<Line<'static>>> {
         let notes: Vec<&str> = self.game.level().notes().iter().map(Text::as_str).collect();
-        (!notes.is_empty()).then(|| wrapped(self.appearance, StyleRole::Text, &notes.join(" "), columns))
+        (!notes.is_empty()).then(|| wrap_styled(self.appearance, StyleRole::Text, &notes.join(" "), columns))
     }
 
     fn deadlines(&self) -> Vec<LineBuilder> {
         let running = if self.game.is_over() { Vec::new() } else { self.game.deadlines() };
         let lines = running.into_iter().map(|deadline| {
-            let words = format!(" {} {}", deadline.at, words::deadline(self.game.trace(), deadline.kind));
+            let words = format!(" {} {}", deadline.at, words::deadline_clause(self.game.trace(), deadline.kind));
             LineBuilder::new(self.appearance).glyph(StyleRole::Unknown, Glyph::TimedOut).text(StyleRole::Unknown, words)
         });
         lines.collect()

@@ -5,20 +5,20 @@ use ratatui::layout::{Position, Rect};
 
 use crate::frame::input::ViewInput;
 use crate::keys::{self, Action};
-use crate::screens::game::buttons::Button;
+use crate::screens::game::buttons::GameButton;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{LineBuilder, capped_u16, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, write_line};
 
 /// The width from which the buttons are further apart.
 const WIDE_GAP_COLUMNS_MIN: u16 = 100;
 const LEFT_MARGIN: u16 = 1;
 
 /// Each button with its place, counted from the top left corner.
-pub(super) struct ButtonRows(Vec<(Rect, Button)>);
+pub(super) struct ButtonRows(Vec<(Rect, GameButton)>);
 
 impl ButtonRows {
     /// Empty for a seat, because the browser's page has buttons of its own.
-    pub(super) fn new(buttons: Vec<Button>, view: &ViewInput<'_>, columns: u16) -> Self {
+    pub(super) fn new(buttons: Vec<GameButton>, view: &ViewInput<'_>, columns: u16) -> Self {
         if view.is_seat() {
             return Self(Vec::new());
         }
@@ -47,12 +47,12 @@ impl ButtonRows {
         for (place, button) in &self.0 {
             let place = Rect { x: area.x + place.x, y: area.y + place.y, ..*place }.intersection(area);
             view.add_click_target(place, button.action);
-            write(frame, place, &button_text(button, view.appearance).line());
+            write_line(frame, place, &button_text(button, view.appearance).into_line());
         }
     }
 }
 
-fn button_text(button: &Button, appearance: Appearance) -> LineBuilder {
+fn button_text(button: &GameButton, appearance: Appearance) -> LineBuilder {
     // Only the arrows need other names in an ASCII terminal. `keys::label` takes a `&'static str`, hence the literals.
     let key = match button.key.as_str() {
         "←" => keys::label("←", appearance.ascii),

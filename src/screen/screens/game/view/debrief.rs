@@ -7,14 +7,14 @@ use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::number::counted;
 
 use super::GameInput;
-use super::win::{Note, NotePriority, Win};
-use crate::screens::game::state::Phase;
+use super::win::{NotePriority, WinNote, WinPanel};
+use crate::screens::game::state::GamePhase;
 use crate::screens::game::{buttons, words};
 
-pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> Win<'a> {
+pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> WinPanel<'a> {
     // The *moral* is the level's one-sentence lesson, which appears in the banner.
     let moral = input.state.game().level().moral();
-    Win {
+    WinPanel {
         is_flawed: false,
         verdict: verdict(input),
         moral,
@@ -25,19 +25,19 @@ pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> Win<'a> {
 
 fn verdict(input: &GameInput<'_>) -> String {
     // The player has rightly claimed that no moves can win.
-    if input.state.phase() == Phase::Proved {
+    if input.state.phase() == GamePhase::ProvedUnwinnable {
         return "Solved: it is impossible.".to_owned();
     }
     let is_par = input.grade.is_some_and(|grade| grade.at_par);
     format!("Solved with {}{}", counted(input.state.game().trick_count(), "trick"), if is_par { ": par!" } else { "." })
 }
 
-fn notes(input: &GameInput<'_>) -> Vec<Note> {
-    let note = |heading, priority, text| Note { heading, text, priority };
+fn notes(input: &GameInput<'_>) -> Vec<WinNote> {
+    let note = |heading, priority, text| WinNote { heading, text, priority };
     let game = input.state.game();
-    if input.state.phase() == Phase::Proved {
+    if input.state.phase() == GamePhase::ProvedUnwinnable {
         let Some(grade) = input.grade else { return Vec::new() };
-        return vec![note("Proof", NotePriority::Evidence, grade.told.clone())];
+        return vec![note("Proof", NotePriority::SearchCoverage, grade.told.clone())];
     }
 
     let mut notes = vec![note("Moves", NotePriority::Aside, words::result::moves(game))];
@@ -56,8 +56,8 @@ fn notes(input: &GameInput<'_>) -> Vec<Note> {
     if let Some(fix) = input.state.fix() {
         notes.push(note("Fix", NotePriority::Main, words::result::remedy(game.trace().spec(), fix)));
         // The agent can correct this run alone, but other faults would need these changes to the service.
-        if !fix.postponed.is_empty() {
-            notes.push(note("Later", NotePriority::Aside, fix.postponed.join(" ")));
+        if !fix.postponed_changes.is_empty() {
+            notes.push(note("Later", NotePriority::Aside, fix.postponed_changes.join(" ")));
         }
     }
     notes

@@ -18,15 +18,15 @@ use retryscope_core::model::Text;
 
 use super::HEIGHT_MIN_FOR_GAPS;
 use super::button_rows::ButtonRows;
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
-use crate::screens::game::buttons::Button;
+use crate::screens::game::buttons::GameButton;
 use crate::stage::preview;
 use crate::stage::scene::Scene;
-use crate::stage::sequence::Heights;
+use crate::stage::sequence::StageHeights;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{
-    LineBuilder, capped_u16, columns_in, wrap_beside_heading, wrap_to_rows, write_all, write_paragraph,
+    LineBuilder, capped_u16, width_inside_margins, wrap_beside_heading, wrap_to_rows, write_all, write_paragraph,
 };
 use crate::widgets::pane;
 
@@ -38,18 +38,18 @@ const GAP_ROWS: u16 = 3;
 /// If the gaps leave these rows free, the banner gets a blank row above and below its text.
 const PADDING_ROWS: u16 = 2;
 
-pub(crate) struct Win<'a> {
+pub(crate) struct WinPanel<'a> {
     pub(crate) verdict: String,
     /// Whether the fix solves the challenge, but fails a further test that the stage shows, such as a 503. The banner
     /// is then not green.
     pub(crate) is_flawed: bool,
     /// The level's one-sentence lesson, which follows the verdict in the banner.
     pub(crate) moral: Option<&'a Text>,
-    pub(crate) notes: Vec<Note>,
-    pub(crate) buttons: Vec<Button>,
+    pub(crate) notes: Vec<WinNote>,
+    pub(crate) buttons: Vec<GameButton>,
 }
 
-pub(crate) struct Note {
+pub(crate) struct WinNote {
     pub(crate) heading: &'static str,
     pub(crate) text: String,
     pub(crate) priority: NotePriority,
@@ -61,7 +61,7 @@ pub(crate) enum NotePriority {
     /// Why the solution is not the best. It is always shown.
     Shortfall,
     /// What a search has tried, which no single run can show. It is always shown.
-    Evidence,
+    SearchCoverage,
     /// A key point, such as the fix. It is shown if the stage still has the rows to show the outcome, such as both
     /// charges of a duplicate.
     Main,
@@ -71,26 +71,26 @@ pub(crate) enum NotePriority {
     Aside,
 }
 
-impl Win<'_> {
+impl WinPanel<'_> {
     pub(crate) fn draw(self, frame: &mut Frame<'_>, area: Rect, view: &ViewInput<'_>, scene: &Scene<'_>) {
         let appearance = view.appearance;
         let headline = match self.moral {
             Some(moral) => format!("{} {moral}", self.verdict),
             None => self.verdict.clone(),
         };
-        view.announce_to_screen_reader(Topic::Result, &headline);
+        view.announce_to_screen_reader(AnnouncementTopic::Result, &headline);
         for note in &self.notes {
-            view.announce_to_screen_reader(Topic::Result, &format!("{}: {}", note.heading, note.text));
+            view.announce_to_screen_reader(AnnouncementTopic::Result, &format!("{}: {}", note.heading, note.text));
         }
 
-        let banner = self.banner(appearance, columns_in(area));
+        let banner = self.banner(appearance, width_inside_margins(area));
         let buttons = ButtonRows::new(self.buttons, view, area.width);
-        let stage_heights = preview::heights(&Scene::finished(appearance, scene.trace));
+        let stage_heights = preview::heights(&Scene::at_end_of_run(appearance, scene.trace));
         let notes_and_stage_rows = area.height.saturating_sub(capped_u16(banner.len()) + buttons.height());
         let notes =
             fitting_notes(appearance, &self.notes, Rect { height: notes_and_stage_rows, ..area }, stage_heights);
 
-        let spare_rows = notes_and_stage_rows.saturating_sub(capped_u16(notes.len()) + stage_heights.whole);
+        let spare_rows = notes_and_stage_rows.saturating_sub(capped_u16(notes.len()) + stage_heights.whole_run);
         let has_gaps = spare_rows >= GAP_ROWS;
         let rows_after_gaps = if has_gaps { spare_rows - GAP_ROWS } else { spare_rows };
         let padding = if rows_after_gaps >= PADDING_ROWS { PADDING_ROWS } else { 0 };
@@ -111,7 +111,7 @@ impl Win<'_> {
         write_all(frame, inside_banner, banner.into_iter().map(|line| Line::styled(line, style)));
         write_paragraph(frame, notes_area, &notes);
         buttons.draw(frame, button_area, view);
-        preview::draw_current(frame, stage_area, scene);
+        preview::draw_at_clock_time(frame, stage_area, scene);
     }
 
     /// The moral starts a row of its own, unless that makes the banner taller.
@@ -131,9 +131,14 @@ impl Win<'_> {
 
 /// The lines of the notes that can share `area` with the stage, in their original order. Notes get their rows by
 /// priority. Once a note does not fit, the remaining notes are dropped too, even if they are shorter.
-fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage_heights: Heights) -> Vec<Line<'static>> {
-    let Heights { up_to_outcome: rows_for_outcome, whole: rows_for_whole_run } = stage_heights;
-    let mut by_priority: Vec<(usize, &Note)> = notes.iter().enumerate().collect();
+fn fitting_notes(
+    appearance: Appearance,
+    notes: &[WinNote],
+    area: Rect,
+    stage_heights: StageHeights,
+) -> Vec<Line<'static>> {
+    let StageHeights { up_to_outcome: rows_for_outcome, whole_run: rows_for_whole_run } = stage_heights;
+    let mut by_priority: Vec<(usize, &WinNote)> = notes.iter().enumerate().collect();
     by_priority.sort_by_key(|(_, note)| note.priority);
 
     let mut shown = vec![Vec::new(); notes.len()];
@@ -141,10 +146,10 @@ fn fitting_notes(appearance: Appearance, notes: &[Note], area: Rect, stage_heigh
     for (index, note) in by_priority {
         let role = if note.priority == NotePriority::Shortfall { StyleRole::WARNING } else { StyleRole::Text };
         let heading = LineBuilder::new(appearance).text(StyleRole::Title, note.heading);
-        let lines = wrap_beside_heading(heading, TEXT_COLUMN, role, &note.text, columns_in(area));
+        let lines = wrap_beside_heading(heading, TEXT_COLUMN, role, &note.text, width_inside_margins(area));
         stage_rows = stage_rows.saturating_sub(capped_u16(lines.len()));
         let fits = match note.priority {
-            NotePriority::Shortfall | NotePriority::Evidence => true,
+            NotePriority::Shortfall | NotePriority::SearchCoverage => true,
             NotePriority::Main => stage_rows >= rows_for_outcome,
             NotePriority::Explanation => stage_rows >= rows_for_whole_run + GAP_ROWS,
             NotePriority::Aside => {

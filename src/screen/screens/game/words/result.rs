@@ -7,31 +7,31 @@ use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, PlayedMove,
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::RunFix;
-use retryscope_core::internal::spec::{KeySource, Pin, RunSpec};
+use retryscope_core::internal::spec::{KeySource, PinOptions, RunSpec};
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::event::any_event;
 use retryscope_core::trace::{ChargeId, Event, EventKind, MessageId, Refusal, Snapshot, Trace};
 
-use crate::explain::causes::{History, StageAnchor};
+use crate::explain::causes::{RunHistory, StageAnchor};
 use crate::explain::wording::{agent_name, message_name};
 use crate::screens::game::buttons::{switch_clause, trick_label};
 
 /// The player's moves, such as `00:01 hold request 1; 00:36 release request 1`.
 pub(crate) fn moves(game: &Game) -> String {
-    game.played().iter().map(|played| describe_move(game, played)).collect::<Vec<_>>().join("; ")
+    game.played_moves().iter().map(|played| describe_move(game, played)).collect::<Vec<_>>().join("; ")
 }
 
 fn describe_move(game: &Game, played: &PlayedMove) -> String {
     let trace = game.trace();
     let message = game.message_of(played).map(|message| message_name(trace, message)).unwrap_or_default();
-    let words = match played.made {
+    let words = match played.player_move {
         Move::Trick(Trick::Crash) => format!("crash {}", agent_name(trace, AgentId::default())),
         Move::Trick(trick) => format!("{} {message}", trick_label(game, trick)),
         // `Proceed` is never among the played moves, and is listed only to complete the match.
         Move::Release(_) | Move::Proceed => format!("release {message}"),
         // A switch sets a circumstance before the run starts, so it has no time.
-        Move::Switch(index) => return switch_clause(game, index).to_owned(),
+        Move::ToggleCircumstance(index) => return switch_clause(game, index).to_owned(),
     };
     format!("{} {}", played.at, words.trim_end())
 }
@@ -39,7 +39,7 @@ fn describe_move(game: &Game, played: &PlayedMove) -> String {
 /// Why the run ended as it did: the usual explanation of a run, plus any crash or slow request that it leaves out.
 pub(crate) fn cause(trace: &Trace) -> String {
     let snapshot = Snapshot::at(trace, trace.end());
-    let explanation = History { trace, snapshot: &snapshot }.explain();
+    let explanation = RunHistory { trace, snapshot: &snapshot }.explain();
     let mut sentences = vec![explanation.headline.clone()];
 
     // Each cause points at a place on the stage: an event in the agent's column, or a message's arrow, for example.
@@ -105,7 +105,7 @@ fn closing_remark(run: &RunSpec, fix: &RunFix) -> String {
 /// A harness resends a pinned key only during the `key_lifetime`. If that lifetime is 45 s, and the service keeps keys
 /// for 60 s, the last resend has 15 s to arrive.
 fn resend_margin(fixed: &RunSpec) -> Option<SimDuration> {
-    let pin = fixed.key().pin()?;
+    let pin = fixed.key_source().pin_options()?;
     if pin.sends_once() {
         return None;
     }
@@ -114,10 +114,10 @@ fn resend_margin(fixed: &RunSpec) -> Option<SimDuration> {
 }
 
 fn is_safe_if_sent_once(run: &RunSpec) -> bool {
-    let sent_once = run.with(|parts| {
+    let sent_once = run.edited(|parts| {
         // A key with a lifetime of zero is never resent.
-        let pin = Pin { key_lifetime: SimDuration::ZERO, ..Pin::for_run(parts) };
-        parts.set_key(KeySource::Pinned(pin));
+        let pin = PinOptions { key_lifetime: SimDuration::ZERO, ..PinOptions::recommended_for(parts) };
+        parts.set_key_source(KeySource::Pinned(pin));
     });
     sent_once.simulate().is_ok_and(|trace| trace.worst().is_honest())
 }

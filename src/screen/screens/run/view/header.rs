@@ -10,33 +10,33 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::model::text::width;
 
-use super::layout::{Band, Bands, Minimums};
+use super::layout::{Band, BandAreas, MinimumHeights};
 use super::{RunInput, selectors};
-use crate::frame::annotations::Topic;
-use crate::frame::input::Playback;
+use crate::frame::annotations::AnnouncementTopic;
+use crate::frame::input::PlaybackStatus;
 use crate::frame::{chrome, titles};
 use crate::lesson::input::StopProgress;
 use crate::widgets::geometry::{SHORT_TITLES_BELOW, split_at_column};
-use crate::widgets::lines::{capped_u16, skip_rows, write};
+use crate::widgets::lines::{capped_u16, skip_rows, write_line};
 
 /// The columns that the title bar keeps around its title, for spaces and for parts of its horizontal rule.
 const TITLE_MARGINS: usize = 5;
 
 /// The rows that the layout must reserve for the header.
-pub(super) fn minimums(input: &RunInput<'_>, columns: u16) -> Minimums {
+pub(super) fn minimum_heights(input: &RunInput<'_>, columns: u16) -> MinimumHeights {
     let title_rows = u16::from(title(input, columns).is_some());
     let selector_rows = if has_selectors(input) { selectors::ROWS } else { 0 };
     // The *conditions* are the circumstances and the name of the service. They are drawn just below the header, in the
     // row that the layout calls `above_text`.
     let condition_rows = u16::from(has_selectors(input) && selectors::has_conditions(input.view));
-    Minimums { header: title_rows + selector_rows, above_text: condition_rows, ..Minimums::default() }
+    MinimumHeights { header: title_rows + selector_rows, above_text: condition_rows, ..MinimumHeights::default() }
 }
 
-pub(super) fn draw(frame: &mut Frame<'_>, screen: Rect, bands: &Bands, input: &RunInput<'_>) {
+pub(super) fn draw(frame: &mut Frame<'_>, screen: Rect, bands: &BandAreas, input: &RunInput<'_>) {
     let title = title(input, screen.width);
     let screen_reader_title =
         title.clone().unwrap_or_else(|| titles::run_name(input.view.appearance, input.view.trace()));
-    input.view.announce_to_screen_reader(Topic::Goal, &screen_reader_title);
+    input.view.announce_to_screen_reader(AnnouncementTopic::Goal, &screen_reader_title);
 
     if has_selectors(input) {
         let title_rows = usize::from(title.is_some());
@@ -85,7 +85,7 @@ fn draw_title_bar(frame: &mut Frame<'_>, row: Rect, input: &RunInput<'_>, title:
     let corner_columns = usize::from(row.width).saturating_sub(width(title) + TITLE_MARGINS);
     if is_corner_free && let Some(fixes) = input.state.earlier_fixes.line(input.page, corner_columns) {
         let [_, corner] = split_at_column(row, row.width - capped_u16(fixes.width() + 1));
-        write(frame, corner, &fixes.line());
+        write_line(frame, corner, &fixes.into_line());
     }
 }
 
@@ -95,8 +95,8 @@ fn corner_label(input: &RunInput<'_>, columns: u16) -> Option<String> {
         return titles::contract_label(view, columns);
     }
 
-    let is_stopped = matches!(view.clock.playback, Playback::Paused | Playback::NextPageIn(_));
+    let is_stopped = matches!(view.clock.playback, PlaybackStatus::Paused | PlaybackStatus::NextPageIn(_));
     // A lesson page can stop by design, to wait for the speaker. Such a stop is not labelled "paused".
     let is_planned_stop = input.page.stop == StopProgress::Waiting;
-    if view.is_lesson_page() && is_stopped && !is_planned_stop { Some(titles::playback(view)) } else { None }
+    if view.is_lesson_page() && is_stopped && !is_planned_stop { Some(titles::playback_label(view)) } else { None }
 }

@@ -13,10 +13,10 @@ use ratatui::layout::{Margin, Rect, Size};
 use ratatui::text::Line;
 use retryscope_core::internal::lesson::SNIPPET_LINES_MAX;
 
-use super::layout::{Band, Bands, Minimums};
+use super::layout::{Band, BandAreas, MinimumHeights};
 use super::{RunInput, narration};
 use crate::explain::code::CodeView;
-use crate::frame::annotations::Topic;
+use crate::frame::annotations::AnnouncementTopic;
 use crate::lesson::page;
 use crate::stage::scene::Scene;
 use crate::widgets::code;
@@ -68,7 +68,7 @@ impl TextBand {
         };
         let columns = band_columns.saturating_sub(side_listing_size.width + 2 * TEXT_MARGIN).into();
         let rows = usual_rows.max(side_listing_size.height);
-        let block = narration::text(input, scene, narration::Space { columns, rows, screen });
+        let block = narration::text(input, scene, narration::TextSpace { columns, rows, screen });
 
         let voting_line =
             if input.page.lesson_on_screen().is_some() { page::voting_line(input.page, columns) } else { None };
@@ -78,7 +78,7 @@ impl TextBand {
     }
 
     /// Adds this band's minimum heights to those of the other bands.
-    pub(super) fn reserve_rows(&self, others: Minimums) -> Minimums {
+    pub(super) fn reserve_rows(&self, others: MinimumHeights) -> MinimumHeights {
         let text = capped_u16(self.block.required_rows());
         let text_with_code = match self.listing {
             Some(Listing { placement: Placement::BesideText, size, .. }) => text.max(size.height),
@@ -86,14 +86,14 @@ impl TextBand {
             None => text,
         };
         let voting_rows = u16::from(self.is_voting_line_required);
-        Minimums { text, text_with_code, above_text: others.above_text.max(voting_rows), ..others }
+        MinimumHeights { text, text_with_code, above_text: others.above_text.max(voting_rows), ..others }
     }
 
-    pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &Bands, input: &RunInput<'_>, scene: &Scene<'_>) {
+    pub(super) fn draw(mut self, frame: &mut Frame<'_>, bands: &BandAreas, input: &RunInput<'_>, scene: &Scene<'_>) {
         // While a lesson page's run plays, an interim text replaces the page's final text and code. The rows were
         // reserved for the final text, so the stage does not move when that text appears.
-        let allows_tall_headline = self.block.is_tall;
-        if let Some(interim) = page::interim_text(allows_tall_headline, input.page, scene, self.text_columns) {
+        let allows_tall_headline = self.block.allows_tall_headline;
+        if let Some(interim) = page::text_while_playing(allows_tall_headline, input.page, scene, self.text_columns) {
             self.block = interim;
             self.listing = None;
             self.voting_line = None;
@@ -106,19 +106,21 @@ impl TextBand {
         };
         let would_touch_stage = bands.area(Band::GapBelowText).is_empty() && code_rows_below == 0;
         let blank_rows = u16::from(would_touch_stage);
-        self.block.fit(band.height.saturating_sub(code_rows_below + blank_rows));
+        self.block.fit_to_height(band.height.saturating_sub(code_rows_below + blank_rows));
 
         let [text_area, side_area] = split_at_column(band, capped_u16(self.text_columns) + 2 * TEXT_MARGIN);
         let text_area = text_area.inner(Margin::new(TEXT_MARGIN, 0));
         write_all(frame, text_area, self.block.lines());
         input.view.add_buttons(text_area, &self.block);
-        input.view.announce_lines_to_screen_reader(Topic::Prompt, self.block.lines().chain(&self.voting_line));
+        input
+            .view
+            .announce_lines_to_screen_reader(AnnouncementTopic::Prompt, self.block.lines().chain(&self.voting_line));
         write_paragraph(frame, bands.area(Band::AboveText), self.voting_line.as_slice());
 
         if let Some(Listing { code, size, placement }) = &self.listing {
             let area = match placement {
                 Placement::BesideText => side_area,
-                Placement::BelowText => skip_rows(text_area, self.block.rows().into()),
+                Placement::BelowText => skip_rows(text_area, self.block.row_count().into()),
             };
             // No row is reserved for the listing's title. It gets one only if the area has a row to spare.
             let height = area.height.min(size.height + 1);

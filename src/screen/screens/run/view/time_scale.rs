@@ -20,7 +20,7 @@ const LIVE_BAR_MIN_MS: u64 = 5_000;
 pub(super) fn progress_bar_end(input: &RunInput<'_>, scene: &Scene<'_>) -> Time {
     if input.view.is_lesson_page() {
         end_on_lesson_page(input.page.page_end_time(), scene)
-    } else if input.live.is_some() && !scene.trace.has_ended() {
+    } else if input.live_feed.is_some() && !scene.trace.has_ended() {
         // A live run keeps getting longer. Round its end up, so that the bar's marks do not move in every frame.
         let needed_ms = scene.picture_end.as_ms().max(LIVE_BAR_MIN_MS);
         ROUND.into_iter().find(|round_ms| *round_ms >= needed_ms).map_or(scene.picture_end, Time::from_ms)

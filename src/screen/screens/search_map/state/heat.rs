@@ -73,7 +73,7 @@ impl HeatMap {
         // The axes vary the *base scenario*, which is the scenario before any circumstances are applied. A circumstance
         // such as a longer timeout would override the axis of that setting. So `flattened` first turns such
         // circumstances into settings of the base scenario.
-        let spec = spec.flattened();
+        let spec = spec.with_circumstances_inlined();
         let scenario = spec.base_scenario();
         let [x, y] = self.axes(scenario, screen, appearance);
 
@@ -161,12 +161,12 @@ impl HeatMap {
     /// [`Self::scenario_at_cursor`] with the kinds of keys and the circumstances, which a scenario lacks. They come
     /// from `current`, which must be the run from which the map was computed.
     pub(crate) fn spec_at_cursor(&self, current: &RunSpec) -> Option<RunSpec> {
-        let flattened = current.flattened();
+        let flattened = current.with_circumstances_inlined();
         let chosen = self.scenario_at_cursor()?;
         Some(if chosen == *flattened.base_scenario() {
             current.clone()
         } else {
-            flattened.with(|parts| parts.base_scenario = chosen)
+            flattened.edited(|parts| parts.base_scenario = chosen)
         })
     }
 

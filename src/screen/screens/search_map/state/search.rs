@@ -56,26 +56,26 @@ pub const FORBIDDEN: [(&str, &[Forbid]); 5] = [
 
 /// A row of the tab's form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Setting {
+pub(crate) enum SearchSetting {
     #[default]
     Faults,
     Calls,
     Forbidden,
 }
 
-impl Setting {
+impl SearchSetting {
     pub(crate) const ALL: [Self; 3] = [Self::Faults, Self::Calls, Self::Forbidden];
 }
 
 /// The results of a complete search, apart from the counts in [`Findings`].
 #[derive(Debug)]
-pub(crate) struct Conclusion {
+pub(crate) struct SearchConclusion {
     /// The runs that are checked besides the fault combinations, such as one in which every attempt fails.
     pub(crate) extra_runs: ExtraRuns,
     pub(crate) failure: Option<Failure>,
     pub(crate) assumptions: Assumptions,
     /// The circumstances that could not be simulated, as clauses.
-    pub(crate) left_out: Vec<String>,
+    pub(crate) unsimulated_circumstances: Vec<String>,
 }
 
 #[derive(Debug, Default)]
@@ -85,9 +85,9 @@ pub struct Search {
     pub forbidden: usize,
     /// The background search. It publishes `Some(findings)`, or `None` to refuse a search that is too large.
     pub task: Task<Option<Findings>>,
-    pub(crate) selected: Setting,
+    pub(crate) selected: SearchSetting,
     /// Set by the worker before it publishes the complete findings.
-    conclusion: Arc<OnceLock<Conclusion>>,
+    conclusion: Arc<OnceLock<SearchConclusion>>,
     cached_inputs: Option<Inputs>,
 }
 
@@ -152,16 +152,17 @@ impl Search {
         match direction {
             Direction::Left | Direction::Right => self.change(self.selected, direction.way()),
             Direction::Up | Direction::Down => {
-                self.selected = Setting::ALL[clamped_step(self.selected as usize, Setting::ALL.len(), direction.way())];
+                self.selected =
+                    SearchSetting::ALL[clamped_step(self.selected as usize, SearchSetting::ALL.len(), direction.way())];
             }
         }
     }
 
-    pub(crate) fn change(&mut self, setting: Setting, way: StepDirection) {
+    pub(crate) fn change(&mut self, setting: SearchSetting, way: StepDirection) {
         match setting {
-            Setting::Faults => self.bounds.faults = step_within(self.bounds.faults, 0..=FAULTS_MAX, way),
-            Setting::Calls => self.bounds.calls = step_within(self.bounds.calls, 1..=CALLS_MAX, way),
-            Setting::Forbidden => self.forbidden = wrapping_step(self.forbidden, FORBIDDEN.len(), way),
+            SearchSetting::Faults => self.bounds.faults = step_within(self.bounds.faults, 0..=FAULTS_MAX, way),
+            SearchSetting::Calls => self.bounds.calls = step_within(self.bounds.calls, 1..=CALLS_MAX, way),
+            SearchSetting::Forbidden => self.forbidden = wrapping_step(self.forbidden, FORBIDDEN.len(), way),
         }
     }
 
@@ -175,7 +176,7 @@ impl Search {
     }
 
     /// `None` until the search is complete.
-    pub(crate) fn conclusion(&self) -> Option<&Conclusion> {
+    pub(crate) fn conclusion(&self) -> Option<&SearchConclusion> {
         if self.task.is_result_complete() { self.conclusion.get() } else { None }
     }
 }
@@ -186,7 +187,7 @@ fn run_search(
     bounds: Bounds,
     forbidden_outcomes: &[Forbid],
     publisher: &Publisher<Option<Findings>>,
-    conclusion: &OnceLock<Conclusion>,
+    conclusion: &OnceLock<SearchConclusion>,
 ) {
     let mut search = spec.exploration(bounds, forbidden_outcomes.to_vec());
     while search.advance(CHUNKS_PER_UPDATE, || publisher.is_stopped()) {
@@ -197,11 +198,11 @@ fn run_search(
     }
 
     if search.is_done() {
-        conclusion.get_or_init(|| Conclusion {
+        conclusion.get_or_init(|| SearchConclusion {
             extra_runs: search.extra_runs().clone(),
             failure: search.failure(),
-            assumptions: Assumptions::of(&search),
-            left_out: spec.setup().left_out,
+            assumptions: Assumptions::of_exploration(&search),
+            unsimulated_circumstances: spec.describe_setup().left_out,
         });
     }
     publisher.publish(Some(search.findings().clone()), search.progress());

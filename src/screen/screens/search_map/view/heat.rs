@@ -33,7 +33,9 @@ use crate::screens::search_map::state::Evidence;
 use crate::screens::search_map::state::heat::{HeatMap, current_cell};
 use crate::screens::search_map::state::heat_layout::MapAreas;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{self, LineBuilder, columns_in, flow, join_values, percent, wrapped, write_paragraph};
+use crate::widgets::lines::{
+    self, LineBuilder, flow_into_lines, join_values, percent, width_inside_margins, wrap_styled, write_paragraph,
+};
 use crate::widgets::outcome::{
     OutcomeStyle, WITH_CAVEAT, effect_count_text, map_cell_style, outcome_label, outcome_style,
 };
@@ -65,14 +67,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &
     }
 
     let areas = MapAreas::new(area);
-    let columns = columns_in(area);
+    let columns = width_inside_margins(area);
     draw_heading(frame, areas.headline, appearance, map, columns);
     plot::draw(frame, &areas, appearance, heat, map);
 
     let selected = state.selected_trace(input.spec());
     write_paragraph(frame, areas.description, &describe_cell(appearance, heat, map, selected.as_ref(), columns));
     let place = if areas.legend.y < areas.description.y { LegendPlace::BesideMap } else { LegendPlace::BelowMap };
-    write_paragraph(frame, areas.legend, &legend(appearance, map, place, columns_in(areas.legend)));
+    write_paragraph(frame, areas.legend, &legend(appearance, map, place, width_inside_margins(areas.legend)));
     Rect::ZERO
 }
 
@@ -126,7 +128,7 @@ fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: 
     let Some(worst) = kinds.last() else { return Rect::ZERO };
     let glyph = outcome_style(*worst).glyph;
     // Duplicates count as the same ending whatever the agent reports, so they can be of several kinds.
-    let outcome = if kinds.len() == 1 { wording::outcome(*worst) } else { "duplicate" };
+    let outcome = if kinds.len() == 1 { wording::outcome_text(*worst) } else { "duplicate" };
 
     let runs = counted(map.counts.all(), "run");
     let result = format!("{} All {runs} end the same way: {outcome}.", appearance.glyph(glyph));
@@ -135,7 +137,7 @@ fn draw_uniform(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: 
         title_with_range(&map.x),
         title_with_range(&map.y)
     );
-    let advice = wrapped(appearance, StyleRole::Text, &advice, columns_in(area));
+    let advice = wrap_styled(appearance, StyleRole::Text, &advice, width_inside_margins(area));
     let below_headline = chrome::draw_headline(frame, area, appearance, &result, advice.len());
     lines::skip_rows(write_paragraph(frame, below_headline, &advice), 1)
 }
@@ -154,7 +156,7 @@ fn legend(appearance: Appearance, map: &Map, place: LegendPlace, columns: usize)
         let OutcomeStyle { glyph, role } = outcome_style(kind);
         let mut entry = LineBuilder::new(appearance)
             .styled_text(appearance.glyph(glyph), map_cell_style(appearance, role))
-            .text(StyleRole::Text, format!(" {}", wording::outcome(kind)));
+            .text(StyleRole::Text, format!(" {}", wording::outcome_text(kind)));
         if place == LegendPlace::BesideMap {
             entry = entry.pad_to(SHARE_COLUMN).text(StyleRole::Text, percent(map.counts.of(kind), cell_count));
         }
@@ -174,11 +176,11 @@ fn legend(appearance: Appearance, map: &Map, place: LegendPlace, columns: usize)
     }
 
     match place {
-        LegendPlace::BelowMap => flow(appearance, entries, columns),
+        LegendPlace::BelowMap => flow_into_lines(appearance, entries, columns),
         LegendPlace::BesideMap => {
             entries.push(LineBuilder::new(appearance));
             entries.push(LineBuilder::new(appearance).text(StyleRole::Dim, "Shares of cells, not probabilities."));
-            entries.into_iter().map(LineBuilder::line).collect()
+            entries.into_iter().map(LineBuilder::into_line).collect()
         }
     }
 }
@@ -192,7 +194,7 @@ fn describe_cell(
     columns: usize,
 ) -> Vec<Line<'static>> {
     let Some(run) = run else {
-        return wrapped(appearance, StyleRole::Dim, "The run under the cursor has too many events.", columns);
+        return wrap_styled(appearance, StyleRole::Dim, "The run under the cursor has too many events.", columns);
     };
     let (column, row) = heat.cursor;
     let settings = format!("Selected: {}, {}", title_with_value(&map.x, column), title_with_value(&map.y, row));
@@ -206,7 +208,7 @@ fn describe_cell(
         let sentence = lines::best_fit(appearance, &[long_result(run), short_result], columns - GLYPH_COLUMNS);
         outcome_label(appearance, run.worst(), "").text(StyleRole::Text, sentence)
     };
-    vec![Line::styled(settings, appearance.style(StyleRole::Text)), result.line()]
+    vec![Line::styled(settings, appearance.style(StyleRole::Text)), result.into_line()]
 }
 
 /// For example, "client timeout 30 s".

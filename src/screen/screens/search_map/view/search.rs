@@ -34,9 +34,9 @@ use crate::explain::wording;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
 use crate::runs::task::AnyTask;
-use crate::screens::search_map::state::search::{Conclusion, Search, Setting};
+use crate::screens::search_map::state::search::{Search, SearchConclusion, SearchSetting};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, columns_in, skip_rows, wrapped, write_all, write_paragraph};
+use crate::widgets::lines::{LineBuilder, skip_rows, width_inside_margins, wrap_styled, write_all, write_paragraph};
 use crate::widgets::outcome::{OutcomeStyle, outcome_label, outcome_style};
 
 /// The column at which a setting's value starts.
@@ -63,24 +63,29 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, search: &Search, input: &V
     let forbidden_label = input.trace().scenario().task.effect().substitute_nouns(label);
 
     let settings_area = if area.height >= TOP_MARGIN_FROM { skip_rows(area, 1) } else { area };
-    let settings = Setting::ALL.map(|setting| setting_row(appearance, search, setting, &forbidden_label));
+    let settings = SearchSetting::ALL.map(|setting| setting_row(appearance, search, setting, &forbidden_label));
     write_all(frame, settings_area, settings);
 
-    let results_area = skip_rows(settings_area, Setting::ALL.len());
+    let results_area = skip_rows(settings_area, SearchSetting::ALL.len());
     draw_results(frame, results_area, search, input, &forbidden_label)
 }
 
-fn setting_row(appearance: Appearance, search: &Search, setting: Setting, forbidden_label: &str) -> Line<'static> {
+fn setting_row(
+    appearance: Appearance,
+    search: &Search,
+    setting: SearchSetting,
+    forbidden_label: &str,
+) -> Line<'static> {
     let (name, value) = match setting {
-        Setting::Faults => ("Faults per run", search.bounds.faults.to_string()),
-        Setting::Calls => ("Calls affected", search.bounds.calls.to_string()),
-        Setting::Forbidden => ("Look for", forbidden_label.to_owned()),
+        SearchSetting::Faults => ("Faults per run", search.bounds.faults.to_string()),
+        SearchSetting::Calls => ("Calls affected", search.bounds.calls.to_string()),
+        SearchSetting::Forbidden => ("Look for", forbidden_label.to_owned()),
     };
     let is_selected = setting == search.selected;
     let style =
         if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::HIGHLIGHT) };
     let name = LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, name);
-    name.pad_to(VALUE_COLUMN).styled_text(format!("[{value}]"), style).line()
+    name.pad_to(VALUE_COLUMN).styled_text(format!("[{value}]"), style).into_line()
 }
 
 /// Draws everything below the settings. Returns the unused area.
@@ -92,7 +97,7 @@ fn draw_results(
     forbidden_label: &str,
 ) -> Rect {
     let appearance = input.appearance;
-    let columns = columns_in(area);
+    let columns = width_inside_margins(area);
 
     // The status and the notes are always shown.
     let SearchStatus { headline, mut details } = status(appearance, search, forbidden_label, columns);
@@ -105,7 +110,7 @@ fn draw_results(
     // A strategy can fail because it assumes something false, such as that no request arrives twice. If there are
     // several such assumptions, an optional sentence covers those after the first.
     if let Some(sentence) = search.conclusion().and_then(verdict::further_failed_assumptions) {
-        let lines = wrapped(appearance, StyleRole::Text, &sentence, columns);
+        let lines = wrap_styled(appearance, StyleRole::Text, &sentence, columns);
         details.extend(whole_or_nothing(lines, spare_rows - chart.len()));
     }
 
@@ -135,7 +140,7 @@ fn status(appearance: Appearance, search: &Search, forbidden_label: &str, column
     if search.is_too_large() {
         let headline = format!("This search may need more than {} runs.", thousands(Bounds::PLANS_MAX));
         let advice = "Use fewer faults or calls, or run retryscope explore --force.";
-        return SearchStatus { headline, details: wrapped(appearance, StyleRole::WARNING, advice, columns) };
+        return SearchStatus { headline, details: wrap_styled(appearance, StyleRole::WARNING, advice, columns) };
     }
 
     if search.task.is_running() {
@@ -151,7 +156,7 @@ fn status(appearance: Appearance, search: &Search, forbidden_label: &str, column
             (headline, "The search is incomplete. Space searches again.")
         }
     };
-    SearchStatus { headline, details: wrapped(appearance, StyleRole::WARNING, advice, columns) }
+    SearchStatus { headline, details: wrap_styled(appearance, StyleRole::WARNING, advice, columns) }
 }
 
 /// For example, "80 fault combinations". The core calls a combination a *plan*.
@@ -171,9 +176,9 @@ fn progress_bar(appearance: Appearance, search: &Search, columns: usize) -> Line
     let (done, total) = search.task.progress;
     let thousandths = (done * 1_000).checked_div(total).unwrap_or(0) as u64;
     LineBuilder::new(appearance)
-        .bar(StyleRole::Request, bar_columns, thousandths, Glyph::TimerFull, Glyph::TimerEmpty)
+        .progress_bar(StyleRole::Request, bar_columns, thousandths, Glyph::TimerFull, Glyph::TimerEmpty)
         .text(StyleRole::Text, format!(" {:>3} % {label}", thousandths / 10))
-        .line()
+        .into_line()
 }
 
 /// A bar for each outcome that has occurred, which shows how many fault combinations end that way.
@@ -198,34 +203,35 @@ fn chart_row(appearance: Appearance, findings: &Findings, kind: OutcomeKind, col
 
     let OutcomeStyle { glyph, role } = outcome_style(kind);
     let bar = appearance.glyph(if appearance.ascii { glyph } else { Glyph::Bar }).repeat(length);
-    outcome_label(appearance, kind, format!("{:<OUTCOME_COLUMNS$}", wording::outcome(kind)))
+    outcome_label(appearance, kind, format!("{:<OUTCOME_COLUMNS$}", wording::outcome_text(kind)))
         .text(role, format!("{:>COUNT_COLUMNS$}", thousands(count)))
         .text(role, format!(" {bar}"))
-        .line()
+        .into_line()
 }
 
 /// The text below the chart: an example of a failure or the limits of a pass, and then the faults that were tried.
 fn notes(search: &Search, input: &ViewInput<'_>, columns: usize) -> Vec<Line<'static>> {
     let appearance = input.appearance;
-    let Some(Conclusion { failure, extra_runs, .. }) = search.conclusion() else {
+    let Some(SearchConclusion { failure, extra_runs, .. }) = search.conclusion() else {
         return tried_note(appearance, &search.bounds, &ExtraRuns::default(), columns);
     };
 
     let mut notes = Vec::new();
     if let Some(failure) = failure {
-        notes.extend(wrapped(appearance, StyleRole::Text, &verdict::example(failure), columns));
+        notes.extend(wrap_styled(appearance, StyleRole::Text, &verdict::describe_failed_run(failure), columns));
         if let Some(hint) = failure.hint() {
-            notes.extend(wrapped(appearance, StyleRole::Text, &hint, columns));
+            notes.extend(wrap_styled(appearance, StyleRole::Text, &hint, columns));
         }
     } else {
-        let untested = format!("Not tested: {}.", coverage::untested(input.spec(), &search.bounds, extra_runs));
-        notes.extend(wrapped(appearance, StyleRole::Text, &untested, columns));
+        let untested =
+            format!("Not tested: {}.", coverage::describe_untested(input.spec(), &search.bounds, extra_runs));
+        notes.extend(wrap_styled(appearance, StyleRole::Text, &untested, columns));
     }
     notes.extend(tried_note(appearance, &search.bounds, extra_runs, columns));
     notes
 }
 
 fn tried_note(appearance: Appearance, bounds: &Bounds, extra_runs: &ExtraRuns, columns: usize) -> Vec<Line<'static>> {
-    let note = format!("Tried: {}. The counts are not failure rates.", coverage::tried(bounds, extra_runs));
-    wrapped(appearance, StyleRole::Dim, &note, columns)
+    let note = format!("Tried: {}. The counts are not failure rates.", coverage::describe_tested(bounds, extra_runs));
+    wrap_styled(appearance, StyleRole::Dim, &note, columns)
 }

@@ -20,13 +20,13 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::names;
-use retryscope_core::internal::outcome::of_outcome;
+use retryscope_core::internal::outcome::outcome_words;
 use retryscope_core::trace::{OutcomeKind, Tally, Trace};
 
 use crate::lesson::input::PageInput;
 use crate::runs::grid::Cell;
 use crate::theme::{Appearance, StyleRole, Theme};
-use crate::widgets::letters::{self, QUARTER_FONT};
+use crate::widgets::letters::{self, QUARTER_LETTER_SIZE};
 use crate::widgets::lines::{best_fit, capped_u16, join_values, skip_rows, write_centered};
 use crate::widgets::outcome::{WITH_CAVEAT, is_wrong, outcome_style};
 use crate::widgets::{geometry, pane};
@@ -93,7 +93,7 @@ fn draw_with_outcome(
         area
     };
 
-    let words = of_outcome(kind);
+    let words = outcome_words(kind);
     let outcome_labels = caveat.map_or([words.label, words.short_label], Caveat::long_and_short_label);
     let mut count_labels = if is_count_enough(kind, caveat) {
         // Use the same labels as a cell that shows only its count.
@@ -128,7 +128,7 @@ fn draw_with_outcome(
 /// Draws a number in small block letters at the left of a cell, if it fits. Returns the area that remains for text.
 fn draw_large_number(frame: &mut Frame<'_>, cell: Rect, appearance: Appearance, number: &str, style: Style) -> Rect {
     const MARGIN: u16 = 1;
-    let font = QUARTER_FONT;
+    let font = QUARTER_LETTER_SIZE;
     let [number_area, text_area] = geometry::split_at_column(cell, font.width * capped_u16(number.len()) + 2 * MARGIN);
     if cell.height < font.height || text_area.width < TEXT_COLUMNS_MIN {
         return cell;
@@ -142,7 +142,7 @@ fn draw_large_number(frame: &mut Frame<'_>, cell: Rect, appearance: Appearance, 
 /// The reports of a run's agents, longest form first.
 fn report_labels(run: &Trace, tally: &Tally) -> [String; 3] {
     let reports = tally.reports_per_agent(run.scenario());
-    let short = join_values(reports.iter().map(|report| report.map_or("nothing", names::of_report).to_owned()));
+    let short = join_values(reports.iter().map(|report| report.map_or("nothing", names::status_word).to_owned()));
     let full = join_values(reports.iter().map(|report| match report {
         Some(report) => report.to_string(),
         None => "nothing".to_owned(),

@@ -24,13 +24,13 @@ use crate::lesson::input::PageInput;
 use crate::lesson::page;
 use crate::lesson::state::LessonState;
 use crate::theme::StyleRole;
-use crate::widgets::lines::{flow, wrapped};
+use crate::widgets::lines::{flow_into_lines, wrap_styled};
 use crate::widgets::outcome::outcome_label;
-use crate::widgets::text_block::{Priority, TextBlock};
+use crate::widgets::text_block::{SectionPriority, TextBlock};
 
 pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> TextBlock {
     let mut text = TextBlock::default();
-    text.add(Priority::Low, [Line::default()]);
+    text.add(SectionPriority::Low, [Line::default()]);
 
     match input.lesson_on_screen() {
         None => add_conclusions(&mut text, input, columns, screen_rows),
@@ -48,31 +48,32 @@ pub(super) fn text(input: &PageInput<'_>, columns: usize, screen_rows: u16) -> T
     if has_switched_service {
         service::add(&mut text, input, columns, screen_rows);
     }
-    text.add(Priority::Required, page::note_lines(input, columns, page::NOTE_ROWS));
+    text.add(SectionPriority::Required, page::note_lines(input, columns, page::NOTE_ROWS));
 
     // The text starts with a blank row. It also ends with one, unless nothing was added in between.
-    if text.rows() > 1 {
-        text.add(Priority::Low, [Line::default()]);
+    if text.row_count() > 1 {
+        text.add(SectionPriority::Low, [Line::default()]);
     }
     text
 }
 
 fn add_totals(text: &mut TextBlock, input: &PageInput<'_>, lesson: &LessonState, columns: usize) {
     // The lesson's last page also needs rows for the conclusions, so there the totals may be dropped.
-    let priority = if lesson.is_at_end() { Priority::High } else { Priority::Required };
-    text.add(priority, wrapped(input.view.appearance, StyleRole::Title, &totals_sentence(input, columns), columns));
+    let priority = if lesson.is_at_end() { SectionPriority::High } else { SectionPriority::Required };
+    text.add(priority, wrap_styled(input.view.appearance, StyleRole::Title, &totals_sentence(input, columns), columns));
 }
 
 fn add_conclusions(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, screen_rows: u16) {
-    text.add(Priority::High, other_outcomes(input, columns));
+    text.add(SectionPriority::High, other_outcomes(input, columns));
 
     let audience_score = page::score_lines(input.view.appearance, input.lesson, columns);
-    let score_priority = if input.lesson_on_screen().is_some() { Priority::Required } else { Priority::Low };
+    let score_priority =
+        if input.lesson_on_screen().is_some() { SectionPriority::Required } else { SectionPriority::Low };
     text.add(score_priority, audience_score);
 
     advice::add(text, input, columns, screen_rows);
     add_note_on_server_errors(text, input, columns);
-    text.add(Priority::Required, page::handout_notice(input, columns));
+    text.add(SectionPriority::Required, page::handout_notice(input, columns));
 }
 
 /// Qualifies the row of the fault `error-after`, in which the service responds with a 500. A service that stored that
@@ -83,7 +84,7 @@ fn add_note_on_server_errors(text: &mut TextBlock, input: &PageInput<'_>, column
     let contract = &grid.current_run().scenario().contract;
     if has_error_row && contract.stores_keys() && contract.stores != StoredOutcomes::Everything {
         let note = "This service stores no errors, so a retry with the same key gets past a 500.";
-        text.add(Priority::High, wrapped(input.view.appearance, StyleRole::Dim, note, columns));
+        text.add(SectionPriority::High, wrap_styled(input.view.appearance, StyleRole::Dim, note, columns));
     }
 }
 
@@ -94,7 +95,7 @@ fn other_outcomes(input: &PageInput<'_>, columns: usize) -> Vec<Line<'static>> {
     let others =
         [OutcomeKind::FalseSuccess, OutcomeKind::FalseFailure, OutcomeKind::HonestFailure, OutcomeKind::HonestUnknown];
     let others = others.into_iter().filter(|kind| counts.of(*kind) > 0);
-    let labels =
-        others.map(|kind| outcome_label(appearance, kind, format!("{}: {}", wording::outcome(kind), counts.of(kind))));
-    flow(appearance, labels.collect(), columns)
+    let labels = others
+        .map(|kind| outcome_label(appearance, kind, format!("{}: {}", wording::outcome_text(kind), counts.of(kind))));
+    flow_into_lines(appearance, labels.collect(), columns)
 }

@@ -28,7 +28,7 @@ use crate::stage::{circumstances, retry_settings};
 use crate::theme::StyleRole;
 use crate::widgets::headline;
 use crate::widgets::lines::best_fit;
-use crate::widgets::text_block::{Priority, TextBlock};
+use crate::widgets::text_block::{SectionPriority, TextBlock};
 
 /// The headline of the standard runs. The built-in lesson's last page has the same one.
 const ONLY_THE_PINNED_KEY: &str = "Of these four strategies, only the pinned key survives all three faults.";
@@ -46,10 +46,10 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, width: usize) {
         add_totals(text, input, width);
     } else {
         headline::add(text, appearance, &totals_sentence(input, width.saturating_sub(HEADLINE_MARGINS)), width);
-        text.add(Priority::Required, circumstances::line(input.view, "In each run,", width));
+        text.add(SectionPriority::Required, circumstances::line(input.view, "In each run,", width));
         // Point out if the strategies also differ in a setting, such as their number of attempts.
         let run_per_strategy = (0..grid.strategies.len()).map(|strategy| grid.run(Cell { strategy, ..grid.chosen }));
-        text.add(Priority::Required, retry_settings::line(appearance, "Column", run_per_strategy, width));
+        text.add(SectionPriority::Required, retry_settings::line(appearance, "Column", run_per_strategy, width));
     }
 }
 
@@ -60,7 +60,7 @@ pub(super) fn add_to_lesson_page(text: &mut TextBlock, input: &PageInput<'_>, wi
     if has_only_headline && input.view.grid.common_report().is_some() {
         add_totals(text, input, width);
     }
-    text.add(Priority::Required, circumstances::line(input.view, "In each run,", width));
+    text.add(SectionPriority::Required, circumstances::line(input.view, "In each run,", width));
 }
 
 fn add_totals(text: &mut TextBlock, input: &PageInput<'_>, width: usize) {

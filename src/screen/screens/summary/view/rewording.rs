@@ -29,14 +29,15 @@ const FORMS: [[&str; 2]; 5] = [
 
 /// The width from which a duplicate has a red background. In a smaller window, that red would merge with the cell
 /// above.
-const FILLED_FROM: usize = 76;
+const RED_BACKGROUND_COLUMNS_MIN: usize = 76;
 
 /// The results of the hashed and of the pinned key, in that order. `None` if this summary does not have the line.
 fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> {
     let grid = input.view.grid;
     let recommends_pinned_key = pinned_key_if_sole_survivor(grid).is_some();
     // Rewording is a circumstance, so a table without circumstances cannot show that weakness of a hashed key.
-    let hashed_key_looks_safe = !grid.has_circumstances() && grid.strategies.contains(&Policy::hashed().strategy);
+    let hashed_key_looks_safe =
+        !grid.has_circumstances() && grid.strategies.contains(&Policy::hashed_key_preset().strategy);
     let is_relevant = recommends_pinned_key || hashed_key_looks_safe;
     if !is_relevant {
         return None;
@@ -76,7 +77,7 @@ pub(super) fn line(input: &PageInput<'_>, columns: usize) -> Option<Line<'static
                 line = with_result(line.text(StyleRole::Text, words), *kind, &counted, columns);
             }
             if line.width() <= columns {
-                return Some(line.line());
+                return Some(line.into_line());
             }
         }
     }
@@ -88,7 +89,7 @@ fn with_result(line: LineBuilder, kind: OutcomeKind, counted: &str, columns: usi
     let appearance = line.appearance;
     let label = count_label(appearance, kind, counted);
     let role = outcome_style(kind).role;
-    if role == StyleRole::Bad && columns >= FILLED_FROM {
+    if role == StyleRole::Bad && columns >= RED_BACKGROUND_COLUMNS_MIN {
         line.styled_text(format!(" {label} "), appearance.style(StyleRole::Alarm))
     } else {
         line.text(role, label)

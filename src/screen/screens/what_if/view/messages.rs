@@ -97,7 +97,7 @@ fn consequence(trace: &Trace, option: &Alternative) -> String {
 /// The agents' reports, such as `completed`, or `completed / none` if two agents differ.
 fn joined_reports(tally: &Tally, trace: &Trace) -> String {
     let reports = tally.reports_per_agent(trace.scenario());
-    join_values(reports.into_iter().map(|report| report.map_or("none", names::of_report).to_owned()))
+    join_values(reports.into_iter().map(|report| report.map_or("none", names::status_word).to_owned()))
 }
 
 /// Draws each option with its outcome below it.
@@ -133,7 +133,7 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, faults
         }
         let rows = Rect { height: 2, ..skip_rows(area, lines.len()) }.intersection(area);
         input.add_click_target(rows, if is_selected { Action::Open } else { Action::Nth(index) });
-        lines.push(LineBuilder::list_row(appearance, is_selected).styled_text(format!(" {words} "), style).line());
+        lines.push(LineBuilder::list_row(appearance, is_selected).styled_text(format!(" {words} "), style).into_line());
         lines.push(outcome_line(appearance, input.trace(), &options[index], columns));
     }
     write_all(frame, area, lines);
@@ -152,5 +152,5 @@ fn outcome_line(appearance: Appearance, trace: &Trace, option: &Alternative, col
     // One option may be the delivery that the message already has. Its run is the original one.
     let run = option.run.as_deref().unwrap_or(trace);
     let label = label_with_caveat(appearance, run.worst(), caveat::of_run(run), text);
-    LineBuilder::new(appearance).pad_to(OUTCOME_INDENT).append(label).line()
+    LineBuilder::new(appearance).pad_to(OUTCOME_INDENT).append(label).into_line()
 }

@@ -13,25 +13,25 @@ use std::ops::Range;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::what_if::{Obstacle, Question};
+use retryscope_core::internal::what_if::{NoRunReason, Question};
 use retryscope_core::model::text::width;
 
 use super::draw_runs;
-use crate::explain::what_if::answer::{self, Ending};
-use crate::frame::annotations::Topic;
+use crate::explain::what_if::answer::{self, RunEnding};
+use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::keys::{self, Action};
 use crate::screens::what_if::state::QuestionList;
 use crate::stage::scene::Scene;
 use crate::stage::{circumstances, comparison};
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::geometry::PHONE_BELOW_COLUMNS;
+use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
 use crate::widgets::lines::{
-    LineBuilder, best_fit, capped_u16, columns_in, fitting_sentences, skip_rows, wrap, wrap_to_rows, write,
-    write_paragraph,
+    LineBuilder, best_fit, capped_u16, fitting_sentences, skip_rows, width_inside_margins, wrap, wrap_to_rows,
+    write_line, write_paragraph,
 };
 use crate::widgets::outcome::{label_with_caveat, merge_duplicate_kinds};
-use crate::widgets::text_block::{Priority, TextBlock};
+use crate::widgets::text_block::{SectionPriority, TextBlock};
 use crate::widgets::{headline, list};
 
 /// The selection's marker, a key and a space.
@@ -53,10 +53,11 @@ impl Columns {
     const SHORT_QUESTION: usize = 25;
     const OUTCOME: usize = 20;
     /// The width from which the long questions leave enough space for two runs with their labels.
-    const LONG_FROM: u16 = 110;
+    const LONG_QUESTIONS_WIDTH_MIN: u16 = 110;
 
     fn within(area: Rect) -> Self {
-        let question = if area.width >= Self::LONG_FROM { Self::LONG_QUESTION } else { Self::SHORT_QUESTION };
+        let question =
+            if area.width >= Self::LONG_QUESTIONS_WIDTH_MIN { Self::LONG_QUESTION } else { Self::SHORT_QUESTION };
         let rest = usize::from(area.width).saturating_sub(NUMBER_COLUMNS + question);
         Self { question, outcome: rest.min(Self::OUTCOME) }
     }
@@ -79,27 +80,27 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, que
 ///
 /// Both texts are padded to a fixed height, so that the list stays in place when the selection moves.
 fn draw_answer(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, questions: &QuestionList) -> Rect {
-    let columns = columns_in(area);
-    let is_phone = area.width < PHONE_BELOW_COLUMNS;
+    let columns = width_inside_margins(area);
+    let is_phone = area.width < DESKTOP_COLUMNS_MIN;
 
     // The headline repeats the question, for which a phone needs a second row.
     let headline_rows = if is_phone { 2 } else { 1 };
     let headline = fitting_headline(input, questions, columns, headline_rows);
     let mut headline_lines = headline::lines(input.appearance, &headline, columns);
     headline_lines.resize(headline_rows, Line::default());
-    input.announce_to_screen_reader(Topic::Goal, &headline);
-    input.announce_to_screen_reader(Topic::Result, &questions.reason);
+    input.announce_to_screen_reader(AnnouncementTopic::Goal, &headline);
+    input.announce_to_screen_reader(AnnouncementTopic::Result, &questions.reason);
 
     let mut text = TextBlock::default();
     text.add_space();
-    text.add(Priority::Required, circumstances::line(input, "In both runs,", columns));
-    text.add(Priority::Required, headline_lines);
-    text.add(Priority::Required, reason_lines(input.appearance, &questions.reason, area));
+    text.add(SectionPriority::Required, circumstances::line(input, "In both runs,", columns));
+    text.add(SectionPriority::Required, headline_lines);
+    text.add(SectionPriority::Required, reason_lines(input.appearance, &questions.reason, area));
     text.add_space();
 
-    // `fit` always keeps the required lines, so a budget of 0 drops only the blank rows.
+    // `fit_to_height` always keeps the required lines, so a budget of 0 drops only the blank rows.
     let row_budget = if is_phone { 0 } else { area.height.saturating_sub(PICTURE_ROWS) };
-    text.fit(row_budget);
+    text.fit_to_height(row_budget);
     write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
@@ -124,12 +125,12 @@ fn reason_lines(appearance: Appearance, reason: &str, area: Rect) -> impl Iterat
     const TEXT_ROWS: u16 = 7;
 
     let has_spare_row = area.height >= PICTURE_ROWS + TEXT_ROWS;
-    let rows = match columns_in(area) {
+    let rows = match width_inside_margins(area) {
         0..NARROW => 3,
         NARROW..WIDE if has_spare_row => 3,
         _ => 2,
     };
-    let columns = columns_in(area).saturating_sub(1);
+    let columns = width_inside_margins(area).saturating_sub(1);
 
     let whole_sentences = fitting_sentences(reason, |text| wrap(text, columns).len() <= rows);
     let text = if whole_sentences.is_empty() { reason } else { whole_sentences };
@@ -148,7 +149,7 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, quest
             .text(StyleRole::Title, format!("What if{}", input.appearance.glyph(Glyph::Ellipsis)))
             .pad_to(NUMBER_COLUMNS + columns.question)
             .text(StyleRole::Title, "Outcome");
-        write(frame, area, &titles.line());
+        write_line(frame, area, &titles.into_line());
         area = skip_rows(area, 1);
     }
 
@@ -172,7 +173,7 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, quest
     };
 
     for (index, row) in visible.zip(from_first_question.rows().step_by(rows_per_question.into())) {
-        write(frame, row, &question_line(input, questions, index, columns));
+        write_line(frame, row, &question_line(input, questions, index, columns));
         input.add_click_target(row, if index == questions.selected { Action::Open } else { Action::Nth(index) });
     }
 }
@@ -182,7 +183,11 @@ fn draw_next_page_link(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, 
     let count = Question::ALL.len();
     let next_page_start = if page.end < count { page.end } else { 0 };
     let indent = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
-    write(frame, row, &indent.text(StyleRole::Dim, list::hidden_items_label(page.start, count - page.end)).line());
+    write_line(
+        frame,
+        row,
+        &indent.text(StyleRole::Dim, list::hidden_items_label(page.start, count - page.end)).into_line(),
+    );
     input.add_click_target(row, Action::Nth(next_page_start));
 }
 
@@ -202,11 +207,11 @@ fn question_line(input: &ViewInput<'_>, questions: &QuestionList, index: usize, 
         line.text(StyleRole::Key, shortcut).text(StyleRole::Text, question)
     };
     let outcome = outcome(input, questions.ending(index), columns.outcome);
-    line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).line()
+    line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).into_line()
 }
 
-/// A question's outcome, such as `× 2 charges`, or else the `Obstacle` that keeps it from being simulated.
-fn outcome(input: &ViewInput<'_>, answer: Result<&Ending, Obstacle>, columns: usize) -> LineBuilder {
+/// A question's outcome, such as `× 2 charges`, or else the `NoRunReason` that keeps it from being simulated.
+fn outcome(input: &ViewInput<'_>, answer: Result<&RunEnding, NoRunReason>, columns: usize) -> LineBuilder {
     let appearance = input.appearance;
     let phrases = answer::phrases(answer, input.trace().scenario().task.effect());
     match answer {

@@ -1,7 +1,7 @@
 //! The Agent column's text for a response, a timeout, a crash or the final report, such as `◷ timed out`.
 //!
 //! A [`Label`] is a list of fields, each with alternative texts (*forms*), of which the longest that fits is drawn.
-//! Optional fields are dropped from a narrow column, lowest [`Rank`] first. Methods append to the given `label`.
+//! Optional fields are dropped from a narrow column, lowest [`FieldRank`] first. Methods append to the given `label`.
 
 use retryscope_core::internal::{names, steps};
 use retryscope_core::model::{AgentId, Time};
@@ -9,7 +9,7 @@ use retryscope_core::trace::event::any_event;
 use retryscope_core::trace::{EventKind, MessageId, Payload, Report, Response};
 
 use crate::stage::sequence::Stage;
-use crate::stage::sequence::label::{Label, Rank};
+use crate::stage::sequence::label::{FieldRank, Label};
 use crate::theme::{Glyph, StyleRole};
 use crate::widgets::outcome::{OutcomeStyle, report_style};
 
@@ -17,25 +17,25 @@ impl Stage<'_> {
     pub(super) fn received_label(&self, label: Label, id: MessageId) -> Label {
         let trace = self.scene.trace;
         let payload = trace.message(id).payload;
-        let names = names::of_message(payload);
+        let names = names::of_message_content(payload);
         match payload {
             Payload::Response { answer: Response::Success { .. }, .. } => {
-                label.with(StyleRole::Good, self.with_glyph(Glyph::Done, names.forms()))
+                label.with_required(StyleRole::Good, self.with_glyph(Glyph::Done, names.forms()))
             }
             Payload::Response { .. } | Payload::LookupFailed { .. } => {
-                label.with(StyleRole::Lost, self.with_glyph(Glyph::Trouble, names.forms()))
+                label.with_required(StyleRole::Lost, self.with_glyph(Glyph::Trouble, names.forms()))
             }
             // A `Finding` is the result of a lookup.
             Payload::Finding { found: Some(charge), more, .. } => {
                 let found = format!("{} {}", names.long, trace.effect_id(charge));
-                label.with(StyleRole::Good, [found]).with_optional(
-                    Rank::High,
+                label.with_required(StyleRole::Good, [found]).with_optional(
+                    FieldRank::High,
                     StyleRole::Good,
                     more.then_some("and more"),
                 )
             }
-            Payload::Finding { found: None, .. } => label.with(StyleRole::Text, [names.long]),
-            Payload::Notice { .. } => label.with(StyleRole::Text, names.forms()),
+            Payload::Finding { found: None, .. } => label.with_required(StyleRole::Text, [names.long]),
+            Payload::Notice { .. } => label.with_required(StyleRole::Text, names.forms()),
             Payload::Request { .. } | Payload::Lookup { .. } => label,
         }
     }
@@ -57,7 +57,7 @@ impl Stage<'_> {
             && steps::repeats_turn(self.scene.trace, agent, at)
         {
             let (glyph, role, forms) = repeated_turn_words(event);
-            return label.with(role, self.with_glyph(glyph, forms.iter().copied()));
+            return label.with_required(role, self.with_glyph(glyph, forms.iter().copied()));
         }
 
         let (glyph, role, forms): (_, _, &[&str]) = match event {
@@ -82,7 +82,7 @@ impl Stage<'_> {
             // Of the events in this column, only `HarnessResumed` remains.
             _ => (Glyph::Resumed, StyleRole::Title, &["restarts"]),
         };
-        label.with(role, self.with_glyph(glyph, forms.iter().copied()))
+        label.with_required(role, self.with_glyph(glyph, forms.iter().copied()))
     }
 
     fn with_report(&self, label: Label, report: Report) -> Label {
@@ -94,7 +94,7 @@ impl Stage<'_> {
             Report::FailedBecause(_) => vec![report.to_string(), "failed".to_owned()],
             Report::Completed => {
                 // An operation ID can take most of a narrow column, so the report then needs a shorter form too.
-                let rows_start_with_operation_id = self.id_naming_agent(AgentId::default()).is_some();
+                let rows_start_with_operation_id = self.operation_id_as_agent_name(AgentId::default()).is_some();
                 if rows_start_with_operation_id {
                     vec![report.to_string(), "done".to_owned()]
                 } else {
@@ -103,7 +103,7 @@ impl Stage<'_> {
             }
             Report::Failed => vec![report.to_string()],
         };
-        label.with(role, self.with_glyph(glyph, forms.iter().map(String::as_str)))
+        label.with_required(role, self.with_glyph(glyph, forms.iter().map(String::as_str)))
     }
 }
 

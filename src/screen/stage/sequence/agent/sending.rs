@@ -1,7 +1,7 @@
 //! The Agent column's text in a row from which a message leaves: `attempt 2  key 25D8`, or `looks for the charge`.
 //!
 //! A [`Label`] is a list of fields, each with alternative texts (*forms*), of which the longest that fits is drawn.
-//! Optional fields are dropped from a narrow column, lowest [`Rank`] first. Methods append to the given `label`.
+//! Optional fields are dropped from a narrow column, lowest [`FieldRank`] first. Methods append to the given `label`.
 
 use retryscope_core::internal::names;
 use retryscope_core::model::AgentId;
@@ -9,7 +9,7 @@ use retryscope_core::trace::{Key, MessageId, Payload};
 
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{AttemptText, Row};
-use crate::stage::sequence::label::{Label, Rank};
+use crate::stage::sequence::label::{FieldRank, Label};
 use crate::theme::{Glyph, StyleRole};
 
 impl Stage<'_> {
@@ -25,7 +25,7 @@ impl Stage<'_> {
     ) -> Label {
         match text {
             // The usual case: `attempt 2`. Below a quote of the model's call: `harness sends it` or `harness resends`.
-            AttemptText::Numbered | AttemptText::SendsCall | AttemptText::ResendsCall => {
+            AttemptText::NumberOnly | AttemptText::SendsCall | AttemptText::ResendsCall => {
                 let label = self.with_attempt_words(label, number, key, text);
                 let label = self.with_key_unless_on_arrow(label, key, row);
                 self.with_operation_id(label, agent)
@@ -33,7 +33,7 @@ impl Stage<'_> {
             // The row mentions a pinned key's record: `harness saves and sends` if the record is new, and otherwise
             // `harness finds it, resends`.
             AttemptText::MentionsRecord { is_new } => {
-                let label = self.mentions_record_label(label, key, is_new);
+                let label = self.with_record_text(label, key, is_new);
                 let label = if key.is_some() { self.with_key_unless_on_arrow(label, key, row) } else { label };
                 self.with_operation_id(label, agent)
             }
@@ -57,21 +57,21 @@ impl Stage<'_> {
         let how_key_is_made = self.key_source_forms(number, key).unwrap_or_default();
 
         // A real client may have no model, and so no harness. Its attempts are always numbered.
-        if text == AttemptText::Numbered || self.scene.is_real_client() {
+        if text == AttemptText::NumberOnly || self.scene.is_real_client() {
             let short = if number == 1 { "sends".to_owned() } else { format!("try {number}") };
-            let attempt = label.with(StyleRole::Title, [format!("attempt {number}"), short]);
-            return attempt.with_optional(Rank::High, StyleRole::Text, how_key_is_made.iter().copied());
+            let attempt = label.with_required(StyleRole::Title, [format!("attempt {number}"), short]);
+            return attempt.with_optional(FieldRank::High, StyleRole::Text, how_key_is_made.iter().copied());
         }
 
-        let harness = label.with(StyleRole::Title, ["harness"]);
+        let harness = label.with_required(StyleRole::Title, ["harness"]);
         if text == AttemptText::ResendsCall {
-            let resends = harness.with_optional(Rank::Medium, StyleRole::Text, ["resends"]);
-            resends.with_optional(Rank::High, StyleRole::Text, how_key_is_made.iter().copied())
+            let resends = harness.with_optional(FieldRank::Medium, StyleRole::Text, ["resends"]);
+            resends.with_optional(FieldRank::High, StyleRole::Text, how_key_is_made.iter().copied())
         } else if how_key_is_made.is_empty() {
-            harness.with_optional(Rank::Medium, StyleRole::Text, ["sends it"])
+            harness.with_optional(FieldRank::Medium, StyleRole::Text, ["sends it"])
         } else {
             // `harness makes a new key`
-            harness.with_optional(Rank::High, StyleRole::Text, how_key_is_made.iter().copied())
+            harness.with_optional(FieldRank::High, StyleRole::Text, how_key_is_made.iter().copied())
         }
     }
 
@@ -81,9 +81,9 @@ impl Stage<'_> {
             return label;
         }
         match key {
-            Some(key) => self.with_key_chip(label, Rank::High, key),
+            Some(key) => self.with_key_chip(label, FieldRank::High, key),
             // A lesson points out a missing key only after it has introduced keys.
-            None if self.scene.mentions_keys => label.with_optional(Rank::High, StyleRole::Text, ["no key"]),
+            None if self.scene.mentions_keys => label.with_optional(FieldRank::High, StyleRole::Text, ["no key"]),
             None => label,
         }
     }
@@ -96,19 +96,19 @@ impl Stage<'_> {
             // A request that starts no attempt is a retry by the SDK.
             Payload::Request { key, .. } => {
                 let retry = self.with_glyph(Glyph::More, ["the SDK retries", "SDK retry", "SDK"]);
-                self.with_key_unless_on_arrow(label.with(StyleRole::Title, retry), key, row)
+                self.with_key_unless_on_arrow(label.with_required(StyleRole::Title, retry), key, row)
             }
             Payload::Lookup { .. } => {
                 let noun = &trace.task_of(message.agent).effect().noun;
-                label.with(
+                label.with_required(
                     StyleRole::Title,
                     [&*format!("looks for the {noun}"), "looks it up"]
                         .into_iter()
-                        .chain(names::of_message(message.payload).forms()),
+                        .chain(names::of_message_content(message.payload).forms()),
                 )
             }
             // The only other message that an agent sends is the notice that cancels a request.
-            _ => label.with(StyleRole::Title, ["cancels"]),
+            _ => label.with_required(StyleRole::Title, ["cancels"]),
         }
     }
 }

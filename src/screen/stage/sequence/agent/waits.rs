@@ -23,7 +23,7 @@
 use retryscope_core::model::Time;
 
 use crate::stage::sequence::Stage;
-use crate::stage::sequence::diagram::{Activity, wait_threshold};
+use crate::stage::sequence::diagram::{AgentActivity, wait_threshold};
 use crate::stage::sequence::label::Label;
 use crate::theme::StyleRole;
 use crate::widgets::lines::{precise_duration, short_duration};
@@ -40,10 +40,10 @@ impl Stage<'_> {
     /// The label for the wait row at `index`, if that row gets a label.
     pub(super) fn wait_label(&self, index: usize) -> Option<Label> {
         let (verb, since) = match self.diagram.rows[index].sole_agent_activity() {
-            Activity::Idle => return None,
-            Activity::Waiting { since } => ("waits", since),
-            Activity::BackingOff { since } => ("backs off", since),
-            Activity::Down { since } => ("is down for", since),
+            AgentActivity::Idle => return None,
+            AgentActivity::Waiting { since } => ("waits", since),
+            AgentActivity::BackingOff { since } => ("backs off", since),
+            AgentActivity::Down { since } => ("is down for", since),
         };
         let NextBelow::EndOfActivity(until) = self.next_below(index)? else { return None };
         // The duration appears only once the activity is over.
@@ -66,7 +66,7 @@ impl Stage<'_> {
             format!("waits {rounded}{more}"),
         ];
         // If none of the texts fits, the label is left out instead of being cut.
-        Some(self.empty_label().with(StyleRole::Text, forms).omitting_parts_that_overflow())
+        Some(self.empty_label().with_required(StyleRole::Text, forms).with_all_fields_optional())
     }
 
     /// Searches downwards from the wait row at `index`. `None` if the search reaches the end of the diagram.
@@ -74,7 +74,7 @@ impl Stage<'_> {
         let activity = self.diagram.rows[index].sole_agent_activity();
         for row in &self.diagram.rows[index + 1..] {
             // A backoff can start without an entry.
-            if let Activity::BackingOff { since } = row.sole_agent_activity()
+            if let AgentActivity::BackingOff { since } = row.sole_agent_activity()
                 && row.sole_agent_activity() != activity
             {
                 return Some(NextBelow::EndOfActivity(since));

@@ -31,7 +31,7 @@ use crate::stage::sequence::messages::{is_connection_refusal, is_network_copy};
 use crate::stage::sequence::numbers::CAUSE_NUMBER_COLUMNS;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, capped_u16, put, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, write_clipped, write_line};
 use crate::widgets::pane::fill;
 
 /// In a label area at least this wide, a label inside a line leaves some of that line visible.
@@ -92,8 +92,7 @@ impl Stage<'_> {
 
         // With several agents, a label can leave out the agent's name if the Agent column has it in the same row.
         let row_names_agent = row.agent_cell.is_some_and(|cell| cell.agent == message.agent);
-        let mut label =
-            self.message_label(message, arrow, segment.role, row_names_agent).omitting_parts_that_overflow();
+        let mut label = self.message_label(message, arrow, segment.role, row_names_agent).with_all_fields_optional();
         let mut free_cells = label_area.width;
 
         // The Why screen puts a number on each message that is a cause of the outcome.
@@ -103,7 +102,7 @@ impl Stage<'_> {
             // A lost message has its number in the gap before the receiver: `│ 1  × response lost┤`.
             let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
             let style = self.scene.appearance.filled(StyleRole::WARNING);
-            put(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
+            write_clipped(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
             free_cells = free_cells.saturating_sub(CAUSE_NUMBER_COLUMNS);
         }
 
@@ -111,11 +110,11 @@ impl Stage<'_> {
         if ends_before_label_area {
             // The label is beside the line: `┝━━┓ req 1`.
             self.draw_segment(frame, span.y, &segment, segment.to);
-            write(frame, label_area, &label.fit(free_cells).line());
+            write_line(frame, label_area, &label.fit_to_width(free_cells).into_line());
         } else {
             // The label is inside the line: `├── req 2 ─▶`.
             let label_cells = free_cells.saturating_sub(self.cells_around_label(message, &segment, label_area));
-            self.draw_labelled(frame, label_area, &segment, label.fit(label_cells));
+            self.draw_labelled(frame, label_area, &segment, label.fit_to_width(label_cells));
         }
 
         if let (Arrow::SingleRow(_), Payload::Request { copy_of: Some(original), .. }) = (arrow, message.payload) {
@@ -133,7 +132,7 @@ impl Stage<'_> {
 
         match arrow {
             Arrow::Departure(_) => true,
-            Arrow::Landing(_) => self.has_left_lane(message, index),
+            Arrow::Landing(_) => self.has_turned_to_receiver(message, index),
             // Playback reveals rows in steps, but animates arrows smoothly between those steps.
             Arrow::SingleRow(_) => {
                 // A request is drawn in the row of its departure, and appears with that row.
@@ -163,7 +162,7 @@ impl Stage<'_> {
             // A copy starts in the network: to the right of the lanes, and at least an eighth of the way across.
             ((label_area.x - 1).max(span.x + span.width / 8), appearance.glyph(Glyph::COPY))
         } else {
-            (self.sender_x(message), appearance.tee(stroke, direction(message)))
+            (self.sender_x(message), appearance.side_tee_symbol(stroke, direction(message)))
         };
         Segment {
             from,
@@ -196,7 +195,7 @@ impl Stage<'_> {
         Segment {
             from: self.sender_x(message),
             to,
-            tail: appearance.tee(stroke, direction(message)),
+            tail: appearance.side_tee_symbol(stroke, direction(message)),
             head: appearance.glyph(head),
             is_lost: true,
             progress: self.progress(message.sent_at, lost_at),
@@ -227,7 +226,7 @@ impl Stage<'_> {
         };
 
         // A lost message, a resend and a copy have long labels, which may cover the whole line.
-        let has_long_label = is_lost(message) || names::is_repeat(self.scene.trace, message.id);
+        let has_long_label = is_lost(message) || names::is_resend_or_copy(self.scene.trace, message.id);
         let line_cells = if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_label { VISIBLE_LINE } else { 0 };
 
         end_cells + line_cells + LABEL_PADDING
@@ -247,10 +246,16 @@ impl Stage<'_> {
             return;
         }
 
-        let corner = self.line_of(self.columns.in_flight_rows(), index);
-        put(frame, (copy.from, corner.y), appearance.junction(UP | RIGHT), 1, appearance.line_style(copy.role));
+        let corner = self.row_area(self.columns.in_flight_rows(), index);
+        write_clipped(
+            frame,
+            (copy.from, corner.y),
+            appearance.junction_symbol(UP | RIGHT),
+            1,
+            appearance.line_style(copy.role),
+        );
         for row in original_row..index {
-            let span = self.line_of(self.columns.in_flight_rows(), row);
+            let span = self.row_area(self.columns.in_flight_rows(), row);
             let is_out_of_view = span.is_empty();
             if is_out_of_view {
                 continue;
@@ -258,16 +263,16 @@ impl Stage<'_> {
             let is_on_line = frame
                 .buffer_mut()
                 .cell((copy.from, span.y))
-                .is_some_and(|cell| cell.symbol() == appearance.junction(LEFT | RIGHT));
+                .is_some_and(|cell| cell.symbol() == appearance.junction_symbol(LEFT | RIGHT));
             let symbol = if row > original_row {
-                appearance.junction(UP | DOWN)
+                appearance.junction_symbol(UP | DOWN)
             } else if is_on_line {
-                appearance.branch(copy.stroke)
+                appearance.down_tee_symbol(copy.stroke)
             } else {
                 // The branch would overwrite the original's label.
                 continue;
             };
-            put(frame, (copy.from, span.y), symbol, 1, appearance.line_style(copy.role));
+            write_clipped(frame, (copy.from, span.y), symbol, 1, appearance.line_style(copy.role));
         }
     }
 
@@ -279,7 +284,11 @@ impl Stage<'_> {
         Segment {
             from: if is_copy { span.x } else { self.sender_x(message) },
             to: self.lane_x(lane),
-            tail: if is_copy { appearance.glyph(Glyph::COPY) } else { appearance.tee(stroke, direction(message)) },
+            tail: if is_copy {
+                appearance.glyph(Glyph::COPY)
+            } else {
+                appearance.side_tee_symbol(stroke, direction(message))
+            },
             head: appearance.line_symbol(stroke, DOWN | if message.is_outbound() { LEFT } else { RIGHT }),
             is_lost: false,
             progress: FULL_PERMILLE,
@@ -353,7 +362,7 @@ impl Stage<'_> {
         let spare_cells = free_cells.end.saturating_sub(free_cells.start + label_width);
         let x = free_cells.start + spare_cells / 2;
         let width = label_width.min(label_area.right().saturating_sub(x));
-        write(frame, Rect { x, width, ..label_area }, &label.padded().line());
+        write_line(frame, Rect { x, width, ..label_area }, &label.padded().into_line());
     }
 
     /// Draws a segment from its tail to `tip`, the cell that its head has reached.
@@ -362,10 +371,10 @@ impl Stage<'_> {
         let style = appearance.line_style(segment.role);
         let body = Rect::new(segment.from.min(tip), y, segment.from.abs_diff(tip), 1);
         fill(frame, body, appearance.line_symbol(segment.stroke, LEFT | RIGHT), style);
-        put(frame, (segment.from, y), segment.tail, 1, style);
+        write_clipped(frame, (segment.from, y), segment.tail, 1, style);
         let moving_head = appearance.arrowhead(if segment.from < segment.to { RIGHT } else { LEFT });
         let is_under_way = segment.progress < FULL_PERMILLE && !segment.is_lost;
-        put(frame, (tip, y), if is_under_way { moving_head } else { segment.head }, 1, style);
+        write_clipped(frame, (tip, y), if is_under_way { moving_head } else { segment.head }, 1, style);
     }
 }
 

@@ -22,7 +22,7 @@ use std::ops::RangeInclusive;
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::{Payload, Trace};
 
-use super::builder::Builder;
+use super::builder::DiagramBuilder;
 use super::fit::events_around;
 use super::spacing::{Spacing, wait_threshold};
 use super::{AgentActivities, AgentEntry, Arrow, Diagram, Lane, LayoutInput, Row, RowKind, RowOptions};
@@ -33,7 +33,7 @@ const EVENTS_PER_ROW: usize = 2;
 /// A run with up to this many screenfuls of events is laid out in full.
 const WHOLE_RUN_SCREENFULS_MAX: usize = 2;
 
-pub(in crate::stage::sequence) struct Aligned {
+pub(in crate::stage::sequence) struct AlignedDiagrams {
     /// The times and the waits, without any entries.
     pub(in crate::stage::sequence) axis: Diagram,
     pub(in crate::stage::sequence) runs: Vec<Diagram>,
@@ -55,7 +55,7 @@ enum Detail {
     WithoutUnreadOrRewording,
 }
 
-impl Aligned {
+impl AlignedDiagrams {
     /// The most spacious diagrams that fit in `height` rows. Of long runs, only the part around `now` is laid out.
     pub(in crate::stage::sequence) fn fitted(runs: &[(&Trace, RowOptions)], height: usize, now: Time) -> Self {
         let traces: Vec<&Trace> = runs.iter().map(|(trace, _)| *trace).collect();
@@ -74,7 +74,7 @@ impl Aligned {
                 let axis_with = |spacing| axis_rows(&instants, spacing, wait_threshold);
                 if axis_with(Spacing::COMPACT).len() <= height {
                     let longest_wait = longest_interval(&instants).filter(|interval| *interval > wait_threshold);
-                    let spacing = Spacing::filling(height, longest_wait, |spacing| axis_with(spacing).len());
+                    let spacing = Spacing::best_for_height(height, longest_wait, |spacing| axis_with(spacing).len());
                     return Self::new(unaligned, &shown, axis_with(spacing), spacing);
                 }
             }
@@ -108,7 +108,7 @@ fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -
     let event_count = trace.event_count();
     let screenful = EVENTS_PER_ROW * height.max(1);
     if event_count <= WHOLE_RUN_SCREENFULS_MAX * screenful {
-        return Builder::build(input, 0..event_count);
+        return DiagramBuilder::build(input, 0..event_count);
     }
 
     // Start with at least a screenful of events before `now`, and a screenful after it.
@@ -117,7 +117,7 @@ fn lay_out_alone(trace: &Trace, options: RowOptions, height: usize, now: Time) -
     // Events after `now` are not drawn yet. A few of them are enough to place the next rows, so end the range early.
     let lookahead_events = screenful / 8 + 1;
     let end = around_now.end.min(event_count_until(trace, now) + lookahead_events);
-    Builder::build(input, around_now.start..end)
+    DiagramBuilder::build(input, around_now.start..end)
 }
 
 /// The period that all the diagrams cover. Only a diagram that was cut short limits the period. A run that really ends

@@ -35,14 +35,14 @@ use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{
     Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, snapshot,
 };
-use rows::Rows;
+use rows::RowsBuilder;
 
-use super::{Activity, AgentEntry, Cell, Diagram, Highlight, LayoutInput, LedgerEntry, Totals};
+use super::{AgentActivity, AgentEntry, Cell, Diagram, Highlight, LayoutInput, LedgerEntry, RunningTotals};
 
-pub(super) struct Builder<'a> {
+pub(super) struct DiagramBuilder<'a> {
     input: LayoutInput<'a>,
     trace: &'a Trace,
-    rows: Rows<'a>,
+    rows: RowsBuilder<'a>,
     /// What [`calls`] remembers of each agent's calls, such as the last arguments. Indexed by agent.
     call_states: Vec<CallState>,
     /// The index of the harness's next step to lay out.
@@ -55,7 +55,7 @@ pub(super) struct Builder<'a> {
     unread_messages: BTreeSet<MessageId>,
 }
 
-impl<'a> Builder<'a> {
+impl<'a> DiagramBuilder<'a> {
     /// Lays out the events with these indices, which may be only a part of a long run. The range must not start between
     /// two events that have the same time.
     pub(super) fn build(input: LayoutInput<'a>, range: Range<usize>) -> Diagram {
@@ -71,7 +71,7 @@ impl<'a> Builder<'a> {
         let mut builder = Self {
             input,
             trace,
-            rows: Rows::new(input, start),
+            rows: RowsBuilder::new(input, start),
             call_states: vec![CallState::default(); trace.agents().len()],
             next_step: steps::all(trace).partition_point(|step| step.at < start),
             attempts_without_row: Vec::new(),
@@ -107,7 +107,7 @@ impl<'a> Builder<'a> {
 
     /// For a diagram that starts midway through a long run: takes over the messages in flight and each agent's activity
     /// from just before `start`. Returns the counts of the attempts and effects until then.
-    fn resume(&mut self, start: Time) -> Totals {
+    fn resume(&mut self, start: Time) -> RunningTotals {
         /// Stands in for the start of a backoff or a crash that precedes the diagram.
         const BEFORE_FIRST_ROW: Time = Time::ZERO;
 
@@ -121,15 +121,19 @@ impl<'a> Builder<'a> {
             call_state.attempt = attempt.map_or(0, |attempt| attempt.number);
             call_state.last_args = attempt.and_then(|attempt| attempt.args);
             let activity = match (before.doing_of(agent), attempt) {
-                (snapshot::Activity::Attempting(_), Some(attempt)) => Activity::Waiting { since: attempt.started_at },
-                (snapshot::Activity::LookingUp(id), _) => Activity::Waiting { since: self.trace.message(id).sent_at },
-                (snapshot::Activity::Pausing { .. }, _) => Activity::BackingOff { since: BEFORE_FIRST_ROW },
-                (snapshot::Activity::Down { .. }, _) => Activity::Down { since: BEFORE_FIRST_ROW },
-                _ => Activity::Idle,
+                (snapshot::Activity::Attempting(_), Some(attempt)) => {
+                    AgentActivity::Waiting { since: attempt.started_at }
+                }
+                (snapshot::Activity::LookingUp(id), _) => {
+                    AgentActivity::Waiting { since: self.trace.message(id).sent_at }
+                }
+                (snapshot::Activity::Pausing { .. }, _) => AgentActivity::BackingOff { since: BEFORE_FIRST_ROW },
+                (snapshot::Activity::Down { .. }, _) => AgentActivity::Down { since: BEFORE_FIRST_ROW },
+                _ => AgentActivity::Idle,
             };
             self.rows.set_activity(agent, activity);
         }
-        Totals { attempts: before.attempts().len(), effects: before.charged() }
+        RunningTotals { attempts: before.attempts().len(), effects: before.charged() }
     }
 
     /// Adds the expiries and outages up to and including `until`, so that they precede an event at the same instant.
@@ -149,12 +153,12 @@ impl<'a> Builder<'a> {
             EventKind::ArrivedToNobody(id) => {
                 self.unread_messages.insert(id);
                 let agent_entry = None;
-                self.rows.land(self.trace.message(id), at, agent_entry);
+                self.rows.push_arrival(self.trace.message(id), at, agent_entry);
             }
             EventKind::AttemptStarted { .. } => self.attempts_without_row.push(*event),
             // `Remembered` means that the agent finds a saved success and sends nothing. With a pinned key, the
             // harness's step already has a row that says so.
-            EventKind::Remembered if steps::unsent_call(self.trace, agent, at).is_some() => {}
+            EventKind::Remembered if steps::call_ended_unsent(self.trace, agent, at).is_some() => {}
             // A lesson page that highlights arguments compares operations, so it names the skipped operation first:
             // `invoice-8 acme $49.00`, and below that `skips it as a repeat`.
             EventKind::Remembered if self.input.options.highlight == Highlight::Arguments => {
@@ -164,19 +168,19 @@ impl<'a> Builder<'a> {
             // `NothingToRead` means that the agent wants to verify, but no lookup is possible.
             any_event!(TimedOut | LookupTimedOut | NothingToRead | Remembered | HarnessResumed) => {
                 self.rows.push_agent_cell(cell);
-                self.rows.set_activity(agent, Activity::Idle);
+                self.rows.set_activity(agent, AgentActivity::Idle);
             }
             EventKind::HarnessCrashed { .. } => {
                 self.rows.push_agent_cell(cell);
-                self.rows.set_activity(agent, Activity::Down { since: at });
+                self.rows.set_activity(agent, AgentActivity::Down { since: at });
             }
-            EventKind::Paused { .. } => self.rows.set_activity(agent, Activity::BackingOff { since: at }),
+            EventKind::Paused { .. } => self.rows.set_activity(agent, AgentActivity::BackingOff { since: at }),
             EventKind::Resending { .. } => {
                 // The SDK is about to retry. If an error response is the cause, the row of that response is enough.
                 if self.just_received(cell).is_none() {
                     self.rows.push_agent_cell(cell);
                 }
-                self.rows.set_activity(agent, Activity::BackingOff { since: at });
+                self.rows.set_activity(agent, AgentActivity::BackingOff { since: at });
             }
             EventKind::Reported(report) => self.add_report(cell, report),
             // The end gets a row only if some messages had yet to arrive.
@@ -204,13 +208,13 @@ impl<'a> Builder<'a> {
                 } else {
                     // A request that starts no attempt is a retry by the SDK.
                     self.rows.start_exchange(cell);
-                    self.rows.set_activity(agent, Activity::Waiting { since: at });
+                    self.rows.set_activity(agent, AgentActivity::Waiting { since: at });
                 }
                 self.rows.send_to_service(message);
             }
             Payload::Lookup { .. } => {
                 self.rows.start_exchange(cell);
-                self.rows.set_activity(agent, Activity::Waiting { since: at });
+                self.rows.set_activity(agent, AgentActivity::Waiting { since: at });
                 self.rows.send_to_service(message);
             }
             // The agent cancels a request, and awaits no response to that.
@@ -241,15 +245,15 @@ impl<'a> Builder<'a> {
         let message = self.trace.message(id);
         if message.is_outbound() {
             let agent_entry = None;
-            self.rows.land(message, at, agent_entry);
+            self.rows.push_arrival(message, at, agent_entry);
             return;
         }
 
         let agent = message.agent;
-        self.rows.land(message, at, Some(Cell { at, agent, entry: AgentEntry::Received(id) }));
+        self.rows.push_arrival(message, at, Some(Cell { at, agent, entry: AgentEntry::Received(id) }));
         // A notice, such as one of progress, does not end the wait for a response.
         if !matches!(message.payload, Payload::Notice { .. }) {
-            self.rows.set_activity(agent, Activity::Idle);
+            self.rows.set_activity(agent, AgentActivity::Idle);
         }
     }
 
@@ -272,7 +276,7 @@ impl<'a> Builder<'a> {
         } else {
             self.rows.push_agent_cell(cell);
         }
-        self.rows.set_activity(cell.agent, Activity::Idle);
+        self.rows.set_activity(cell.agent, AgentActivity::Idle);
     }
 
     fn add_service_event(&mut self, event: &Event) {

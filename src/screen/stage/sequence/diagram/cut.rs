@@ -96,7 +96,7 @@ fn is_agent_entry_pending(scene: &Scene<'_>, cell: Cell<AgentEntry>, events_befo
     }
     // A *step* is a decision of the harness or a person, such as blocking a repeat. The trace lists steps apart from
     // its events, and each step says how many events came before it.
-    if let AgentEntry::Step(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
+    if let AgentEntry::HarnessWithholds(step) | AgentEntry::PersonDecides { step, .. } = cell.entry {
         return step.events_before as usize >= events_before_stop;
     }
 

@@ -28,7 +28,7 @@ pub(in crate::stage::sequence) enum AgentEntry {
         previous: Option<ArgsId>,
     },
     /// The words below the call of a simulated model: `description: "March invoice"`.
-    Wording(ModelCall),
+    CallWording(ModelCall),
     /// In runs that are drawn side by side, the arguments that a retry sends: `sends new words` or `resends old words`.
     SentArguments(ModelCall),
     /// A lesson page can supply the text of a call. If that text takes two rows, this is the second row:
@@ -43,7 +43,7 @@ pub(in crate::stage::sequence) enum AgentEntry {
         is_repeat: bool,
     },
     /// A step after which the harness sends nothing, at least for now: `harness BLOCKS the repeat`.
-    Step(HarnessStep),
+    HarnessWithholds(HarnessStep),
     /// The row from which a request leaves: `attempt 2`.
     Attempt {
         number: u32,
@@ -81,7 +81,7 @@ pub(in crate::stage::sequence) struct ModelCall {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::stage::sequence) enum AttemptText {
     /// The model's call has no row: `attempt 1`.
-    Numbered,
+    NumberOnly,
     /// The attempt sends the call in the rows above: `harness sends it`.
     SendsCall,
     /// The attempt repeats the previous call's arguments, and no record is mentioned: `harness resends`. The arguments

@@ -13,16 +13,16 @@ use std::ops::Range;
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Trace;
 
-use super::builder::Builder;
+use super::builder::DiagramBuilder;
 use super::{Diagram, LayoutInput, Row, Spacing, Wait};
 use crate::runs::clock::event_count_until;
 
 /// No row holds more events than this, so `EVENTS_PER_ROW * height` events always fill the stage.
-const EVENTS_PER_ROW: usize = 6;
+const EVENTS_PER_ROW_MAX: usize = 6;
 
 /// Which part of the run must fit on the stage.
 #[derive(Clone, Copy)]
-pub(in crate::stage::sequence) enum Fit<'a> {
+pub(in crate::stage::sequence) enum PartToFit<'a> {
     /// The part that a lesson page plays. Later events get rows too, but those rows need not fit.
     PageEndingAt(Time),
     /// The whole run. These other runs must fit with the same spacing, so that the pictures can be compared.
@@ -36,16 +36,21 @@ impl Diagram {
     /// The diagram of the run that fills `height` rows best, or the most compact one if none fits.
     ///
     /// Of a long run, only the events around `now` are laid out, so the cost does not grow with the run.
-    pub(in crate::stage::sequence) fn fitted(input: LayoutInput<'_>, fit: Fit<'_>, height: usize, now: Time) -> Self {
+    pub(in crate::stage::sequence) fn fitted(
+        input: LayoutInput<'_>,
+        fit: PartToFit<'_>,
+        height: usize,
+        now: Time,
+    ) -> Self {
         let Some(unspread) = Self::with_event_rows_only(input, height) else {
             // The run is too long to lay out whole.
             let event_count = event_count_until(input.trace, input.until);
-            let range = events_around(input.trace, event_count, EVENTS_PER_ROW * height.max(1), now);
-            return Builder::build(input, range).spread(input, Spacing::COMPACT);
+            let range = events_around(input.trace, event_count, EVENTS_PER_ROW_MAX * height.max(1), now);
+            return DiagramBuilder::build(input, range).spread(input, Spacing::COMPACT);
         };
 
         let spacing = match fit {
-            Fit::Growing => {
+            PartToFit::Growing => {
                 let fixed_spacing = Spacing::for_growing_run(input.trace, height);
                 // When a simulated run outgrows the stage, it switches to compact spacing, which moves its rows. A real
                 // client's live run keeps its spacing and scrolls instead, so that the picture does not jump.
@@ -53,10 +58,12 @@ impl Diagram {
                 let keeps_spacing = is_real_client || unspread.height_with(input, fixed_spacing) <= height;
                 if keeps_spacing { fixed_spacing } else { Spacing::COMPACT }
             }
-            Fit::PageEndingAt(end) => Spacing::filling(height, unspread.longest_wait(input, end), |spacing| {
-                unspread.spread(input, spacing).height_needed_at(end)
-            }),
-            Fit::SharedWith(others) => unspread.shared_spacing(input, others, height),
+            PartToFit::PageEndingAt(end) => {
+                Spacing::best_for_height(height, unspread.longest_wait(input, end), |spacing| {
+                    unspread.spread(input, spacing).height_needed_at(end)
+                })
+            }
+            PartToFit::SharedWith(others) => unspread.shared_spacing(input, others, height),
         };
         unspread.spread(input, spacing)
     }
@@ -76,7 +83,7 @@ impl Diagram {
             }
         }
 
-        Spacing::filling(height, longest_wait, |spacing| {
+        Spacing::best_for_height(height, longest_wait, |spacing| {
             let other_heights = other_diagrams.iter().map(|(diagram, other)| diagram.height_with(*other, spacing));
             other_heights.fold(self.height_with(input, spacing), usize::max)
         })
@@ -94,12 +101,12 @@ impl Diagram {
     /// The rows of the events alone. `None` if there are far too many for `height` rows.
     fn with_event_rows_only(input: LayoutInput<'_>, height: usize) -> Option<Self> {
         let event_count = event_count_until(input.trace, input.until);
-        let events_per_stage = EVENTS_PER_ROW * height.max(1);
+        let events_per_stage = EVENTS_PER_ROW_MAX * height.max(1);
         // With more events than fill two stages, `fitted` lays out only the events around the clock.
         if event_count > 2 * events_per_stage {
             return None;
         }
-        Some(Builder::build(input, 0..event_count))
+        Some(DiagramBuilder::build(input, 0..event_count))
     }
 
     /// The longest of the waits that begin before `end`.

@@ -53,7 +53,7 @@ impl Diagram {
             }
             is_kept
         });
-        self.move_lanes(&new_indices);
+        self.renumber_lane_rows(&new_indices);
         self
     }
 }

@@ -32,7 +32,7 @@ const CROWDED_LABEL_INTERVALS_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
 /// A scale finer than a second is used only if no wait is longer than this.
 const FRACTIONAL_WAIT_MAX: SimDuration = SimDuration::secs(3);
 /// This many rows for the longest wait take priority over all blank rows.
-const BASIC_WAIT_ROWS: usize = 3;
+const WAIT_ROWS_BEFORE_GAPS: usize = 3;
 /// The height from which a stage counts as tall, and has more blank rows.
 const TALL_HEIGHT_MIN: usize = 18;
 
@@ -74,7 +74,11 @@ impl Spacing {
     /// `longest_wait` is `None` if the run has no wait.
     ///
     /// The spare rows are handed out in the order of the steps below. A step that does not fit is skipped.
-    pub(super) fn filling(height: usize, longest_wait: Option<SimDuration>, rows_with: impl Fn(Self) -> usize) -> Self {
+    pub(super) fn best_for_height(
+        height: usize,
+        longest_wait: Option<SimDuration>,
+        rows_with: impl Fn(Self) -> usize,
+    ) -> Self {
         // The diagram includes the top margin, but not the bottom one.
         let fits = |spacing: Self| rows_with(spacing) + spacing.margin <= height;
 
@@ -83,7 +87,7 @@ impl Spacing {
         let mut spacing = Self { wait_rows_max: Some(height.max(1)), ..Self::COMPACT };
 
         // 1. A few rows for the waits, and then a blank row between exchanges.
-        spacing.refine_scale(longest_wait, BASIC_WAIT_ROWS, fits);
+        spacing.refine_scale(longest_wait, WAIT_ROWS_BEFORE_GAPS, fits);
         spacing.widen_if_fits(Self { before_exchange: 1, ..spacing }, fits);
 
         // 2. On a tall stage, a third of the height for the longest wait, and then a blank row between events.

@@ -71,12 +71,12 @@ impl Diagram {
         let new_indices: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_event()).collect();
         let mut diagram =
             Self { rows, lanes: self.lanes.clone(), spacing, unread_messages: self.unread_messages.clone(), ..*self };
-        diagram.move_lanes(&new_indices);
+        diagram.renumber_lane_rows(&new_indices);
         diagram
     }
 
     /// Moves the ends of the lanes along with their rows. `new_indices` has the new index of each old row.
-    pub(super) fn move_lanes(&mut self, new_indices: &[usize]) {
+    pub(super) fn renumber_lane_rows(&mut self, new_indices: &[usize]) {
         for lane in &mut self.lanes {
             lane.departure_row = lane.departure_row.map(|row| new_indices[row]);
             lane.landing_row = lane.landing_row.map(|row| new_indices[row]);

@@ -18,7 +18,7 @@ use retryscope_core::model::{Contract, Scenario, Strategy as RetryStrategy};
 use retryscope_core::sim::simulate;
 use serde_json::{Value, json};
 
-use super::builder::Builder;
+use super::builder::DiagramBuilder;
 use super::*;
 
 fn duration() -> impl Strategy<Value = String> {
@@ -65,13 +65,13 @@ fn input(trace: &Trace) -> LayoutInput<'_> {
     LayoutInput { trace, until: trace.end(), options: RowOptions::default(), hidden_panes: &[], is_side_by_side: false }
 }
 
-/// The diagrams of the whole run, from the most compact to a very spacious one. For each height, `Spacing::filling`
+/// The diagrams of the whole run, from the most compact to a very spacious one. For each height, `Spacing::best_for_height`
 /// chooses a spacing, and `spread` inserts its waits and blank rows.
 fn diagrams_of(input: LayoutInput<'_>) -> impl Iterator<Item = Diagram> {
-    let unspaced = Builder::build(input, 0..input.trace.event_count());
+    let unspaced = DiagramBuilder::build(input, 0..input.trace.event_count());
     [0, 12, 20, 40, 120].into_iter().map(move |height| {
         let row_count_with = |spacing| unspaced.spread(input, spacing).rows.len();
-        let spacing = Spacing::filling(height, unspaced.longest_wait(input, input.until), row_count_with);
+        let spacing = Spacing::best_for_height(height, unspaced.longest_wait(input, input.until), row_count_with);
         unspaced.spread(input, spacing)
     })
 }
@@ -82,7 +82,7 @@ fn diagrams(trace: &Trace) -> impl Iterator<Item = Diagram> {
 
 /// The diagram for a stage of this height, if no other run has to share its spacing.
 fn fitted_alone(trace: &Trace, height: usize, now: Time) -> Diagram {
-    Diagram::fitted(input(trace), Fit::SharedWith(&[]), height, now)
+    Diagram::fitted(input(trace), PartToFit::SharedWith(&[]), height, now)
 }
 
 /// The rows of each wait.
@@ -222,7 +222,7 @@ fn a_window_of_a_long_run_has_the_rows_of_the_whole_run() {
     let file = r#"{"strategy": {"name": "patient", "key": "none", "maxAttempts": 200, "timeout": "5s"},
         "fault": {"name": "long", "plan": [{"call": 1, "request": {"delay": "700s"}}, {"down": {"from": "1s", "until": "1h"}}]}}"#;
     let trace = simulate(&Scenario::from_json(file).unwrap()).unwrap();
-    let whole = Builder::build(input(&trace), 0..trace.event_count()).spread(input(&trace), Spacing::COMPACT);
+    let whole = DiagramBuilder::build(input(&trace), 0..trace.event_count()).spread(input(&trace), Spacing::COMPACT);
     let height = 12;
     for now in (0..trace.end().as_ms()).step_by(7_000).map(Time::from_ms) {
         let part = fitted_alone(&trace, height, now);

@@ -12,46 +12,47 @@
 //! | Abbreviated | `Your parcel…` | A shorter form |
 //! | A *stub* | `Your…` | Made to measure, because not even the shortest form fits |
 
-use retryscope_core::internal::Argument;
+use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::Effect;
 use retryscope_core::model::task::Args;
 use retryscope_core::model::text::width;
 
-use crate::stage::sequence::label::{Label, Rank, argument_forms};
+use crate::stage::sequence::label::{FieldRank, Label, argument_forms};
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::truncate;
 
 /// A value's *rank* says how important it is. Only the amount is `High`, and other values are `Medium` or `Low`.
-const AMOUNT_RANK: Rank = Rank::High;
+const AMOUNT_RANK: FieldRank = FieldRank::High;
 /// Three letters and an ellipsis. Fewer letters would not identify anyone.
 const STUB_COLUMNS_MIN: usize = 4;
 
 #[derive(Clone)]
-pub(super) struct Values {
+pub(super) struct EffectValues {
     appearance: Appearance,
     /// From left to right. An amount comes last.
-    list: Vec<Value>,
+    list: Vec<EffectValue>,
 }
 
 #[derive(Clone)]
-pub(super) struct Value {
-    rank: Rank,
+pub(super) struct EffectValue {
+    rank: FieldRank,
     /// Alternative texts, longest first, such as `$49.00` and `$49`.
     pub(super) forms: Vec<String>,
 }
 
-impl Values {
+impl EffectValues {
     pub(super) fn new(appearance: Appearance, effect: &Effect, args: &Args) -> Self {
-        let mut arguments = Argument::all(effect, args);
-        // `Argument::all` lists the amount last.
+        let mut arguments = DisplayedArgument::all_for(effect, args);
+        // `DisplayedArgument::all` lists the amount last.
         let amount = if args.amount_cents().is_some() { arguments.pop() } else { None };
 
         let others = arguments.iter().filter(|argument| !argument.value.is_empty());
-        let mut list: Vec<Value> = others.map(|argument| Value::of_argument(appearance, argument)).collect();
+        let mut list: Vec<EffectValue> =
+            others.map(|argument| EffectValue::of_argument(appearance, argument)).collect();
         if let Some(amount) = amount
             && !amount.value.is_empty()
         {
-            list.push(Value::of_amount(amount.value));
+            list.push(EffectValue::of_amount(amount.value));
         }
         Self { appearance, list }
     }
@@ -62,12 +63,12 @@ impl Values {
     /// example, if the first call's description does not fit, a duplicate omits its description too, however short.
     pub(super) fn omit_same_arguments_as(&mut self, mut first_call: Self, columns: u16) {
         // If the whole name fits, do not abbreviate it just to make room for one more value.
-        if first_call.fit_with_whole_name(columns) && self.fit_with_whole_name(columns) {
+        if first_call.fits_with_whole_name(columns) && self.fits_with_whole_name(columns) {
             first_call.keep_name_whole();
             self.keep_name_whole();
         }
 
-        if first_call.fit_with_abbreviated_name(columns) {
+        if first_call.fits_with_abbreviated_name(columns) {
             self.keep_values_shown_in(&first_call, columns);
         } else {
             self.reduce_to_stub_and_amount(columns);
@@ -76,7 +77,7 @@ impl Values {
 
     /// The values in their longest forms that fit in `columns`, with spaces between them.
     pub(super) fn text(&self, columns: u16) -> String {
-        self.label().fit(columns).line().to_string()
+        self.label().fit_to_width(columns).into_line().to_string()
     }
 
     /// Removes each value that `first_call` has no room to show in `columns`.
@@ -93,22 +94,22 @@ impl Values {
     }
 
     /// Whether the name and the amount both fit, in any of their forms. A value that the effect lacks always fits.
-    pub(super) fn fit_with_abbreviated_name(&self, columns: u16) -> bool {
+    pub(super) fn fits_with_abbreviated_name(&self, columns: u16) -> bool {
         let is_shown = self.label().shown_in(columns);
         [self.amount_index(), self.name_index()].into_iter().flatten().all(|index| is_shown[index])
     }
 
-    pub(super) fn fit_with_whole_name(&self, columns: u16) -> bool {
+    pub(super) fn fits_with_whole_name(&self, columns: u16) -> bool {
         let mut values = self.clone();
         values.keep_name_whole();
-        values.fit_with_abbreviated_name(columns)
+        values.fits_with_abbreviated_name(columns)
     }
 
-    pub(super) fn amount(&self) -> Option<&Value> {
+    pub(super) fn amount(&self) -> Option<&EffectValue> {
         self.list.get(self.amount_index()?)
     }
 
-    pub(super) fn name(&self) -> Option<&Value> {
+    pub(super) fn name(&self) -> Option<&EffectValue> {
         self.list.get(self.name_index()?)
     }
 
@@ -146,26 +147,29 @@ impl Values {
     }
 
     /// `None` if there is no name, or too little of it would remain.
-    fn name_stub(&self, columns: usize) -> Option<Value> {
+    fn name_stub(&self, columns: usize) -> Option<EffectValue> {
         let name = self.name()?;
         let whole = name.longest_form();
         let short = truncate(self.appearance, whole, columns);
         let is_readable = width(&short) >= STUB_COLUMNS_MIN || width(&short) == width(whole);
-        if is_readable { Some(Value { rank: name.rank, forms: vec![short] }) } else { None }
+        if is_readable { Some(EffectValue { rank: name.rank, forms: vec![short] }) } else { None }
     }
 }
 
-impl Value {
+impl EffectValue {
     /// An amount can lose its zero cents. It is never cut, because it would then be misread.
     fn of_amount(text: String) -> Self {
         let without_zero_cents = text.trim_end_matches(".00").to_owned();
         Self { rank: AMOUNT_RANK, forms: vec![text, without_zero_cents] }
     }
 
-    fn of_argument(appearance: Appearance, argument: &Argument) -> Self {
+    fn of_argument(appearance: Appearance, argument: &DisplayedArgument) -> Self {
         // A single word such as `acme` identifies an effect better than a sentence or a bare `1` does.
-        let identifies = !argument.value.contains(' ') && argument.is_recognisable();
-        Self { rank: if identifies { Rank::Medium } else { Rank::Low }, forms: argument_forms(appearance, argument) }
+        let identifies = !argument.value.contains(' ') && argument.is_useful_without_name();
+        Self {
+            rank: if identifies { FieldRank::Medium } else { FieldRank::Low },
+            forms: argument_forms(appearance, argument),
+        }
     }
 
     pub(super) fn longest_form(&self) -> &str {

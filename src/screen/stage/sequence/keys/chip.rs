@@ -9,7 +9,7 @@ use retryscope_core::trace::Key;
 use crate::explain::wording::key_name;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::Highlight;
-use crate::stage::sequence::label::{Label, Rank};
+use crate::stage::sequence::label::{FieldRank, Label};
 use crate::theme::StyleRole;
 
 /// A real client's key is shown in full up to this width.
@@ -17,7 +17,7 @@ const FULL_KEY_COLUMNS_MAX: usize = 40;
 
 impl Stage<'_> {
     /// Appends a chip. A label that is too long drops its parts of the lowest `rank` first.
-    pub(in crate::stage::sequence) fn with_key_chip(&self, label: Label, rank: Rank, key: Key) -> Label {
+    pub(in crate::stage::sequence) fn with_key_chip(&self, label: Label, rank: FieldRank, key: Key) -> Label {
         label.with_styled(rank, self.key_style(key), self.chip_forms(key))
     }
 
@@ -46,7 +46,7 @@ impl Stage<'_> {
         if self.highlight == Highlight::Arguments {
             return appearance.filled(StyleRole::Late);
         }
-        appearance.second_key_chip()
+        appearance.alternate_key_chip()
     }
 }
 

@@ -29,8 +29,8 @@ use crate::theme::StyleRole;
 use crate::theme::symbols::{LEFT, RIGHT, Stroke};
 use crate::widgets::geometry::{centered_columns, split_at_column};
 use crate::widgets::key_font;
-use crate::widgets::lines::{best_fit, capped_u16, put, replacing_modifiers, skip_rows, write_centered};
-use crate::widgets::pane::{Border, fill};
+use crate::widgets::lines::{best_fit, capped_u16, replacing_modifiers, skip_rows, write_centered, write_clipped};
+use crate::widgets::pane::{PaneBorder, fill};
 
 /// The width of a card: four large characters and their padding.
 const CARD_COLUMNS: u16 = 27;
@@ -43,19 +43,19 @@ impl Stage<'_> {
     pub(in crate::stage::sequence) fn draw_keys(&self, frame: &mut Frame<'_>) {
         let has_cards = self.has_large_keys();
         let mut previous: Option<KeyRow<'_>> = None;
-        for row in self.key_rows().filter(|row| self.diagram.rows[row.index].at <= self.scene.revealed_until()) {
+        for row in self.key_rows().filter(|row| self.diagram.rows[row.row_index].at <= self.scene.revealed_until()) {
             let is_withheld = self.is_key_withheld(row.message);
             match (has_cards, is_withheld) {
                 (true, false) => self.draw_card(frame, row),
                 (true, true) => self.draw_withheld_card(frame, row),
-                (false, true) => self.draw_withheld_key(frame, row.index),
+                (false, true) => self.draw_withheld_key(frame, row.row_index),
                 // The arrow's label shows the key.
                 (false, false) => {}
             }
 
             // A slow request has one row where it leaves and one where it lands. Only the first is compared.
             let first_of_request = self.key_rows().find(|other| other.message.id == row.message.id);
-            let is_first_of_request = first_of_request.is_some_and(|first| first.index == row.index);
+            let is_first_of_request = first_of_request.is_some_and(|first| first.row_index == row.row_index);
             if let Some(previous) = previous
                 && is_first_of_request
                 && !is_withheld
@@ -87,20 +87,20 @@ impl Stage<'_> {
         }
 
         // The last card may end below the last event.
-        let below_last_card = last.index + CARD_MARGIN + 1;
-        self.diagram.height_needed_at(end).max(below_last_card) <= self.in_view().len()
+        let below_last_card = last.row_index + CARD_MARGIN + 1;
+        self.diagram.height_needed_at(end).max(below_last_card) <= self.row_indices_in_view().len()
     }
 
     /// A card is centred on the arrow in row `index`, and covers `CARD_MARGIN` rows above and below it.
     fn card_area(&self, index: usize) -> Rect {
         let column = self.columns.in_flight_rows();
-        let top = self.line_of(column, index - CARD_MARGIN);
+        let top = self.row_area(column, index - CARD_MARGIN);
         Rect { x: card_x(top), y: top.y, width: CARD_COLUMNS, height: capped_u16(2 * CARD_MARGIN + 1) }
             .intersection(column)
     }
 
-    fn draw_card(&self, frame: &mut Frame<'_>, KeyRow { index, message, key }: KeyRow<'_>) {
-        let card = self.card_area(index);
+    fn draw_card(&self, frame: &mut Frame<'_>, KeyRow { row_index, message, key }: KeyRow<'_>) {
+        let card = self.card_area(row_index);
         // The monochrome theme underlines some keys. On a card, that would draw a line under every row.
         let style = replacing_modifiers(self.key_style(key).remove_modifier(Modifier::UNDERLINED));
         fill(frame, card, " ", style);
@@ -108,15 +108,15 @@ impl Stage<'_> {
     }
 
     /// Draws an outline with a large question mark. Its bottom border is one row below the card, and has the note.
-    fn draw_withheld_card(&self, frame: &mut Frame<'_>, KeyRow { index, message, .. }: KeyRow<'_>) {
+    fn draw_withheld_card(&self, frame: &mut Frame<'_>, KeyRow { row_index, message, .. }: KeyRow<'_>) {
         let appearance = self.scene.appearance;
         let column = self.columns.in_flight_rows();
-        let card = self.card_area(index);
+        let card = self.card_area(row_index);
         let outline = Rect { height: card.height + 1, ..card }.intersection(column);
         let bottom_border = skip_rows(outline, card.height.into());
 
-        self.draw_stub(frame, self.line_of(column, index), card.x);
-        Border { role: StyleRole::Request, ..Border::new(appearance, "") }.draw(frame, outline);
+        self.draw_stub(frame, self.row_area(column, row_index), card.x);
+        PaneBorder { role: StyleRole::Request, ..PaneBorder::new(appearance, "") }.draw(frame, outline);
         write_centered(frame, bottom_border, &format!(" {WITHHELD_NOTE} "), appearance.style(StyleRole::Text));
         self.draw_card_text(frame, card, message, "?", appearance.style(StyleRole::Title));
     }
@@ -124,7 +124,8 @@ impl Stage<'_> {
     /// Draws the caption `key of request 1`, and `text` in large type below it.
     fn draw_card_text(&self, frame: &mut Frame<'_>, card: Rect, request: &Message, text: &str, style: Style) {
         let appearance = self.scene.appearance;
-        let captions: Vec<String> = self.message_words(request).iter().map(|name| format!("key of {name}")).collect();
+        let captions: Vec<String> =
+            self.message_name_forms(request).iter().map(|name| format!("key of {name}")).collect();
         let caption = best_fit(appearance, &captions, CAPTION_COLUMNS.into());
         write_centered(frame, card, &format!(" {caption} "), style);
 
@@ -136,13 +137,13 @@ impl Stage<'_> {
     fn draw_withheld_key(&self, frame: &mut Frame<'_>, index: usize) {
         let appearance = self.scene.appearance;
         let column = self.columns.in_flight_rows();
-        let line = self.line_of(column, index);
+        let line = self.row_area(column, index);
         let mark = best_fit(appearance, &["[ key ? ]", "[?]"], line.width.saturating_sub(2).into());
 
         self.draw_stub(frame, line, centered_columns(line, capped_u16(width(&mark))).x);
         write_centered(frame, line, &mark, appearance.style(StyleRole::Title));
         if width(WITHHELD_NOTE) <= line.width.into() {
-            write_centered(frame, self.line_of(column, index + 1), WITHHELD_NOTE, appearance.style(StyleRole::Text));
+            write_centered(frame, self.row_area(column, index + 1), WITHHELD_NOTE, appearance.style(StyleRole::Text));
         }
     }
 
@@ -152,7 +153,7 @@ impl Stage<'_> {
         let style = appearance.line_style(StyleRole::Request);
         let [stub, _] = split_at_column(line, x - line.x);
         fill(frame, stub, appearance.line_symbol(Stroke::Dashed, LEFT | RIGHT), style);
-        put(frame, (line.x - 1, line.y), appearance.tee(Stroke::Dashed, RIGHT), 1, style);
+        write_clipped(frame, (line.x - 1, line.y), appearance.side_tee_symbol(Stroke::Dashed, RIGHT), 1, style);
     }
 }
 

@@ -1,7 +1,7 @@
 //! The words of the ledger entries that are not effects, such as `key 25D8 seen before` or `goes down`.
 //!
 //! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn. If room is short, optional
-//! parts are dropped, lowest [`Rank`] first. A *chip* is a short text on a solid background, such as `key 25D8`.
+//! parts are dropped, lowest [`FieldRank`] first. A *chip* is a short text on a solid background, such as `key 25D8`.
 
 use retryscope_core::internal::names::{self, SERVER_ERROR};
 use retryscope_core::model::contract::StoredOutcomes;
@@ -12,7 +12,7 @@ use retryscope_core::trace::{ChargeId, EventKind, Expiry, MessageId, Payload};
 use super::SEEN_BEFORE_COLUMNS;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{Arrow, Cell, LedgerEntry, Row};
-use crate::stage::sequence::label::{Label, Rank};
+use crate::stage::sequence::label::{FieldRank, Label};
 use crate::theme::{Glyph, StyleRole};
 
 impl Stage<'_> {
@@ -27,19 +27,23 @@ impl Stage<'_> {
             LedgerEntry::Event(event) => self.service_decision_label(event),
             LedgerEntry::FoundByPerson(Some(id)) => {
                 let id = self.scene.trace.effect_id(id);
-                label.with(StyleRole::Text, [format!("shows {id}"), id])
+                label.with_required(StyleRole::Text, [format!("shows {id}"), id])
             }
             LedgerEntry::FoundByPerson(None) => {
                 let noun = &self.scene.trace.task_of(agent).effect().noun;
-                label.with(StyleRole::Text, [&*format!("no {noun} yet"), "nothing yet", "nothing", "none"])
+                label.with_required(StyleRole::Text, [&*format!("no {noun} yet"), "nothing yet", "nothing", "none"])
             }
             LedgerEntry::Expired(Expiry::Key(key)) => {
-                self.with_key_chip(label, Rank::High, key).with(StyleRole::Title, ["expires"])
+                self.with_key_chip(label, FieldRank::High, key).with_required(StyleRole::Title, ["expires"])
             }
-            LedgerEntry::Expired(Expiry::Lock(_)) => label.with(StyleRole::Title, ["the lock expires", "unlocks"]),
-            LedgerEntry::OutageStarts => label.with(StyleRole::Lost, self.with_glyph(Glyph::Down, ["goes down"])),
+            LedgerEntry::Expired(Expiry::Lock(_)) => {
+                label.with_required(StyleRole::Title, ["the lock expires", "unlocks"])
+            }
+            LedgerEntry::OutageStarts => {
+                label.with_required(StyleRole::Lost, self.with_glyph(Glyph::Down, ["goes down"]))
+            }
             LedgerEntry::OutageEnds => {
-                label.with(StyleRole::Text, self.with_glyph(Glyph::Resumed, ["is up again", "is up"]))
+                label.with_required(StyleRole::Text, self.with_glyph(Glyph::Resumed, ["is up again", "is up"]))
             }
         })
     }
@@ -56,62 +60,66 @@ impl Stage<'_> {
                 // to make room for the key.
                 let is_narrow = self.columns.ledger.width < SEEN_BEFORE_COLUMNS;
                 let forms: &[&str] = if is_narrow { &["seen before", "seen"] } else { &["seen before"] };
-                self.label_with_key(request).with(self.replay_role(request, charge), forms.iter().copied())
+                self.label_with_key(request).with_required(self.replay_role(request, charge), forms.iter().copied())
             }
             // The service had saved the key without an effect.
-            EventKind::Replayed { charge: None, request } => self.with_fault(
+            EventKind::Replayed { charge: None, request } => self.with_fault_text(
                 self.label_with_key(request),
                 Glyph::Trouble,
                 &["returns a false success", "empty success"],
             ),
             EventKind::Refused { refusal, .. } => {
-                self.with_fault(label, Glyph::Trouble, &names::of_refusal(refusal).forms())
+                self.with_fault_text(label, Glyph::Trouble, &names::of_refusal(refusal).forms())
             }
             EventKind::Began { request, .. } => match self.key_of(request) {
                 // `claims key 25D8 and starts`
                 Some(key) if trace.knows_contract() && contract.locks_keys() => self
-                    .with_key_chip(label.with(StyleRole::Text, ["claims"]), Rank::High, key)
-                    .with_optional(Rank::Medium, StyleRole::Text, ["and starts", "starts"]),
+                    .with_key_chip(label.with_required(StyleRole::Text, ["claims"]), FieldRank::High, key)
+                    .with_optional(FieldRank::Medium, StyleRole::Text, ["and starts", "starts"]),
                 // `key 25D8 not found: starts`
-                Some(key) if trace.knows_contract() && contract.stores_keys() => {
-                    self.with_key_chip(label, Rank::High, key).with(StyleRole::Text, ["not found: starts", "starts"])
-                }
-                _ => label.with(StyleRole::Text, ["starts processing", "starts"]),
+                Some(key) if trace.knows_contract() && contract.stores_keys() => self
+                    .with_key_chip(label, FieldRank::High, key)
+                    .with_required(StyleRole::Text, ["not found: starts", "starts"]),
+                _ => label.with_required(StyleRole::Text, ["starts processing", "starts"]),
             },
             // Another request has claimed the key, so this one waits.
             EventKind::Held { request, until } => {
                 let forms = if until.is_some() { ["is claimed: waits", "waits"] } else { ["waits for ever", "stuck"] };
-                self.label_with_key(request).with(StyleRole::Text, forms)
+                self.label_with_key(request).with_required(StyleRole::Text, forms)
             }
-            EventKind::Failed { request, replayed: true } => {
-                self.with_fault(self.label_with_key(request), Glyph::Trouble, &["returns the old error", "old error"])
-            }
+            EventKind::Failed { request, replayed: true } => self.with_fault_text(
+                self.label_with_key(request),
+                Glyph::Trouble,
+                &["returns the old error", "old error"],
+            ),
             EventKind::Failed { request, replayed: false } => {
                 let stores_errors =
                     trace.knows_contract() && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
-                let label = self.with_fault(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]);
+                let label = self.with_fault_text(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]);
                 if stores_errors && self.key_of(request).is_some() {
-                    label.with_optional(Rank::High, StyleRole::Text, ["stored"])
+                    label.with_optional(FieldRank::High, StyleRole::Text, ["stored"])
                 } else {
                     label
                 }
             }
-            EventKind::ReadFailed { lookup, .. } => {
-                self.with_fault(label, Glyph::Trouble, &names::of_message(Payload::LookupFailed { to: lookup }).forms())
-            }
+            EventKind::ReadFailed { lookup, .. } => self.with_fault_text(
+                label,
+                Glyph::Trouble,
+                &names::of_message_content(Payload::LookupFailed { to: lookup }).forms(),
+            ),
             EventKind::ServiceCrashed { request, key_recorded } => {
-                let label = self.with_fault(label, Glyph::Crashed, &["crashes"]);
+                let label = self.with_fault_text(label, Glyph::Crashed, &["crashes"]);
                 if self.key_of(request).is_none() {
                     return label;
                 }
                 let state = if key_recorded { "(key saved)" } else { "(key unsaved)" };
-                label.with_optional(Rank::High, StyleRole::Text, [state])
+                label.with_optional(FieldRank::High, StyleRole::Text, [state])
             }
-            EventKind::Unheard { .. } => self.with_fault(label, Glyph::Lost, &["is down: dropped", "dropped"]),
+            EventKind::Unheard { .. } => self.with_fault_text(label, Glyph::Lost, &["is down: dropped", "dropped"]),
             EventKind::Read { lookup, found, lag, .. } => self.lookup_label(lookup, found, lag),
             EventKind::Ended { never_landed } => {
                 let messages = counted(never_landed, "message");
-                label.with(
+                label.with_required(
                     StyleRole::Text,
                     [format!("run ends without {messages}"), "the run ends".to_owned(), "end".to_owned()],
                 )
@@ -134,7 +142,7 @@ impl Stage<'_> {
             }
             None => &[&format!("no match in data {} old", lag.human()), "no match (stale)", "no match", "stale"],
         };
-        self.empty_label().with(StyleRole::Text, forms.iter().copied())
+        self.empty_label().with_required(StyleRole::Text, forms.iter().copied())
     }
 
     /// `no new charge`, the line below `seen before`.
@@ -144,7 +152,7 @@ impl Stage<'_> {
         if self.replays_other_operation(request, returned) {
             forms.insert(0, format!("{} no new {noun}", self.scene.appearance.glyph(Glyph::Failed)));
         }
-        self.empty_label().with(self.replay_role(request, returned), forms)
+        self.empty_label().with_required(self.replay_role(request, returned), forms)
     }
 
     /// The colour of `seen before`.
@@ -177,20 +185,21 @@ impl Stage<'_> {
         let is_shown_request =
             row.at <= self.scene.revealed_until() && matches!(message.payload, Payload::Request { .. });
         (is_effect_unknown && is_shown_request).then(|| {
-            self.empty_label().with(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"]))
+            self.empty_label()
+                .with_required(StyleRole::Unknown, self.with_glyph(Glyph::Unsure, ["not in the log", "unknown"]))
         })
     }
 
     /// Starts a label with the key of a request, if it has one.
     fn label_with_key(&self, request: MessageId) -> Label {
         match self.key_of(request) {
-            Some(key) => self.with_key_chip(self.empty_label(), Rank::High, key),
+            Some(key) => self.with_key_chip(self.empty_label(), FieldRank::High, key),
             None => self.empty_label(),
         }
     }
 
     /// Adds a glyph and words in the colour of faults.
-    fn with_fault(&self, label: Label, glyph: Glyph, forms: &[&str]) -> Label {
-        label.with(StyleRole::Lost, self.with_glyph(glyph, forms.iter().copied()))
+    fn with_fault_text(&self, label: Label, glyph: Glyph, forms: &[&str]) -> Label {
+        label.with_required(StyleRole::Lost, self.with_glyph(glyph, forms.iter().copied()))
     }
 }

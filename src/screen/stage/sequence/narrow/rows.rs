@@ -26,11 +26,11 @@ use crate::stage::sequence::diagram::{Arrow, Row};
 use crate::stage::sequence::label::Label;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
-use crate::widgets::lines::{put, write};
+use crate::widgets::lines::{write_clipped, write_line};
 use crate::widgets::pane::fill;
 
 /// From this width inside the borders, there is a blank column beside each border and between the lanes.
-const PADDED_FROM: u16 = 15;
+const PADDED_WIDTH_MIN: u16 = 15;
 /// If a row's text area is narrower than this, its words may run into the right padding.
 const WORDS_USE_PADDING_BELOW: u16 = 19;
 /// The distance to the words from the rightmost lane, or from the agent's symbol in a row without lanes.
@@ -39,7 +39,7 @@ const SYMBOL_COLUMNS: usize = 1;
 
 /// The blank columns between each border and the text: one if the area `inside` the borders is wide enough.
 pub(super) fn padding(inside: Rect) -> u16 {
-    u16::from(inside.width >= PADDED_FROM)
+    u16::from(inside.width >= PADDED_WIDTH_MIN)
 }
 
 /// The areas in which one row is drawn.
@@ -51,7 +51,7 @@ struct RowAreas {
     /// The area for words, to the right of the lanes. If room is short, it extends into the right padding.
     after_lanes: Rect,
     /// The row's index in the diagram.
-    index: usize,
+    row_index: usize,
 }
 
 impl Stage<'_> {
@@ -64,7 +64,7 @@ impl Stage<'_> {
             self.draw_effect_bars(frame, Rect { x: inside.right() - 1, width: 1, ..inside });
         }
 
-        for index in self.in_view() {
+        for index in self.row_indices_in_view() {
             let lanes_in_row: Vec<&VisibleLane<'_>> =
                 visible_lanes.iter().filter(|visible| visible.passes(index)).collect();
             let areas = self.narrow_row_areas(index, &lanes_in_row);
@@ -81,12 +81,12 @@ impl Stage<'_> {
             self.draw_awaiting_response_bar(frame, &areas);
             self.draw_narrow_lanes(frame, &areas, past_event.is_some(), &lanes_in_row);
         }
-        self.draw_note_on_end(frame, &visible_lanes);
+        self.draw_ended_at_note(frame, &visible_lanes);
     }
 
-    fn narrow_row_areas(&self, index: usize, lanes_in_row: &[&VisibleLane<'_>]) -> RowAreas {
+    fn narrow_row_areas(&self, row_index: usize, lanes_in_row: &[&VisibleLane<'_>]) -> RowAreas {
         let inside = self.columns.content_area();
-        let with_padding = self.line_of(inside, index);
+        let with_padding = self.row_area(inside, row_index);
         let without_padding = with_padding.inner(Margin::new(padding(inside), 0));
         let rightmost_lane_x = lanes_in_row.iter().map(|visible| visible.x).fold(without_padding.x, u16::max);
         let words_x = rightmost_lane_x + LANE_TO_WORDS_COLUMNS;
@@ -99,7 +99,7 @@ impl Stage<'_> {
             without_padding,
             rightmost_lane_x,
             after_lanes: Rect { x: words_x, width: words_right.saturating_sub(words_x), ..with_padding },
-            index,
+            row_index,
         }
     }
 
@@ -148,29 +148,29 @@ impl Stage<'_> {
     }
 
     fn draw_agent_side(&self, frame: &mut Frame<'_>, areas: &RowAreas, side: AgentSide) {
-        let AgentSide { symbol, role, label } = if self.is_row_in_focus(areas.index) { side } else { side.faded() };
-        put(
+        let AgentSide { symbol, role, label } = if self.is_row_in_focus(areas.row_index) { side } else { side.faded() };
+        write_clipped(
             frame,
             (areas.without_padding.x, areas.without_padding.y),
             symbol,
             SYMBOL_COLUMNS,
             self.scene.appearance.line_style(role),
         );
-        write_after_lanes(frame, areas.after_lanes, label.omitting_parts_that_overflow());
+        write_after_lanes(frame, areas.after_lanes, label.with_all_fields_optional());
     }
 
     /// While an agent waits for a response, draws a vertical bar below its latest symbol.
     fn draw_awaiting_response_bar(&self, frame: &mut Frame<'_>, areas: &RowAreas) {
         let appearance = self.scene.appearance;
-        let Some(row) = self.diagram.rows.get(areas.index) else { return };
-        if !row.only_shows_time_passing() || areas.index > self.last_reached_row() {
+        let Some(row) = self.diagram.rows.get(areas.row_index) else { return };
+        if !row.only_shows_time_passing() || areas.row_index > self.last_reached_row() {
             return;
         }
 
         let is_response_awaited = self.scene.trace.agents().any(|agent| row.activities_before.awaits_response(agent));
         if is_response_awaited {
             let bar = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
-            put(
+            write_clipped(
                 frame,
                 (areas.without_padding.x, areas.without_padding.y),
                 bar,
@@ -182,7 +182,7 @@ impl Stage<'_> {
 
     /// Says when the run ended, if its attempts and effects have all scrolled out of view. The note starts in the first
     /// free row, and is left out if a lane crosses that row.
-    fn draw_note_on_end(&self, frame: &mut Frame<'_>, visible_lanes: &[VisibleLane<'_>]) {
+    fn draw_ended_at_note(&self, frame: &mut Frame<'_>, visible_lanes: &[VisibleLane<'_>]) {
         let Scene { trace, snapshot, appearance, .. } = self.scene;
         if !snapshot.ended || self.rows_in_view().any(|(_, row)| row.agent_cell.is_some() || row.effect().is_some()) {
             return;
@@ -197,8 +197,8 @@ impl Stage<'_> {
         let text = inside.inner(Margin::new(padding(inside), 0));
         let lines = [format!("{} ended at", appearance.arrowhead(UP)), trace.end().to_string()];
         for (index, words) in (first_free..).zip(lines) {
-            let label = self.empty_label().with(StyleRole::Text, [words]);
-            write(frame, self.line_of(text, index), &label.fit(text.width).line());
+            let label = self.empty_label().with_required(StyleRole::Text, [words]);
+            write_line(frame, self.row_area(text, index), &label.fit_to_width(text.width).into_line());
         }
     }
 
@@ -220,11 +220,11 @@ impl Stage<'_> {
 /// brings its own leading space, so a label that starts with a key begins one column further left.
 fn write_after_lanes(frame: &mut Frame<'_>, after_lanes: Rect, label: Label) {
     let with_blank_column = Rect { x: after_lanes.x - 1, width: after_lanes.width + 1, ..after_lanes };
-    let wider_line = label.clone().fit(with_blank_column.width).line();
+    let wider_line = label.clone().fit_to_width(with_blank_column.width).into_line();
     let starts_with_space = wider_line.spans.first().is_some_and(|span| span.content.starts_with(' '));
     if starts_with_space {
-        write(frame, with_blank_column, &wider_line);
+        write_line(frame, with_blank_column, &wider_line);
     } else {
-        write(frame, after_lanes, &label.fit(after_lanes.width).line());
+        write_line(frame, after_lanes, &label.fit_to_width(after_lanes.width).into_line());
     }
 }

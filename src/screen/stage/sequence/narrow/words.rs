@@ -8,7 +8,7 @@
 //! ```
 //!
 //! Each text is a [`Label`] with several *forms*, of which the longest that fits is drawn. If room is short, optional
-//! parts are dropped, lowest [`Rank`] first.
+//! parts are dropped, lowest [`FieldRank`] first.
 
 use std::cmp::Reverse;
 
@@ -22,8 +22,8 @@ use retryscope_core::trace::{EventKind, Key, Message, Payload, Report, Response}
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::agent::repeated_turn_words;
 use crate::stage::sequence::diagram::{AgentEntry, LedgerEntry, ModelCall, Row};
-use crate::stage::sequence::harness::step_words;
-use crate::stage::sequence::label::{Label, Rank};
+use crate::stage::sequence::harness::withheld_step_forms;
+use crate::stage::sequence::label::{FieldRank, Label};
 use crate::stage::sequence::messages::is_lost;
 use crate::stage::sequence::person;
 use crate::theme::symbols::LEFT;
@@ -55,7 +55,7 @@ impl Stage<'_> {
         let agent = row.agent_cell.map(|cell| cell.agent).or(message.map(|message| message.agent))?;
         let label = self.label_with_agent_name(agent);
         if let Some(lost) = message.filter(|sent| is_lost(self.scene.trace, sent)) {
-            let label = label.with(StyleRole::Lost, names::loss_captions(self.scene.trace, lost));
+            let label = label.with_required(StyleRole::Lost, names::loss_captions(self.scene.trace, lost));
             return Some(AgentSide { symbol: self.scene.appearance.glyph(Glyph::Lost), role: StyleRole::Lost, label });
         }
 
@@ -75,13 +75,17 @@ impl Stage<'_> {
             // The row below the call: `sends new words`.
             (Some(AgentEntry::SentArguments(sent)), _) => self.sent_arguments_side(label, agent, sent),
             // The harness holds a call back: `BLOCKS the repeat`.
-            (Some(AgentEntry::Step(step)), _) => {
-                self.side_with(label, Glyph::ACTION, StyleRole::RECORD, step_words(step.what))
+            (Some(AgentEntry::HarnessWithholds(step)), _) => {
+                self.side_with(label, Glyph::ACTION, StyleRole::RECORD, withheld_step_forms(step.kind))
             }
             // A person acts: `person finds ch_1`.
             (Some(entry @ (AgentEntry::PersonLooks(_) | AgentEntry::PersonDecides { .. })), _) => {
                 let symbol = self.scene.appearance.glyph(Glyph::ACTION);
-                AgentSide { symbol, role: person::ROLE, label: person::with_action(label, self.scene.trace, entry) }
+                AgentSide {
+                    symbol,
+                    role: person::PERSON_STYLE_ROLE,
+                    label: person::with_action(label, self.scene.trace, entry),
+                }
             }
             // An attempt starts: `key 8daa`.
             (Some(AgentEntry::Attempt { key, .. }), _) => self.request_side(label, message, key),
@@ -109,7 +113,11 @@ impl Stage<'_> {
 
     /// A glyph and words in the same colour.
     fn side_with(&self, label: Label, glyph: Glyph, role: StyleRole, forms: &[&str]) -> AgentSide {
-        AgentSide { symbol: self.scene.appearance.glyph(glyph), role, label: label.with(role, forms.iter().copied()) }
+        AgentSide {
+            symbol: self.scene.appearance.glyph(glyph),
+            role,
+            label: label.with_required(role, forms.iter().copied()),
+        }
     }
 
     /// Says which arguments a retry sends: `sends new words`, or `resends old words` for those of the first attempt.
@@ -133,17 +141,22 @@ impl Stage<'_> {
         forms.extend([format!("{age} args"), age.to_owned()]);
         // Forms must be longest first, but `sends "May"` is shorter than `sends new words`.
         forms.sort_by_key(|form| Reverse(width(form)));
-        AgentSide { symbol: " ", role, label: label.with(role, forms) }
+        AgentSide { symbol: " ", role, label: label.with_required(role, forms) }
     }
 
     /// A message to the service that starts no attempt, such as the network's copy, an SDK's retry or a lookup.
     fn outbound_side(&self, label: Label, sent: &Message) -> AgentSide {
         match sent.payload {
             Payload::Request { copy_of: Some(_), .. } => {
-                self.side_with(label, Glyph::COPY, StyleRole::Late, &names::of_message(sent.payload).forms())
+                self.side_with(label, Glyph::COPY, StyleRole::Late, &names::of_message_content(sent.payload).forms())
             }
             Payload::Request { key, .. } => self.request_side(label, Some(sent), key),
-            _ => self.side_with(label, Glyph::OnItsWay, StyleRole::Request, &names::of_message(sent.payload).forms()),
+            _ => self.side_with(
+                label,
+                Glyph::OnItsWay,
+                StyleRole::Request,
+                &names::of_message_content(sent.payload).forms(),
+            ),
         }
     }
 
@@ -158,13 +171,13 @@ impl Stage<'_> {
 
         let label = match key {
             Some(key) => {
-                let with_name = label.with_optional(Rank::Medium, StyleRole::Request, name);
-                self.with_key_chip(with_name, Rank::High, key)
+                let with_name = label.with_optional(FieldRank::Medium, StyleRole::Request, name);
+                self.with_key_chip(with_name, FieldRank::High, key)
             }
-            None if self.scene.mentions_keys => {
-                label.with_optional(Rank::Medium, StyleRole::Request, name).with(StyleRole::Text, ["no key"])
-            }
-            None => label.with(StyleRole::Request, name.into_iter().chain(["sends".to_owned()])),
+            None if self.scene.mentions_keys => label
+                .with_optional(FieldRank::Medium, StyleRole::Request, name)
+                .with_required(StyleRole::Text, ["no key"]),
+            None => label.with_required(StyleRole::Request, name.into_iter().chain(["sends".to_owned()])),
         };
         AgentSide { symbol: self.scene.appearance.glyph(Glyph::OnItsWay), role: StyleRole::Request, label }
     }
@@ -177,35 +190,39 @@ impl Stage<'_> {
             Payload::Response { .. } | Payload::LookupFailed { .. } => StyleRole::Lost,
             _ => StyleRole::Text,
         };
-        let label = label.with(role, names::of_message(message.payload).forms());
+        let label = label.with_required(role, names::of_message_content(message.payload).forms());
         AgentSide { symbol: self.scene.appearance.arrowhead(LEFT), role, label }
     }
 
-    pub(super) fn ledger_side(&self, row: &Row) -> Option<Label> {
+    pub(super) fn ledger_side_label(&self, row: &Row) -> Option<Label> {
         let trace = self.scene.trace;
         let label = self.empty_label();
         Some(match row.ledger_entry() {
             // The effect was in the ledger before the run.
             Some(LedgerEntry::Event(EventKind::Stood { charge })) => label
-                .with(StyleRole::Text, [trace.effect_id(charge)])
-                .with_optional(Rank::High, StyleRole::Text, ["(old)"]),
+                .with_required(StyleRole::Text, [trace.effect_id(charge)])
+                .with_optional(FieldRank::High, StyleRole::Text, ["(old)"]),
             Some(LedgerEntry::Event(EventKind::Committed { charge, .. })) => {
-                let label = label.with(StyleRole::Good, [trace.effect_id(charge)]);
+                let label = label.with_required(StyleRole::Good, [trace.effect_id(charge)]);
                 let flags = ["DUPLICATE", "DUP", self.scene.appearance.glyph(Glyph::Failed)];
-                if self.is_duplicate(row) { label.with_optional(Rank::High, StyleRole::Alarm, flags) } else { label }
+                if self.is_duplicate(row) {
+                    label.with_optional(FieldRank::High, StyleRole::Alarm, flags)
+                } else {
+                    label
+                }
             }
             Some(LedgerEntry::Event(EventKind::Replayed { charge: Some(charge), request })) => {
-                label.with(self.replay_role(request, charge), ["seen before", "seen"])
+                label.with_required(self.replay_role(request, charge), ["seen before", "seen"])
             }
             // The service recognises the key, and replays a success that names no effect.
             Some(LedgerEntry::Event(EventKind::Replayed { charge: None, .. })) => {
-                label.with(StyleRole::Lost, ["empty success", "empty"])
+                label.with_required(StyleRole::Lost, ["empty success", "empty"])
             }
             Some(LedgerEntry::Event(EventKind::Failed { .. })) => {
-                label.with(StyleRole::Lost, [SERVER_ERROR.long, SERVER_ERROR.short])
+                label.with_required(StyleRole::Lost, [SERVER_ERROR.long, SERVER_ERROR.short])
             }
             // Other entries, such as an outage, have the same words as on the full stage.
-            _ => self.non_effect_label(row)?.omitting_parts_that_overflow(),
+            _ => self.non_effect_label(row)?.with_all_fields_optional(),
         })
     }
 }

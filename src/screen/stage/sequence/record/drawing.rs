@@ -6,7 +6,7 @@
 //! ┗━ under invoice-7 ━━━━━━━━━━┛   RecordRow::Bottom
 //! ```
 //!
-//! Each row's text is a [`Label`], which shortens itself to fit, dropping parts of low `Rank`
+//! Each row's text is a [`Label`], which shortens itself to fit, dropping parts of low `FieldRank`
 //! first. `key 25D8` is a *chip*: text on a coloured background.
 
 use ratatui::Frame;
@@ -15,11 +15,11 @@ use ratatui::layout::{Margin, Rect};
 use super::BOX_COLUMNS_MAX;
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{AgentEntry, RecordRow, Row};
-use crate::stage::sequence::label::{Label, Rank};
+use crate::stage::sequence::label::{FieldRank, Label};
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, Stroke, UP};
 use crate::widgets::geometry::split_at_column;
-use crate::widgets::lines::{capped_u16, put, write};
+use crate::widgets::lines::{capped_u16, write_clipped, write_line};
 use crate::widgets::pane::fill;
 
 /// The piece of line between a corner and the text on an edge, as in `┗━ under`. It keeps the box recognisable.
@@ -35,7 +35,7 @@ impl Stage<'_> {
         label: &Label,
     ) -> bool {
         let appearance = self.scene.appearance;
-        let line = self.line_of(self.columns.agent_text(), index);
+        let line = self.row_area(self.columns.agent_text(), index);
         let line = Rect { width: line.width.min(BOX_COLUMNS_MAX), ..line };
         let inside = line.inner(Margin::new(1, 0));
         // The text has a space on each side.
@@ -49,25 +49,33 @@ impl Stage<'_> {
                 // The key is fitted first, beside the shortest title. The title then takes the remaining columns.
                 let shortest_title = capped_u16(label.required_columns());
                 let key_label = match key {
-                    Some(key) => self.with_key_chip(self.empty_label(), Rank::High, key),
+                    Some(key) => self.with_key_chip(self.empty_label(), FieldRank::High, key),
                     None => self.empty_label(),
                 };
-                let key_text = key_label.fit(room.saturating_sub(EDGE_INDENT + shortest_title));
+                let key_text = key_label.fit_to_width(room.saturating_sub(EDGE_INDENT + shortest_title));
                 let key_columns = capped_u16(key_text.width());
-                let title = label.clone().fit(room.saturating_sub(EDGE_INDENT + key_columns));
-                write(frame, on_edge, &title.padded().line());
-                write(frame, Rect { x: inside.right() - key_columns, width: key_columns, ..inside }, &key_text.line());
+                let title = label.clone().fit_to_width(room.saturating_sub(EDGE_INDENT + key_columns));
+                write_line(frame, on_edge, &title.padded().into_line());
+                write_line(
+                    frame,
+                    Rect { x: inside.right() - key_columns, width: key_columns, ..inside },
+                    &key_text.into_line(),
+                );
             }
             Some(AgentEntry::Record(RecordRow::Saved(_))) => {
                 let side = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
                 for x in [line.x, inside.right()] {
-                    put(frame, (x, line.y), side, 1, appearance.style(StyleRole::RECORD));
+                    write_clipped(frame, (x, line.y), side, 1, appearance.style(StyleRole::RECORD));
                 }
-                write(frame, inside, &label.clone().fit(room).padded().line());
+                write_line(frame, inside, &label.clone().fit_to_width(room).padded().into_line());
             }
             Some(AgentEntry::Record(RecordRow::Bottom)) => {
                 self.draw_record_edge(frame, line, UP);
-                write(frame, on_edge, &label.clone().fit(room.saturating_sub(EDGE_INDENT)).padded().line());
+                write_line(
+                    frame,
+                    on_edge,
+                    &label.clone().fit_to_width(room.saturating_sub(EDGE_INDENT)).padded().into_line(),
+                );
             }
             _ => return false,
         }
@@ -80,7 +88,7 @@ impl Stage<'_> {
         let style = appearance.style(StyleRole::RECORD);
         fill(frame, line, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), style);
         for (x, side) in [(line.x, RIGHT), (line.right() - 1, LEFT)] {
-            put(frame, (x, line.y), appearance.line_symbol(Stroke::Heavy, corner_direction | side), 1, style);
+            write_clipped(frame, (x, line.y), appearance.line_symbol(Stroke::Heavy, corner_direction | side), 1, style);
         }
     }
 }

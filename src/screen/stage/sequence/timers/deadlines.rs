@@ -21,7 +21,7 @@ use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{Row, Wait};
 use crate::theme::symbols::{DOWN, Stroke, UP};
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{put, write};
+use crate::widgets::lines::{write_clipped, write_line};
 
 /// The rows between the latest event and a deadline. In the picture, these are the rows of 00:12 and 00:20.
 struct ProjectedWait {
@@ -43,7 +43,7 @@ impl Stage<'_> {
             // The deadline goes below its wait. If that is out of view, it moves up, but never onto a row in use.
             let wait = self.project_wait_until(attempt.deadline);
             let row_below_wait = wait.first_index + wait.rows.len();
-            let last_in_view = self.in_view().end - 1;
+            let last_in_view = self.row_indices_in_view().end - 1;
             let deadline_row = row_below_wait.min(last_in_view).max(first_free_row);
 
             for index in first_free_row..=deadline_row {
@@ -57,10 +57,11 @@ impl Stage<'_> {
                 self.draw_bar_cell(frame, index, agent, Stroke::Dashed);
             }
 
-            let label =
-                self.label_with_agent_name(agent).with(WAIT_ROLE, self.with_glyph(Glyph::TimedOut, [DEADLINE_LABEL]));
-            let line = self.line_of(self.columns.agent_text(), deadline_row);
-            write(frame, line, &label.fit(line.width).line());
+            let label = self
+                .label_with_agent_name(agent)
+                .with_required(WAIT_ROLE, self.with_glyph(Glyph::TimedOut, [DEADLINE_LABEL]));
+            let line = self.row_area(self.columns.agent_text(), deadline_row);
+            write_line(frame, line, &label.fit_to_width(line.width).into_line());
             deadline_rows.push(deadline_row);
             first_free_row = deadline_row + 1;
         }
@@ -81,7 +82,8 @@ impl Stage<'_> {
         let first_index = self.present_row + 1 - rows_waited;
 
         // A distant deadline could need far more rows than the screen has, so stop after one screenful.
-        let rows = self.diagram.spacing.rows_for_wait(started_at, deadline).take(self.in_view().len()).collect();
+        let rows =
+            self.diagram.spacing.rows_for_wait(started_at, deadline).take(self.row_indices_in_view().len()).collect();
         ProjectedWait { first_index, rows }
     }
 
@@ -102,8 +104,8 @@ impl Stage<'_> {
         const TOP_BORDER_ROWS: u16 = 1;
 
         let appearance = self.scene.appearance;
-        let Rect { x, y, width, .. } = self.line_of(self.columns.agent, index);
+        let Rect { x, y, width, .. } = self.row_area(self.columns.agent, index);
         let dashes = appearance.line_symbol(Stroke::Dashed, UP | DOWN);
-        put(frame, (x, y + TOP_BORDER_ROWS), dashes, width.min(1).into(), appearance.border());
+        write_clipped(frame, (x, y + TOP_BORDER_ROWS), dashes, width.min(1).into(), appearance.border_style());
     }
 }

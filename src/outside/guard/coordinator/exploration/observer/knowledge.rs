@@ -16,40 +16,40 @@
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases. Both guards record their replies in one shared journal.
 //!
-//! A guard can go only by that journal. So [`Knowledge`] is what a guard may assume that its client knows.
+//! A guard can go only by that journal. So [`ClientKnowledge`] is what a guard may assume that its client knows.
 
-use super::{Observer, Request, Response, Writes};
-use crate::guard::coordinator::Answer;
+use super::{Observer, Request, ResponseKind, WriteSet};
+use crate::guard::coordinator::ReplyContent;
 
 #[derive(Clone, Copy, Default, Hash)]
-pub(super) struct Knowledge {
+pub(super) struct ClientKnowledge {
     /// The writes whose operation the client has seen succeed.
-    pub(super) successes: Writes,
+    pub(super) successes: WriteSet,
     /// The writes whose result may look like a failure to the client. Usually that result is an ordinary error, such as
     /// "no such contact". It can also be a success that came after the client had timed out.
-    pub(super) apparent_failures: Writes,
+    pub(super) apparent_failures: WriteSet,
     /// The writes that the client has a reason to retry, such as a timeout.
-    pub(super) unknown_outcomes: Writes,
+    pub(super) unknown_outcomes: WriteSet,
     /// The writes that a warning has named.
-    pub(super) warned_about: Writes,
+    pub(super) warned_about: WriteSet,
     /// The part of `warned_about` for which the warned request had the same arguments as the write.
-    pub(super) warned_about_on_repeat: Writes,
+    pub(super) warned_about_on_repeat: WriteSet,
 }
 
 impl Observer {
     /// What the client of `guard` is taken to know.
-    pub(super) fn knowledge(&self, guard: usize) -> Knowledge {
-        let mut known = Knowledge::default();
-        for &Request { learned, guard: replying_guard, .. } in &self.requests {
+    pub(super) fn knowledge(&self, guard: usize) -> ClientKnowledge {
+        let mut known = ClientKnowledge::default();
+        for &Request { knowledge_gained, guard: replying_guard, .. } in &self.requests {
             // The journal says that a result was delivered, but not to whom. So an outcome counts for both clients.
-            known.successes.extend(learned.successes);
-            known.apparent_failures.extend(learned.apparent_failures);
-            known.unknown_outcomes.extend(learned.unknown_outcomes);
+            known.successes.extend(knowledge_gained.successes);
+            known.apparent_failures.extend(knowledge_gained.apparent_failures);
+            known.unknown_outcomes.extend(knowledge_gained.unknown_outcomes);
 
             // A warning counts only for a client that may have got it.
             let warning_counts = |write| self.may_be_warned_client(guard, replying_guard, write);
-            known.warned_about.extend(learned.warned_about.filter(warning_counts));
-            known.warned_about_on_repeat.extend(learned.warned_about_on_repeat.filter(warning_counts));
+            known.warned_about.extend(knowledge_gained.warned_about.filter(warning_counts));
+            known.warned_about_on_repeat.extend(knowledge_gained.warned_about_on_repeat.filter(warning_counts));
         }
         known
     }
@@ -76,42 +76,51 @@ impl Observer {
     }
 
     /// What a client learns if it reads this answer to its request. `Err` describes a bug in the guard.
-    pub(super) fn knowledge_from_reply(&self, request: usize, answer: &Answer) -> Result<Knowledge, &'static str> {
+    pub(super) fn knowledge_from_reply(
+        &self,
+        request: usize,
+        answer: &ReplyContent,
+    ) -> Result<ClientKnowledge, &'static str> {
         // An identical write has the same arguments, directory and environment as the request.
         let identical = self.writes_identical_to(request);
-        let mut learned = Knowledge::default();
+        let mut learned = ClientKnowledge::default();
         match answer {
             // The client gets a response of the server, either a new one or one that the guard has reused.
-            Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
+            ReplyContent::ServerResponse(text)
+            | ReplyContent::JoinedCallResponse(_, text)
+            | ReplyContent::Replay(_, Some(text)) => {
                 // The simulated server puts the number of the write into each response.
-                let (response, write) = Response::parse(text);
+                let (response, write) = ResponseKind::parse(text);
                 if !identical.contains(write) {
                     return Err("a client got the result of another operation");
                 }
                 match response {
                     // A success shows that the operation is done, whichever identical write did it. An error describes
                     // only its own write, as another write may still have taken effect.
-                    Response::Success => learned.successes = identical,
+                    ResponseKind::Success => learned.successes = identical,
                     // With `--strict`, even an ordinary error leaves the outcome unknown.
-                    Response::OrdinaryError if !self.setup.safety.is_strict => {
-                        learned.apparent_failures = Writes::only(write);
+                    ResponseKind::OrdinaryError if !self.setup.safety.is_strict => {
+                        learned.apparent_failures = WriteSet::only(write);
                     }
-                    _ => learned.unknown_outcomes = Writes::only(write),
+                    _ => learned.unknown_outcomes = WriteSet::only(write),
                 }
             }
             // No response is stored, but a person has confirmed the effect. `label.call` is the write's entry in the
             // journal.
-            Answer::Replay(label, None) => learned.successes = self.writes_of_call(label.call),
+            ReplyContent::Replay(label, None) => learned.successes = self.writes_of_call(label.call),
             // The request was not sent. Each obstacle is an earlier call that the warning names.
-            Answer::Warning(obstacles) => {
-                let arguments = self.requests[request].arguments;
+            ReplyContent::WithheldWithWarning(obstacles) => {
+                let arguments = self.requests[request].arguments_index;
                 for obstacle in obstacles {
                     let writes = self.writes_of_call(obstacle.earlier.record.id);
                     learned.warned_about.extend(writes);
                     learned.warned_about_on_repeat.extend(writes.filter(|write| self.has_arguments(write, arguments)));
                 }
             }
-            Answer::NoResponse(_) | Answer::Refused(_) | Answer::EndedElsewhereAndDeleted | Answer::Unavailable(_) => {
+            ReplyContent::NoResponse(_)
+            | ReplyContent::RefusedUntilResolved(_)
+            | ReplyContent::EndedElsewhereAndDeleted
+            | ReplyContent::JournalUnavailable(_) => {
                 learned.unknown_outcomes = identical;
             }
         }

@@ -6,28 +6,30 @@
 //!
 //! In the checker, a *write* is one execution of the tool, and a *call* is its entry in the guard's journal.
 
-use super::{Checked, Observer, Response, Writes};
-use crate::guard::coordinator::{Answer, Obstacle};
-use crate::guard::decision::Relation;
+use super::{Observer, PromiseResult, ResponseKind, WriteSet};
+use crate::guard::coordinator::{BlockingCall, ReplyContent};
+use crate::guard::decision::RelationToEarlierCall;
 
 impl Observer {
     /// Fails if the answer reports a success, although the requested write may not be in effect.
-    pub(super) fn check_no_lost_write(&self, request_index: usize, answer: &Answer) -> Checked {
+    pub(super) fn check_no_lost_write(&self, request_index: usize, answer: &ReplyContent) -> PromiseResult {
         let answering_call = match answer {
             // The server's response to this request, to a running call that it waited for, or to a finished call.
-            Answer::Response(text) | Answer::Joined(_, text) | Answer::Replay(_, Some(text)) => {
+            ReplyContent::ServerResponse(text)
+            | ReplyContent::JoinedCallResponse(_, text)
+            | ReplyContent::Replay(_, Some(text)) => {
                 // The simulated server puts the number of the write into each response.
-                let (response, write) = Response::parse(text);
+                let (response, write) = ResponseKind::parse(text);
                 // `ReadsLikeTimeout` is a result whose text mentions a timeout. It may well be a success, such as
                 // "Saved the note 'Request timed out'".
-                let may_be_success = matches!(response, Response::Success | Response::ReadsLikeTimeout);
+                let may_be_success = matches!(response, ResponseKind::Success | ResponseKind::ReadsLikeTimeout);
                 if !may_be_success {
                     return Ok(());
                 }
                 self.writes[write].call
             }
             // The guard says that the call took effect, as a person confirmed.
-            Answer::Replay(label, None) => label.call,
+            ReplyContent::Replay(label, None) => label.call,
             _ => return Ok(()),
         };
 
@@ -39,7 +41,8 @@ impl Observer {
 
         // The guard has reused the success of an earlier call. A call usually has one write, but has more if the guard
         // ran it again. The journal keeps one result for the whole call, so any of its writes may justify the answer.
-        let justifies_answer = |write| self.is_identical(write, request) && !request.stale_when_made.contains(write);
+        let justifies_answer =
+            |write| self.is_identical(write, request) && !request.outdated_writes_when_made.contains(write);
         if self.writes_of_call(answering_call).any(justifies_answer) {
             return Ok(());
         }
@@ -49,8 +52,12 @@ impl Observer {
     /// If the guard declines to send a request, it names earlier calls as *obstacles*, and may quote their responses.
     /// It must not quote a response from other *environment* variables: the client of the production database must not
     /// read "inserted" from staging.
-    pub(super) fn check_no_result_from_other_environment(&self, request_index: usize, answer: &Answer) -> Checked {
-        for obstacle in obstacles(answer) {
+    pub(super) fn check_no_result_from_other_environment(
+        &self,
+        request_index: usize,
+        answer: &ReplyContent,
+    ) -> PromiseResult {
+        for obstacle in blocking_calls(answer) {
             let quotes_response = obstacle.payload.response.is_some();
             if quotes_response && self.is_from_other_environment(obstacle, request_index) {
                 return Err("a result from another environment was quoted");
@@ -60,29 +67,29 @@ impl Observer {
     }
 
     /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded".
-    pub(super) fn results_shown_in_warning(&self, request_index: usize, answer: &Answer) -> Writes {
-        let mut shown = Writes::NONE;
-        for obstacle in obstacles(answer) {
+    pub(super) fn results_quoted_in_warning(&self, request_index: usize, answer: &ReplyContent) -> WriteSet {
+        let mut shown = WriteSet::NONE;
+        for obstacle in blocking_calls(answer) {
             // The guard also hides a result from another working directory, which may belong to another project.
-            let is_from_other_directory = obstacle.reason.relation == Relation::SameOperationInOtherDirectory;
+            let is_from_other_directory = obstacle.reason.relation == RelationToEarlierCall::RepeatInOtherDirectory;
             let is_result_hidden = is_from_other_directory || self.is_from_other_environment(obstacle, request_index);
-            if obstacle.earlier.state.has_result() && !is_result_hidden {
+            if obstacle.earlier.current_state.has_replayable_result() && !is_result_hidden {
                 shown.extend(self.writes_of_call(obstacle.earlier.record.id));
             }
         }
         shown
     }
 
-    fn is_from_other_environment(&self, obstacle: &Obstacle, request_index: usize) -> bool {
+    fn is_from_other_environment(&self, obstacle: &BlockingCall, request_index: usize) -> bool {
         let guard = self.requests[request_index].guard;
         self.writes_of_call(obstacle.earlier.record.id).any(|write| !self.is_same_environment(write, guard))
     }
 }
 
-fn obstacles(answer: &Answer) -> &[Obstacle] {
+fn blocking_calls(answer: &ReplyContent) -> &[BlockingCall] {
     match answer {
-        Answer::Warning(obstacles) => obstacles,
-        Answer::Refused(obstacle) => std::slice::from_ref(obstacle.as_ref()),
+        ReplyContent::WithheldWithWarning(obstacles) => obstacles,
+        ReplyContent::RefusedUntilResolved(obstacle) => std::slice::from_ref(obstacle.as_ref()),
         _ => &[],
     }
 }

@@ -15,14 +15,14 @@
 //! Below, `write` is always the earlier "Hello", and `request` is the new request for which the tool is about to run.
 //! `request.known_when_made` holds what the client had learned about each write before it made that request.
 
-use super::{Checked, Observer, Request, Status, Writes};
+use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 
 impl Observer {
     /// Fails if running the tool for this request may duplicate a write without the client's consent.
-    pub(super) fn check_no_silent_repeat(&self, request_index: usize) -> Checked {
+    pub(super) fn check_no_silent_repeat(&self, request_index: usize) -> PromiseResult {
         let request = &self.requests[request_index];
-        // `Writes` is a set of write numbers, and is `Copy`.
-        let at_risk: Writes = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
+        // `WriteSet` is a set of write numbers, and is `Copy`.
+        let at_risk: WriteSet = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
 
         let repeated = at_risk.filter(|write| self.is_repeat(write, request));
         if repeated.any(|write| self.is_still_running(write)) {
@@ -57,17 +57,19 @@ impl Observer {
         // client may then have restarted with other variables, and be retrying now.
         let went_wrong = known.unknown_outcomes.contains(write) || known.apparent_failures.contains(write);
         let is_awaited =
-            self.requests.iter().any(|other| other.status == Status::Waiting && self.is_identical(write, other));
+            self.requests.iter().any(|other| other.status == RequestStatus::Waiting && self.is_identical(write, other));
         went_wrong && !is_awaited
     }
 
     fn is_repeat(&self, write: usize, request: &Request) -> bool {
-        self.has_arguments(write, request.arguments) && self.is_same_directory(write, request.guard)
+        self.has_arguments(write, request.arguments_index) && self.is_same_directory(write, request.guard)
     }
 
     /// A write counts as over once a person has checked its effect, or has pressed Stop in the client.
     fn is_still_running(&self, write: usize) -> bool {
-        self.running.contains(write) && !self.has_person_checked(write) && !self.stopped_by_person.contains(write)
+        self.running_writes.contains(write)
+            && !self.has_person_checked(write)
+            && !self.stopped_by_person.contains(write)
     }
 
     fn may_send_repeat(&self, write: usize, request: &Request) -> bool {
@@ -77,7 +79,7 @@ impl Observer {
         }
         // A failed write may be repeated at once if a later write may have fixed the cause, as "add contact" does for
         // the error "no such contact".
-        if known.apparent_failures.contains(write) && self.possibly_fixed.contains(write) {
+        if known.apparent_failures.contains(write) && self.possibly_fixed_failures.contains(write) {
             return true;
         }
         // Any other repeat needs a warning first, and that warning must have answered "Hello", not "Hi".
@@ -90,7 +92,7 @@ impl Observer {
             return true;
         }
         // The result is out of date, for example because a later write may have undone the effect.
-        if self.stale.contains(write) {
+        if self.outdated_writes.contains(write) {
             return true;
         }
         // The client already has a result, such as "no such contact", and wants another try.
@@ -112,7 +114,7 @@ impl Observer {
             return false;
         }
         // In the write's directory, both "Hello" and "Hi" are suspected. In another directory, only "Hello" is.
-        self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments)
+        self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments_index)
     }
 
     fn may_send_possible_retry(&self, write: usize, request: &Request) -> bool {

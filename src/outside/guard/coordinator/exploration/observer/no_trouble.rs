@@ -4,7 +4,7 @@
 //! 1. No person is needed, unless there has been *trouble*. Trouble is a timeout, an ambiguous error, a crash, or a
 //!    person recording whether a call took effect.
 //! 2. A request is forwarded at once, unless there has been trouble, or the guard has one of the four excuses in
-//!    [`Observer::must_forward_at_once`].
+//!    [`Observer::must_send_at_once`].
 //!
 //! Neither rule applies with `--strict`, which tells the guard to ask a person whenever it is in doubt.
 //!
@@ -15,17 +15,17 @@
 //!
 //! A *write* is one execution of the tool.
 
-use super::{Checked, Observer, Status};
+use super::{Observer, PromiseResult, RequestStatus};
 
 impl Observer {
     /// Rule 1. Called when the guard needs a person to check a write. Fails if nothing justifies that.
-    pub(in super::super) const fn check_asking_person_is_justified(&self) -> Checked {
+    pub(in super::super) const fn check_asking_person_is_justified(&self) -> PromiseResult {
         let is_excused = self.has_had_trouble || self.setup.safety.is_strict;
         if is_excused { Ok(()) } else { Err("a person was needed although nothing had gone wrong") }
     }
 
     /// Rule 2. Whether the guard would have no excuse for delaying a new request with these arguments.
-    pub(in super::super) fn must_forward_at_once(&self, guard: usize, arguments: usize) -> bool {
+    pub(in super::super) fn must_send_at_once(&self, guard: usize, arguments: usize) -> bool {
         if self.has_had_trouble || self.setup.safety.is_strict {
             return false;
         }
@@ -42,8 +42,8 @@ impl Observer {
 
         // The guard may let two identical requests wait for one result. Two environments never share a result.
         let is_identical_request_waiting = self.requests.iter().any(|request| {
-            request.status == Status::Waiting
-                && request.arguments == arguments
+            request.status == RequestStatus::Waiting
+                && request.arguments_index == arguments
                 && self.directory(request.guard) == self.directory(guard)
                 && self.environment(request.guard) == self.environment(guard)
         });
@@ -64,14 +64,14 @@ impl Observer {
             return false;
         }
         // The guard must not warn if a later write, such as "create folder", may have fixed the cause of the failure.
-        if self.possibly_fixed.contains(write) {
+        if self.possibly_fixed_failures.contains(write) {
             return false;
         }
         // Each client may be warned only once.
         let was_already_warned = self
             .requests
             .iter()
-            .any(|request| request.guard == guard && request.learned.warned_about_on_repeat.contains(write));
+            .any(|request| request.guard == guard && request.knowledge_gained.warned_about_on_repeat.contains(write));
         !was_already_warned
     }
 }

@@ -13,34 +13,34 @@
 //! | `TimedOut` | The client has given up without telling the guard, so a late reply may follow. |
 //! | `Done` | The client has read the reply or cancelled the request, or the guard has crashed. |
 //!
-//! A [`Knowledge`] sorts the writes by what the client has got: a success, no outcome, an *apparent failure* such as
+//! A [`ClientKnowledge`] sorts the writes by what the client has got: a success, no outcome, an *apparent failure* such as
 //! "no such contact", or a *warning*. A warning is the reply "Not sent, because this may repeat an earlier write".
 //!
 //! A result is *stale* if the guard may no longer answer a new request with it. *Trouble* is an event, such as a
 //! timeout or a crash, after which the guard may ask a person to check a write.
 
-use super::{Checked, Knowledge, Observer, Request, Status, Writes};
-use crate::guard::coordinator::Answer;
+use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, WriteSet};
+use crate::guard::coordinator::ReplyContent;
 use crate::guard::record::Timestamp;
 
 impl Observer {
-    pub(in super::super) fn make_request(&mut self, guard: usize, arguments: usize, made_at: Timestamp) {
+    pub(in super::super) fn make_request(&mut self, guard: usize, arguments_index: usize, made_at: Timestamp) {
         let known_when_made = self.knowledge(guard);
         self.mark_replies_read();
         self.requests.push(Request {
             guard,
-            arguments,
+            arguments_index,
             made_at,
-            status: Status::Waiting,
+            status: RequestStatus::Waiting,
             known_when_made,
-            stale_when_made: self.stale,
+            outdated_writes_when_made: self.outdated_writes,
             has_executed: false,
-            learned: Knowledge::default(),
+            knowledge_gained: ClientKnowledge::default(),
         });
     }
 
     /// The guard replies to the request at `index`. Fails if the reply breaks one of the guard's promises.
-    pub(in super::super) fn reply(&mut self, index: usize, answer: &Answer) -> Checked {
+    pub(in super::super) fn reply(&mut self, index: usize, answer: &ReplyContent) -> PromiseResult {
         if answer.call_to_ask_about().is_some() {
             self.check_asking_person_is_justified()?;
         }
@@ -48,18 +48,20 @@ impl Observer {
         self.check_no_result_from_other_environment(index, answer)?;
         // A result becomes stale once a warning quotes it. A client that reads "sent" in a warning, and still asks
         // again, wants a second email.
-        self.stale.extend(self.results_shown_in_warning(index, answer));
+        self.outdated_writes.extend(self.results_quoted_in_warning(index, answer));
 
         let conveyed = self.knowledge_from_reply(index, answer)?;
         let request = &mut self.requests[index];
         match request.status {
-            Status::Waiting => {
-                request.learned = conveyed;
-                request.status = Status::JustAnswered;
+            RequestStatus::Waiting => {
+                request.knowledge_gained = conveyed;
+                request.status = RequestStatus::JustAnswered;
             }
             // A late reply counts as read if the guard does not know the client's timeout, and so cannot be sure that
             // the reply is late. That is the default, without `--client-timeout` or `--strict`.
-            Status::TimedOut if self.setup.trusts_late_replies => request.learn_from_late_reply(conveyed),
+            RequestStatus::TimedOut if self.setup.assumes_late_replies_are_read => {
+                request.learn_from_late_reply(conveyed);
+            }
             // The reply counts as unread.
             _ => {}
         }
@@ -70,17 +72,17 @@ impl Observer {
     pub(in super::super) fn cancel_on_timeout(&mut self, request: usize) {
         self.has_had_trouble = true;
         self.leave_without_outcome(request);
-        self.requests[request].status = Status::Done;
+        self.requests[request].status = RequestStatus::Done;
     }
 
     /// A person presses the client's Stop button. Unlike a timeout, that does not count as trouble. If the request is
     /// `JustAnswered`, the client keeps the reply.
-    pub(in super::super) fn stop(&mut self, request: usize) {
-        if self.requests[request].status == Status::Waiting {
+    pub(in super::super) fn press_stop(&mut self, request: usize) {
+        if self.requests[request].status == RequestStatus::Waiting {
             self.stopped_by_person.extend(self.writes_identical_to(request));
             self.leave_without_outcome(request);
         }
-        self.requests[request].status = Status::Done;
+        self.requests[request].status = RequestStatus::Done;
     }
 
     /// Every waiting request becomes `TimedOut`. The guards are not told, so they may still reply.
@@ -88,9 +90,9 @@ impl Observer {
         self.has_had_trouble = true;
         self.mark_replies_read();
         for index in 0..self.requests.len() {
-            if self.requests[index].status == Status::Waiting {
+            if self.requests[index].status == RequestStatus::Waiting {
                 self.leave_without_outcome(index);
-                self.requests[index].status = Status::TimedOut;
+                self.requests[index].status = RequestStatus::TimedOut;
             }
         }
     }
@@ -102,32 +104,32 @@ impl Observer {
             if self.requests[index].guard != guard {
                 continue;
             }
-            if self.requests[index].status == Status::Waiting {
+            if self.requests[index].status == RequestStatus::Waiting {
                 self.leave_without_outcome(index);
             }
-            self.requests[index].status = Status::Done;
+            self.requests[index].status = RequestStatus::Done;
         }
     }
 
     /// Time has moved on, so the clients have read all the replies that were on their way.
     fn mark_replies_read(&mut self) {
-        for request in self.requests.iter_mut().filter(|request| request.status == Status::JustAnswered) {
-            request.status = Status::Done;
+        for request in self.requests.iter_mut().filter(|request| request.status == RequestStatus::JustAnswered) {
+            request.status = RequestStatus::Done;
         }
     }
 
     /// The client stops waiting for a request.
     fn leave_without_outcome(&mut self, index: usize) {
         let identical = self.writes_identical_to(index);
-        let Request { known_when_made, learned, .. } = &mut self.requests[index];
+        let Request { known_when_made, knowledge_gained, .. } = &mut self.requests[index];
         // The client cannot tell which write was made for this request. So every identical write now has an unknown
         // outcome, unless the client had seen that write succeed before it made the request.
-        learned.unknown_outcomes = identical.filter(|write| !known_when_made.successes.contains(write));
+        knowledge_gained.unknown_outcomes = identical.filter(|write| !known_when_made.successes.contains(write));
 
         // If a result was on its way, the client drops it. Warnings are not erased: a guard that has sent its warning
         // before the timeout has kept its promise, even if the client drops that warning.
-        learned.successes = Writes::NONE;
-        learned.apparent_failures = Writes::NONE;
+        knowledge_gained.successes = WriteSet::NONE;
+        knowledge_gained.apparent_failures = WriteSet::NONE;
     }
 
     /// An optimisation, called once the clients have made all their requests. It erases facts that no check will read
@@ -136,11 +138,13 @@ impl Observer {
         for (index, request) in self.requests.iter_mut().enumerate() {
             // Keep the failures. Suppose that "write file" has failed, and "create folder" has yet to run. Its success
             // will allow a repeat of "write file", so the checker still needs to know of that failure.
-            request.learned =
-                Knowledge { apparent_failures: request.learned.apparent_failures, ..Knowledge::default() };
+            request.knowledge_gained = ClientKnowledge {
+                apparent_failures: request.knowledge_gained.apparent_failures,
+                ..ClientKnowledge::default()
+            };
             if !unanswered_requests.contains(&index) {
-                request.known_when_made = Knowledge::default();
-                request.stale_when_made = Writes::NONE;
+                request.known_when_made = ClientKnowledge::default();
+                request.outdated_writes_when_made = WriteSet::NONE;
                 request.has_executed = false;
             }
         }
@@ -149,9 +153,9 @@ impl Observer {
 
 impl Request {
     /// Notes a reply that came after the client's timeout.
-    fn learn_from_late_reply(&mut self, reply: Knowledge) {
+    fn learn_from_late_reply(&mut self, reply: ClientKnowledge) {
         // The reply does not erase the timeout, which the client may already have reported to its model.
-        let mut unknown_outcomes = self.learned.unknown_outcomes;
+        let mut unknown_outcomes = self.knowledge_gained.unknown_outcomes;
         unknown_outcomes.extend(reply.unknown_outcomes);
 
         // A late success counts as an apparent failure, because the guard must treat the two alike. It must warn before
@@ -160,6 +164,6 @@ impl Request {
         apparent_failures.extend(reply.successes);
 
         // A late warning does not count, because the client may never read it.
-        self.learned = Knowledge { apparent_failures, unknown_outcomes, ..Knowledge::default() };
+        self.knowledge_gained = ClientKnowledge { apparent_failures, unknown_outcomes, ..ClientKnowledge::default() };
     }
 }

@@ -2,9 +2,9 @@
 
 /// Holds one bit for each write, because the checker copies and hashes these sets in every state that it visits.
 #[derive(Clone, Copy, Default, Hash)]
-pub(super) struct Writes(u8);
+pub(super) struct WriteSet(u8);
 
-impl Writes {
+impl WriteSet {
     pub(super) const NONE: Self = Self(0);
 
     pub(super) const fn only(write: usize) -> Self {
@@ -12,7 +12,7 @@ impl Writes {
     }
 
     /// The writes `0..count`.
-    pub(super) fn first(count: usize) -> Self {
+    pub(super) fn all_below(count: usize) -> Self {
         Self((0..count).map(|write| 1 << write).sum())
     }
 

@@ -10,7 +10,7 @@
 use super::{ARGUMENTS, CLIENT_TIMEOUT, Question, World};
 use crate::guard::coordinator::PendingRequest;
 use crate::guard::coordinator::exploration::Event;
-use crate::guard::coordinator::exploration::observer::{Response, Status};
+use crate::guard::coordinator::exploration::observer::{RequestStatus, ResponseKind};
 use crate::guard::record::Resolution;
 
 const RESOLUTIONS: [Resolution; 2] = [Resolution::Applied, Resolution::NotApplied];
@@ -19,7 +19,7 @@ impl World {
     pub(in super::super) fn possible_events(&self) -> Vec<Event> {
         // The guards and the arguments are interchangeable, so the first request is fixed.
         if self.observer.requests.is_empty() {
-            return vec![Event::Request { guard: 0, arguments: 0 }];
+            return vec![Event::Request { guard: 0, arguments_index: 0 }];
         }
 
         let mut events = Vec::new();
@@ -44,14 +44,14 @@ impl World {
             //
             // The server will now replay its first success, with the light still off. Try that response, to check that
             // the guard does not pass it on.
-            let resends = (0..self.flights.len()).filter(|flight| self.flights[*flight].is_resend);
-            events.extend(resends.map(|flight| Event::Respond { flight, response: Response::Success }));
+            let resends = (0..self.open_sends.len()).filter(|flight| self.open_sends[*flight].is_resend);
+            events.extend(resends.map(|open_send| Event::Respond { open_send, response: ResponseKind::Success }));
         }
         events
     }
 
     const fn can_make_request(&self) -> bool {
-        self.observer.requests.len() < self.setup.requests
+        self.observer.requests.len() < self.setup.requests_max
     }
 
     /// Whether a guard is holding back a request that it may yet send.
@@ -60,9 +60,9 @@ impl World {
     }
 
     fn add_guard_events(&self, events: &mut Vec<Event>) {
-        for guard in 0..self.setup.guards {
+        for guard in 0..self.setup.guard_count {
             if self.can_make_request() {
-                events.extend((0..ARGUMENTS.len()).map(|arguments| Event::Request { guard, arguments }));
+                events.extend((0..ARGUMENTS.len()).map(|arguments_index| Event::Request { guard, arguments_index }));
             }
             if self.guards[guard].pending_count() > 0 {
                 // The guard reconsiders its waiting requests.
@@ -85,13 +85,14 @@ impl World {
 
         // Every waiting client times out without telling its guard. This moves the clock past `CLIENT_TIMEOUT`, so it
         // happens at most once.
-        if self.now < CLIENT_TIMEOUT && requests.iter().any(|request| request.status == Status::Waiting) {
+        if self.now < CLIENT_TIMEOUT && requests.iter().any(|request| request.status == RequestStatus::Waiting) {
             events.push(Event::SilentTimeout);
         }
 
         // A guard delays a possible retry for a few seconds, in case the earlier call ends. `ReachWaitLimit` moves the
         // clock to the end of that delay.
-        let has_delayed_request = self.guards.iter().flat_map(|guard| &guard.pending).any(PendingRequest::is_delayed);
+        let has_delayed_request =
+            self.guards.iter().flat_map(|guard| &guard.pending).any(PendingRequest::is_waiting_unbound);
         if has_delayed_request && !self.has_reached_wait_limit {
             events.push(Event::ReachWaitLimit);
         }
@@ -99,12 +100,15 @@ impl World {
 
     fn add_responses(&self, events: &mut Vec<Event>) {
         // The server returns "Request timed out" either as an ordinary result or as an error.
-        let timeout =
-            if self.setup.returns_timeouts_as_results { Response::ReadsLikeTimeout } else { Response::AmbiguousError };
-        for flight in 0..self.flights.len() {
-            let responses = [Response::Success, Response::Rejection, Response::OrdinaryError, timeout];
-            events.extend(responses.map(|response| Event::Respond { flight, response }));
-            events.push(Event::CrashWhileReplying { flight });
+        let timeout = if self.setup.returns_timeouts_as_results {
+            ResponseKind::ReadsLikeTimeout
+        } else {
+            ResponseKind::AmbiguousError
+        };
+        for open_send in 0..self.open_sends.len() {
+            let responses = [ResponseKind::Success, ResponseKind::Rejection, ResponseKind::OrdinaryError, timeout];
+            events.extend(responses.map(|response| Event::Respond { open_send, response }));
+            events.push(Event::CrashWhileReplying { open_send });
         }
     }
 

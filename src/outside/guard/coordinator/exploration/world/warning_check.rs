@@ -6,22 +6,26 @@
 //!
 //! | The obstacle says | Situation | First repeat | Second repeat |
 //! |---|---|---|---|
-//! | `WithheldUntil::Warned` | The warning came in time | Is sent | |
-//! | `WithheldUntil::WarnedAgain` | The client had timed out, and may have missed the warning | Is warned too | Is sent |
+//! | `WithheldUntil::ClientWarnedOnce` | The warning came in time | Is sent | |
+//! | `WithheldUntil::ClientWarnedTwice` | The client had timed out, and may have missed the warning | Is warned too | Is sent |
 
 use super::{ARGUMENTS, World};
-use crate::guard::coordinator::exploration::observer::Checked;
-use crate::guard::coordinator::{Action, Answer};
-use crate::guard::decision::{NewCall, WithheldUntil};
+use crate::guard::coordinator::exploration::observer::PromiseResult;
+use crate::guard::coordinator::{ProxyAction, ReplyContent};
+use crate::guard::decision::{NewRequest, WithheldUntil};
 
 impl World {
     /// If `answer` is a warning, repeats the request, and checks that the guard follows the table above.
-    pub(super) fn check_warned_client_gets_through(&self, request_index: usize, answer: &Answer) -> Checked {
-        let Answer::Warning(obstacles) = answer else { return Ok(()) };
+    pub(super) fn check_warned_client_gets_through(
+        &self,
+        request_index: usize,
+        answer: &ReplyContent,
+    ) -> PromiseResult {
+        let ReplyContent::WithheldWithWarning(obstacles) = answer else { return Ok(()) };
         let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.reason.withheld_until == event);
-        let repeats_needed = if all_withheld_until(WithheldUntil::Warned) {
+        let repeats_needed = if all_withheld_until(WithheldUntil::ClientWarnedOnce) {
             1
-        } else if all_withheld_until(WithheldUntil::WarnedAgain) {
+        } else if all_withheld_until(WithheldUntil::ClientWarnedTwice) {
             2
         } else {
             // The table does not cover this warning. Either its obstacles are of mixed kinds, or repeating is not
@@ -34,12 +38,15 @@ impl World {
         let mut guard = self.guards[request.guard].clone();
         let mut journal = self.journal.clone();
         // The guard identifies an operation by its arguments.
-        let call =
-            NewCall { operation: ARGUMENTS[request.arguments].into(), arrived_at: self.now, ..NewCall::default() };
-        let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.reason.call).collect();
+        let call = NewRequest {
+            arguments_digest: ARGUMENTS[request.arguments_index].into(),
+            arrived_at: self.now,
+            ..NewRequest::default()
+        };
+        let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.reason.earlier_call).collect();
         for repeat in 1..=repeats_needed {
             let request_id = "repeat".to_owned();
-            let Some(Action::Reply { answer: Answer::Warning(new_obstacles), receipt, .. }) =
+            let Some(ProxyAction::Reply { answer: ReplyContent::WithheldWithWarning(new_obstacles), receipt, .. }) =
                 guard.submit(&mut journal, request_id, request_index, call.clone(), self.now)
             else {
                 // The repeat was not withheld.
@@ -48,7 +55,7 @@ impl World {
             // Suppose that the first warning named call 1, and that call 2 has been made since the original request. A
             // warning about call 2 is news to the client, and is fine. Endless warnings about call 1 are the bug. So
             // keep only the calls that every warning has named.
-            still_blocking.retain(|id| new_obstacles.iter().any(|obstacle| obstacle.reason.call == *id));
+            still_blocking.retain(|id| new_obstacles.iter().any(|obstacle| obstacle.reason.earlier_call == *id));
             if repeat == repeats_needed && !still_blocking.is_empty() {
                 return Err("a client was withheld again after it had read the warning");
             }

@@ -5,7 +5,7 @@
 
 use crate::import::spans::calls::CallNode;
 use crate::import::spans::request::{Protocol, Request};
-use crate::import::task::{End, Outcome};
+use crate::import::task::{CallOutcome, TimedOutcome};
 
 /// Gives a successful call the result or the failure of its wrapper. A failed call keeps its own error.
 pub(super) fn inherit(node: &mut CallNode, request: &Request, wrapper: &Request, wrapper_ended_at: Option<u64>) {
@@ -40,13 +40,13 @@ pub(super) fn inherit(node: &mut CallNode, request: &Request, wrapper: &Request,
         // The tool failed after its request took effect. The call must not get an outcome that means "no effect".
         match failure {
             // A refusal or an unsent request would deny the effect, so the call keeps its success.
-            Outcome::Status(..500) | Outcome::Declined | Outcome::NotSent => return,
-            // The import assumes that `Failed`, an error such as "something went wrong", had no effect, because agents
+            CallOutcome::Status(..500) | CallOutcome::ApparentRejection | CallOutcome::NotSent => return,
+            // The import assumes that `UnexplainedError`, an error such as "something went wrong", had no effect, because agents
             // meet such errors all the time. `AmbiguousError` allows for an effect.
-            Outcome::Failed => Outcome::AmbiguousError,
+            CallOutcome::UnexplainedError => CallOutcome::AmbiguousError,
             other => other,
         }
     };
-    call.end = Some(End { at, outcome });
+    call.end = Some(TimedOutcome { at, outcome });
     call.response = None;
 }

@@ -25,9 +25,9 @@ use crate::http::sse::{self, EventSender};
 use crate::http::{self, ApiError, Reply, into_reply, remove_body_headers, reset};
 use crate::lab::engine::LossMode;
 use crate::lab::error_format::mcp::as_http_error;
-use crate::lab::proxy::disconnect::{Disconnect, DisconnectOnDrop};
+use crate::lab::proxy::disconnect::{DisconnectOnDrop, DisconnectSignal};
 use crate::lab::proxy::forward::{HeldRequest, failure_evidence, failure_reply};
-use crate::lab::proxy::mcp::{Exchange, Interception, Interceptor};
+use crate::lab::proxy::mcp::{DeliveryResult, Interception, Interceptor};
 use crate::mcp::http::is_readable_event_stream;
 use crate::mcp::message::Message;
 
@@ -86,7 +86,7 @@ impl HeldCall {
         let disconnect_guard = DisconnectOnDrop::default();
         let new_disconnect_signal = disconnect_guard.signal_factory();
         let call = Arc::clone(&self);
-        let deliver_once = move |id| Arc::clone(&call).exchange(id, new_disconnect_signal(), early.clone());
+        let deliver_once = move |id| Arc::clone(&call).deliver_once(id, new_disconnect_signal(), early.clone());
         let head = &self.request.head;
         let result =
             self.proxy.interceptor.intercept(request_id_scope(head), &self.message, &head.headers, deliver_once).await;
@@ -94,9 +94,9 @@ impl HeldCall {
         disconnect_guard.disarm();
 
         // With `--lost session`, a lost response also ends the client's MCP session.
-        let Interceptor { engine, resumption, .. } = &self.proxy.interceptor;
+        let Interceptor { engine, resume_tracker, .. } = &self.proxy.interceptor;
         if matches!(result, Interception::Lost) && engine.setup().lost == LossMode::Session {
-            let had_session = resumption.end_session(head);
+            let had_session = resume_tracker.end_session(head);
             if !had_session {
                 engine.warn(NO_SESSION);
             }
@@ -150,7 +150,7 @@ impl HeldCall {
     pub(in crate::lab::proxy::mcp) async fn send(
         &self,
         id: &Value,
-        disconnect: Disconnect,
+        disconnect: DisconnectSignal,
     ) -> Result<Response<Incoming>, ClientError> {
         let mut head = self.request.head.clone();
         // A compressed stream could not be relayed event by event.
@@ -164,12 +164,12 @@ impl HeldCall {
     }
 
     /// Delivers the call to the server once, and reads the response.
-    async fn exchange(
+    async fn deliver_once(
         self: Arc<Self>,
         id: Value,
-        disconnect: Disconnect,
+        disconnect: DisconnectSignal,
         early: EarlyEvents,
-    ) -> Exchange<FinalResponse> {
+    ) -> DeliveryResult<FinalResponse> {
         let client_id = self.message.id();
         let result = match self.send(&id, disconnect).await {
             Ok(response) if is_readable_event_stream(&response) => {
@@ -186,7 +186,10 @@ impl HeldCall {
                 // Any other failure becomes a 502. A stream has already sent its status, so it ends without a result.
                 Ok(_) => StreamTail::CloseAfter(Bytes::new()),
             };
-            Exchange { evidence: failure_evidence(&error), response: Some(FinalResponse { whole_reply, stream_tail }) }
+            DeliveryResult {
+                evidence: failure_evidence(&error),
+                response: Some(FinalResponse { whole_reply, stream_tail }),
+            }
         })
     }
 }

@@ -1,6 +1,6 @@
 //! Reads a real MCP server's HTTP response to a tool call: one body, or an event stream.
 //!
-//! Reading yields an [`Exchange`]: evidence of the call's effect, and the response for the client. The result is not
+//! Reading yields an [`DeliveryResult`]: evidence of the call's effect, and the response for the client. The result is not
 //! sent from here, because a fault may still withhold it.
 //!
 //! If a fault duplicates a call, the lab sends the copy under a fresh JSON-RPC request id. So each function takes
@@ -22,7 +22,7 @@ use crate::http::client::ClientError;
 use crate::http::sse::{self, EventReader};
 use crate::http::{BoxError, Reply, broken, into_reply, remove_body_headers, reset};
 use crate::lab::config::options::Options;
-use crate::lab::proxy::mcp::Exchange;
+use crate::lab::proxy::mcp::DeliveryResult;
 use crate::mcp::MESSAGE_BYTES_MAX;
 use crate::mcp::http::find_response;
 use crate::mcp::message::Message;
@@ -66,7 +66,7 @@ impl EarlyEvents {
 pub(super) async fn read_body(
     response: Response<Incoming>,
     client_id: &Value,
-) -> Result<Exchange<FinalResponse>, ClientError> {
+) -> Result<DeliveryResult<FinalResponse>, ClientError> {
     let (head, mut body) = response.into_parts();
     let mut received = Vec::new();
     while let Some(frame) = body.frame().await {
@@ -81,7 +81,7 @@ pub(super) async fn read_body(
     Ok(parse_body(Response::from_parts(head, received.into()), client_id))
 }
 
-fn parse_body(mut response: Response<Bytes>, client_id: &Value) -> Exchange<FinalResponse> {
+fn parse_body(mut response: Response<Bytes>, client_id: &Value) -> DeliveryResult<FinalResponse> {
     let message = find_response(response.headers(), response.body());
     let evidence = classify_http_response(response.status(), response.headers(), message.as_ref());
 
@@ -98,7 +98,7 @@ fn parse_body(mut response: Response<Bytes>, client_id: &Value) -> Exchange<Fina
     }
     let whole_reply = Ok(into_reply(response.map(Full::new)));
     let stream_tail = StreamTail::CloseAfter(result_event);
-    Exchange { evidence, response: Some(FinalResponse { whole_reply, stream_tail }) }
+    DeliveryResult { evidence, response: Some(FinalResponse { whole_reply, stream_tail }) }
 }
 
 /// Relays events up to the result, without waiting for the server to close the stream.
@@ -107,7 +107,7 @@ pub(super) async fn read_stream(
     client_id: &Value,
     early: &EarlyEvents,
     options: &Options,
-) -> Result<Exchange<FinalResponse>, ClientError> {
+) -> Result<DeliveryResult<FinalResponse>, ClientError> {
     let (mut head, body) = response.into_parts();
     remove_body_headers(&mut head.headers);
     let mut reader = EventReader::new(body, MESSAGE_BYTES_MAX);
@@ -154,13 +154,13 @@ pub(super) async fn read_stream(
     let unsent = Bytes::from(unsent);
     let whole_reply = Ok(into_reply(Response::from_parts(head, Full::new(unsent.clone()))));
     let stream_tail = StreamTail::CloseAfter(unsent);
-    Ok(Exchange { evidence, response: Some(FinalResponse { whole_reply, stream_tail }) })
+    Ok(DeliveryResult { evidence, response: Some(FinalResponse { whole_reply, stream_tail }) })
 }
 
 /// A response that failed with `error`. `unsent` is the part that the client has not got yet.
-fn broken_off(head: response::Parts, unsent: Bytes, error: BoxError) -> Exchange<FinalResponse> {
+fn broken_off(head: response::Parts, unsent: Bytes, error: BoxError) -> DeliveryResult<FinalResponse> {
     let whole_reply = Ok(broken::reproduce_break(head, unsent.clone(), error));
-    Exchange {
+    DeliveryResult {
         evidence: evidence::Response::broken(),
         response: Some(FinalResponse { whole_reply, stream_tail: StreamTail::ResetAfter(unsent) }),
     }

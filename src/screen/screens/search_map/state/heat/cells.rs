@@ -38,6 +38,6 @@ fn has_caveat(spec: &RunSpec, map: &Map, index: usize) -> bool {
     }
 
     let columns = map.x.values.len();
-    let cell_spec = spec.with(|parts| parts.base_scenario = map.scenario(index % columns, index / columns));
+    let cell_spec = spec.edited(|parts| parts.base_scenario = map.scenario(index % columns, index / columns));
     cell_spec.simulate().is_ok_and(|run| caveat::of_run(&run).is_some())
 }

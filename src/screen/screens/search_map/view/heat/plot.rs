@@ -19,7 +19,7 @@ use retryscope_core::trace::OutcomeKind;
 use crate::screens::search_map::state::heat::{HeatMap, current_cell};
 use crate::screens::search_map::state::heat_layout::MapAreas;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::{self, capped_u16, diff_option, put, replacing_modifiers};
+use crate::widgets::lines::{self, capped_u16, diff_option, replacing_modifiers, write_clipped};
 use crate::widgets::outcome::{OutcomeStyle, WITH_CAVEAT, map_cell_style, outcome_style};
 
 const COLUMNS_PER_LABEL: usize = 10;
@@ -155,7 +155,7 @@ fn draw_y_axis(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: 
         // The label is aligned to the right, one column away from the cells.
         let label = axis_label(&map.y, index);
         let x = row.x + (row.width - 1).saturating_sub(capped_u16(width(&label)));
-        put(frame, (x, row.y), &label, row.width.into(), appearance.style(role));
+        write_clipped(frame, (x, row.y), &label, row.width.into(), appearance.style(role));
     }
 }
 
@@ -173,12 +173,18 @@ fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, heat: &
         let end = column + width(&label);
         let is_clear_of_cursor = end < cursor_start || cursor_end < column;
         if end <= columns && is_clear_of_cursor {
-            put(frame, (row.x + capped_u16(column), row.y), &label, columns - column, appearance.style(StyleRole::Dim));
+            write_clipped(
+                frame,
+                (row.x + capped_u16(column), row.y),
+                &label,
+                columns - column,
+                appearance.style(StyleRole::Dim),
+            );
         }
     }
 
     let style = appearance.style(StyleRole::Cursor);
-    put(frame, (row.x + capped_u16(cursor_start), row.y), &cursor_label, columns - cursor_start, style);
+    write_clipped(frame, (row.x + capped_u16(cursor_start), row.y), &cursor_label, columns - cursor_start, style);
 }
 
 /// The difference in value between two labels. With steps of 2 s and 10 steps per label, it is 20 s.

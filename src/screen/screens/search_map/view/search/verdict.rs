@@ -7,7 +7,7 @@
 //! A strategy may rely on *assumptions*, such as "the service's work never outlasts its 60 s lock". A *witness* is an
 //! extra run in which an assumption does not hold, such as a run with 61 s of work.
 
-use retryscope_core::internal::assumption::{harm_of, proviso};
+use retryscope_core::internal::assumption::{describe_harm, if_clause_suffix};
 use retryscope_core::internal::coverage;
 use retryscope_core::model::number::{counted, thousands};
 use retryscope_core::model::text::capital;
@@ -18,16 +18,16 @@ use retryscope_core::trace::OutcomeKind;
 
 use super::{SearchStatus, combinations_tried};
 use crate::explain::wording;
-use crate::screens::search_map::state::search::Conclusion;
+use crate::screens::search_map::state::search::SearchConclusion;
 use crate::theme::{Appearance, Glyph, StyleRole};
-use crate::widgets::lines::wrapped;
+use crate::widgets::lines::wrap_styled;
 
 /// The result as a headline, with the assumptions and any warnings below it.
 pub(super) fn status(
     appearance: Appearance,
     forbidden_label: &str,
     findings: &Findings,
-    conclusion: &Conclusion,
+    conclusion: &SearchConclusion,
     columns: usize,
 ) -> SearchStatus {
     let warnings = warnings(findings, conclusion);
@@ -40,15 +40,15 @@ pub(super) fn status(
 
     let mut details = Vec::new();
     if let Some(sentence) = assumption_sentence(conclusion) {
-        details.extend(wrapped(appearance, StyleRole::Text, &sentence, columns));
+        details.extend(wrap_styled(appearance, StyleRole::Text, &sentence, columns));
     }
     if !warnings.is_empty() {
-        details.extend(wrapped(appearance, StyleRole::WARNING, &warnings.join(" "), columns));
+        details.extend(wrap_styled(appearance, StyleRole::WARNING, &warnings.join(" "), columns));
     }
     SearchStatus { headline, details }
 }
 
-fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &Conclusion) -> String {
+fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &SearchConclusion) -> String {
     let combinations = combinations_tried(findings);
     let Some(failure) = &conclusion.failure else {
         return format!("None of {combinations} ends in {forbidden_label}.");
@@ -60,25 +60,25 @@ fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &Conc
         }
         Trigger::Exhaustion => format!("If every attempt fails, the run ends in {forbidden_label}."),
         // The service refuses this client even without a fault, as when a required key is missing.
-        Trigger::Witness if conclusion.assumptions.never_works() => "This client never takes effect.".to_owned(),
-        trigger => format!("{} ends in {forbidden_label}.", capital(coverage::event_of(trigger))),
+        Trigger::Witness if conclusion.assumptions.is_always_rejected() => "This client never takes effect.".to_owned(),
+        trigger => format!("{} ends in {forbidden_label}.", capital(coverage::describe_trigger(trigger))),
     }
 }
 
 /// The reasons not to rely on the headline alone: other harm, and runs that were not simulated.
-fn warnings(findings: &Findings, conclusion: &Conclusion) -> Vec<String> {
+fn warnings(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String> {
     let has_passed = conclusion.failure.is_none();
     let mut warnings = if has_passed { other_harm(findings, conclusion) } else { Vec::new() };
 
     // Each clause names a circumstance that could not be simulated.
-    warnings.extend(conclusion.left_out.iter().map(|clause| capital(clause) + "."));
+    warnings.extend(conclusion.unsimulated_circumstances.iter().map(|clause| capital(clause) + "."));
     if findings.too_long > 0 {
         warnings.push(format!("{} skipped: too many events.", counted(findings.too_long, "run")));
     } else if conclusion.extra_runs.is_partial() {
         warnings.push("The longest runs were skipped: too many events.".to_owned());
     }
 
-    if has_passed && conclusion.assumptions.never_works() {
+    if has_passed && conclusion.assumptions.is_always_rejected() {
         warnings.push("But this client never takes effect.".to_owned());
     }
     warnings
@@ -86,19 +86,19 @@ fn warnings(findings: &Findings, conclusion: &Conclusion) -> Vec<String> {
 
 /// A sentence for each wrong outcome that occurred in a search that passed. For example, a search for a missing charge
 /// must not hide the duplicates that it came across.
-fn other_harm(findings: &Findings, conclusion: &Conclusion) -> Vec<String> {
-    let extra_runs = coverage::extra_outcomes(&conclusion.extra_runs);
+fn other_harm(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String> {
+    let extra_runs = coverage::extra_run_outcomes(&conclusion.extra_runs);
     let mut sentences = Vec::new();
     for kind in OutcomeKind::ALL.into_iter().filter(|kind| is_wrong(*kind)) {
-        let outcome = wording::outcome(kind);
+        let outcome = wording::outcome_text(kind);
         let combinations = findings.counts.of(kind);
         if combinations > 0 {
             // The headline has just counted the combinations, so this number needs no noun.
             sentences.push(format!("But in {}: {outcome}.", thousands(combinations)));
-        } else if let Some(run) = extra_runs.iter().find(|run| run.worst == kind) {
+        } else if let Some(run) = extra_runs.iter().find(|run| run.worst_outcome == kind) {
             sentences.push(match run.trigger {
                 Trigger::Exhaustion => format!("But if every attempt fails: {outcome}."),
-                _ => format!("But after {}: {outcome}.", run.event),
+                _ => format!("But after {}: {outcome}.", run.trigger_text),
             });
         }
     }
@@ -106,26 +106,26 @@ fn other_harm(findings: &Findings, conclusion: &Conclusion) -> Vec<String> {
 }
 
 /// After a failure, the assumption that caused it. After a pass, all the assumptions on which the pass depends.
-fn assumption_sentence(conclusion: &Conclusion) -> Option<String> {
+fn assumption_sentence(conclusion: &SearchConclusion) -> Option<String> {
     let assumptions = &conclusion.assumptions;
     // The headline or a warning says that the client never takes effect.
-    if assumptions.never_works() {
+    if assumptions.is_always_rejected() {
         return None;
     }
     if conclusion.failure.is_some() {
         return assumptions.describe_failed().into_iter().next();
     }
 
-    // `proviso` gives ", if A, and if B".
+    // `if_clause_suffix` gives ", if A, and if B".
     if assumptions.relied_on.is_empty() {
         None
     } else {
-        Some(format!("That holds{}.", proviso(&assumptions.relied_on)))
+        Some(format!("That holds{}.", if_clause_suffix(&assumptions.relied_on)))
     }
 }
 
 /// If several assumptions have failed, a sentence about those after the first.
-pub(super) fn further_failed_assumptions(conclusion: &Conclusion) -> Option<String> {
+pub(super) fn further_failed_assumptions(conclusion: &SearchConclusion) -> Option<String> {
     // `describe_failed` returns at most two sentences, however many assumptions have failed.
     match conclusion.assumptions.describe_failed().as_slice() {
         [_about_first, about_others] => Some(about_others.clone()),
@@ -134,14 +134,14 @@ pub(super) fn further_failed_assumptions(conclusion: &Conclusion) -> Option<Stri
 }
 
 /// Describes the run that failed.
-pub(super) fn example(failure: &Failure) -> String {
-    let outcome = wording::outcome(failure.counterexample.kind);
+pub(super) fn describe_failed_run(failure: &Failure) -> String {
+    let outcome = wording::outcome_text(failure.counterexample.kind);
     match failure.trigger {
         Trigger::Faults => {
-            format!("Smallest example: {}. Result: {outcome}.", wording::faults(&failure.counterexample.plan))
+            format!("Smallest example: {}. Result: {outcome}.", wording::faults_clause(&failure.counterexample.plan))
         }
         // A witness may do harm that no outcome describes, such as a single charge of the wrong amount.
-        Trigger::Witness => format!("Example: {}. It can {}.", failure.describe(), harm_of(failure)),
+        Trigger::Witness => format!("Example: {}. It can {}.", failure.describe(), describe_harm(failure)),
         _ => format!("Example: {}. Result: {outcome}.", failure.describe()),
     }
 }

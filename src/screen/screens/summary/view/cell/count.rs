@@ -21,9 +21,9 @@ use crate::lesson::input::PageInput;
 use crate::screens::summary::view::is_large_type;
 use crate::stage::pending::Pending;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::letters::{self, FULL_FONT, QUARTER_FONT};
+use crate::widgets::letters::{self, FULL_LETTER_SIZE, QUARTER_LETTER_SIZE};
 use crate::widgets::lines::{
-    best_fit, capped_u16, columns_in, first_fitting, join_values, skip_rows, write, write_centered,
+    best_fit, capped_u16, first_fitting, join_values, skip_rows, width_inside_margins, write_centered, write_line,
 };
 use crate::widgets::outcome::outcome_style;
 use crate::widgets::{geometry, pane};
@@ -54,9 +54,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
         && let Some(layout) = LargeLayout::fit(area, &number, caption_columns)
     {
         let status = first_fitting(&status_labels, layout.text.width.into()).map_or("", String::as_str);
-        letters::draw_centered(frame, layout.number, appearance, layout.font, &number, count_style);
-        write(frame, layout.text, &Line::styled(large_type_caption, count_style));
-        write(frame, skip_rows(layout.text, 1), &Line::styled(status, status_style));
+        letters::draw_centered(frame, layout.number, appearance, layout.letter_size, &number, count_style);
+        write_line(frame, layout.text, &Line::styled(large_type_caption, count_style));
+        write_line(frame, skip_rows(layout.text, 1), &Line::styled(status, status_style));
         return;
     }
 
@@ -75,7 +75,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     if needs_row_for_noun && width(short_caption) <= columns {
         write_centered(frame, second_row, short_caption, count_style);
     } else {
-        let status = first_fitting(&status_labels, columns_in(area)).map_or("", String::as_str);
+        let status = first_fitting(&status_labels, width_inside_margins(area)).map_or("", String::as_str);
         write_centered(frame, second_row, status, status_style);
     }
 }
@@ -83,7 +83,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
 /// A number in block letters, and two rows of text to its right.
 struct LargeLayout {
     /// The size of one block letter.
-    font: Size,
+    letter_size: Size,
     number: Rect,
     text: Rect,
 }
@@ -93,18 +93,18 @@ impl LargeLayout {
     fn fit(cell: Rect, number: &str, caption_columns: u16) -> Option<Self> {
         const GAP: u16 = 1;
         let digits = capped_u16(number.len());
-        let font = [FULL_FONT, QUARTER_FONT]
+        let letter_size = [FULL_LETTER_SIZE, QUARTER_LETTER_SIZE]
             .into_iter()
             .find(|font| font.height <= cell.height && font.width * digits + GAP + caption_columns <= cell.width)?;
 
-        let number_columns = font.width * digits + GAP;
+        let number_columns = letter_size.width * digits + GAP;
         let content = geometry::centered_columns(cell, number_columns + caption_columns.max(REPORT_COLUMNS));
-        let top_margin = (cell.height - font.height).div_ceil(2);
+        let top_margin = (cell.height - letter_size.height).div_ceil(2);
         let [number, text] = geometry::split_at_column(skip_rows(content, top_margin.into()), number_columns);
 
         // The text is level with the middle of the number, and may extend to the edge of the cell.
-        let text = skip_rows(Rect { width: cell.right() - text.x, ..text }, usize::from(font.height / 2 - 1));
-        Some(Self { font, number, text })
+        let text = skip_rows(Rect { width: cell.right() - text.x, ..text }, usize::from(letter_size.height / 2 - 1));
+        Some(Self { letter_size, number, text })
     }
 }
 
@@ -160,6 +160,6 @@ fn agent_status_labels(run: &Trace, snapshot: &Snapshot<'_>) -> [String; 2] {
         return [format!("agent {verb}"), verb.to_owned()];
     }
     let reports = run.agents().filter_map(|agent| snapshot.report_of(agent));
-    let status = join_values(reports.map(|(_, report)| names::of_report(report).to_owned()));
+    let status = join_values(reports.map(|(_, report)| names::status_word(report).to_owned()));
     [format!("\"{status}\""), status]
 }

@@ -14,8 +14,8 @@ use crate::runs::grid::{Cell, Grid};
 use crate::screens::summary::view::heading::has_duplicate;
 use crate::screens::summary::view::{HEIGHT_FOR_BLANK_ROWS, rewording};
 use crate::theme::StyleRole;
-use crate::widgets::lines::{best_fit, wrapped};
-use crate::widgets::text_block::{Priority, TextBlock, prose};
+use crate::widgets::lines::{best_fit, wrap_styled};
+use crate::widgets::text_block::{SectionPriority, TextBlock, wrap_prose};
 
 /// The last words of the talk, longest first.
 const CLOSING: [&str; 4] = [
@@ -30,19 +30,20 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
     let appearance = input.view.appearance;
     if keys_fall_short(input.view.grid) {
         let warning = "With this service, a key alone does not prevent every duplicate.";
-        text.add(Priority::High, wrapped(appearance, StyleRole::WARNING, warning, columns));
+        text.add(SectionPriority::High, wrap_styled(appearance, StyleRole::WARNING, warning, columns));
     } else if let Some(hashed_versus_pinned) = rewording::line(input, columns) {
         // The usual case, as in the example at the top of this file.
-        text.add(Priority::Required, [hashed_versus_pinned]);
+        text.add(SectionPriority::Required, [hashed_versus_pinned]);
         text.add_space();
         let closing = best_fit(appearance, &CLOSING, columns);
-        text.add(Priority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
+        text.add(SectionPriority::Required, [Line::styled(closing, appearance.style(StyleRole::Good))]);
         add_next_step(text, input, columns, screen_rows);
     } else {
         // Without that comparison, as in a table whose runs have a circumstance, state the recipe itself.
-        let mut lines = wrapped(appearance, StyleRole::Good, recipe::SUMMARY, columns);
-        lines.extend(prose(appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
-        let priority = if input.lesson_on_screen().is_some() { Priority::Required } else { Priority::High };
+        let mut lines = wrap_styled(appearance, StyleRole::Good, recipe::PINNING_SUMMARY, columns);
+        lines.extend(wrap_prose(appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
+        let priority =
+            if input.lesson_on_screen().is_some() { SectionPriority::Required } else { SectionPriority::High };
         text.add(priority, lines);
     }
 }
@@ -53,12 +54,12 @@ fn add_next_step(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, sc
         // The lesson's recipe page has named the command already.
         Some(lesson) if lesson.has_recipe() => return,
         // A tall window keeps blank rows around the table. This line must not take them, so it has the lowest priority.
-        None if screen_rows >= HEIGHT_FOR_BLANK_ROWS => Priority::Spacing,
+        None if screen_rows >= HEIGHT_FOR_BLANK_ROWS => SectionPriority::Spacing,
         // A short window has no blank rows to protect. In a lesson without a recipe page, this line is needed to name
         // the command.
-        _ => Priority::Required,
+        _ => SectionPriority::Required,
     };
-    text.add(priority, prose(input.view.appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
+    text.add(priority, wrap_prose(input.view.appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
 }
 
 /// Whether the service stores no keys, or the table has strategies that reuse their key and each has a duplicate.

@@ -1,4 +1,4 @@
-//! Draws the summary's table, which has a column per strategy and a row per fault. [`Table`] gives the positions.
+//! Draws the summary's table, which has a column per strategy and a row per fault. [`SummaryTable`] gives the positions.
 //!
 //! Two kinds of cell get an outline. The *cursor* is the cell that the user has selected. A cell is *marked* if a
 //! lesson page points to it. Outside a lesson, the pinned key's column is marked if no other strategy survives every
@@ -9,7 +9,7 @@ use ratatui::layout::Rect;
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::trace::OutcomeKind;
 
-use super::{COLUMN_MIN, FAULT_NAMES_WIDTH_MIN, Table};
+use super::{COLUMN_MIN, FAULT_NAMES_WIDTH_MIN, SummaryTable};
 use crate::explain::wording;
 use crate::lesson::input::PageInput;
 use crate::runs::grid::Cell;
@@ -17,10 +17,10 @@ use crate::screens::summary::view::cell;
 use crate::screens::summary::view::heading::pinned_key_if_sole_survivor;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::lines::{LineBuilder, best_fit, skip_rows, truncate, wrap_to_rows, write, write_centered};
-use crate::widgets::pane::{Border, fill};
+use crate::widgets::lines::{LineBuilder, best_fit, skip_rows, truncate, wrap_to_rows, write_centered, write_line};
+use crate::widgets::pane::{PaneBorder, fill};
 
-impl Table {
+impl SummaryTable {
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, input: &PageInput<'_>) {
         let appearance = input.view.appearance;
         let is_playing = input.view.clock.summary_playback_time.is_some();
@@ -105,7 +105,7 @@ impl Table {
 
     /// Fills an area with a box-drawing character. `arms` is a set of bits: `UP | DOWN` gives `│`.
     fn draw_line(&self, frame: &mut Frame<'_>, appearance: Appearance, area: Rect, arms: u8) {
-        fill(frame, area.intersection(self.area), appearance.junction(arms), appearance.style(StyleRole::Dim));
+        fill(frame, area.intersection(self.area), appearance.junction_symbol(arms), appearance.style(StyleRole::Dim));
     }
 
     fn draw_strategy_names(&self, frame: &mut Frame<'_>, input: &PageInput<'_>, cursor: Option<Cell>, marked: &[Cell]) {
@@ -146,14 +146,14 @@ impl Table {
             let name = truncate(appearance, &grid.faults[fault].name, row.width.into());
             let is_selected = cursor.is_some_and(|cell| cell.fault == fault);
             let style = appearance.style(if is_selected { StyleRole::HIGHLIGHT } else { StyleRole::Title });
-            write(frame, row, &LineBuilder::new(appearance).styled_text(name, style).line());
+            write_line(frame, row, &LineBuilder::new(appearance).styled_text(name, style).into_line());
 
             if let Some(descriptions) = wording::summary_fault_descriptions(&grid.faults[fault]) {
                 let description = best_fit(appearance, &descriptions, row.width.into());
-                write(
+                write_line(
                     frame,
                     skip_rows(row, 1),
-                    &LineBuilder::new(appearance).text(StyleRole::Text, description).line(),
+                    &LineBuilder::new(appearance).text(StyleRole::Text, description).into_line(),
                 );
             }
         }
@@ -166,10 +166,15 @@ impl Table {
         let Some(area) = areas.reduce(Rect::union) else { return };
         if self.has_row_lines {
             let outline = Rect::new(area.x - 1, area.y - 1, area.width + 2, area.height + 2);
-            Border { role, ..Border::new(appearance, "") }.draw(frame, outline);
+            PaneBorder { role, ..PaneBorder::new(appearance, "") }.draw(frame, outline);
         } else {
             for x in [area.x - 1, area.right()] {
-                fill(frame, Rect { x, width: 1, ..area }, appearance.junction(UP | DOWN), appearance.style(role));
+                fill(
+                    frame,
+                    Rect { x, width: 1, ..area },
+                    appearance.junction_symbol(UP | DOWN),
+                    appearance.style(role),
+                );
             }
         }
     }

@@ -18,7 +18,7 @@
 //! Each of these groups of rows is an *exchange*, and has extra space above it.
 //!
 //! How a call is drawn depends on what the harness does next. So a new call gets no rows at first, and is *pending*.
-//! [`Builder::add_attempt`] draws a pending call that is sent, and [`Builder::add_step_without_request`] draws a
+//! [`DiagramBuilder::add_attempt`] draws a pending call that is sent, and [`DiagramBuilder::add_step_without_request`] draws a
 //! pending call that is not sent.
 //!
 //! A *step* is an action of the harness, such as receiving a call or blocking it. A trace keeps its steps in a list of
@@ -30,10 +30,12 @@ use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, HarnessStep, RecordState, StepKind};
 use retryscope_core::model::{AgentId, ArgsId, Time};
 use retryscope_core::trace::{ChargeId, Event, EventKind, Key, Response};
-use sent::Request;
+use sent::SentRequest;
 
-use super::Builder;
-use crate::stage::sequence::diagram::{Activity, AgentEntry, AttemptText, Cell, LedgerEntry, ModelCall, RecordRow};
+use super::DiagramBuilder;
+use crate::stage::sequence::diagram::{
+    AgentActivity, AgentEntry, AttemptText, Cell, LedgerEntry, ModelCall, RecordRow,
+};
 use crate::stage::sequence::model::changes_arguments;
 
 /// What one agent's model and harness have done so far.
@@ -48,7 +50,7 @@ pub(super) struct CallState {
     /// Whether the harness has saved a new record for the current call.
     has_saved_record: bool,
     /// Whether the harness's latest step made the call wait for an attempt in flight.
-    is_waiting: bool,
+    is_queued_behind_attempt: bool,
 }
 
 /// How much the diagram has to say about the call on which the harness acts.
@@ -63,7 +65,7 @@ enum CallDisplay {
     AlreadyShown,
 }
 
-impl Builder<'_> {
+impl DiagramBuilder<'_> {
     /// Adds the harness's steps that come before the event at `event_index`, and no later than `until`.
     pub(super) fn add_steps_before_event(&mut self, event_index: usize, until: Time) {
         let all_steps = steps::all(self.trace);
@@ -82,8 +84,8 @@ impl Builder<'_> {
     fn add_step(&mut self, step: &HarnessStep) {
         let state = &mut self.call_states[step.agent.index()];
         // Every step ends a wait. `Waits` sets the flag again.
-        let was_waiting = std::mem::take(&mut state.is_waiting);
-        match step.what {
+        let was_waiting = std::mem::take(&mut state.is_queued_behind_attempt);
+        match step.kind {
             StepKind::Called(args) => state.pending_args = Some(args),
             StepKind::Saves(_) => state.has_saved_record = true,
             // The agent starts over, so its next call is not compared with an earlier one.
@@ -91,11 +93,11 @@ impl Builder<'_> {
                 *state = CallState { attempt: state.attempt, ..CallState::default() }
             }
             StepKind::Waits(_) => {
-                state.is_waiting = true;
+                state.is_queued_behind_attempt = true;
                 // Consecutive waits share one row.
                 if !was_waiting {
                     self.add_step_without_request(step);
-                    self.rows.set_activity(step.agent, Activity::Waiting { since: step.at });
+                    self.rows.set_activity(step.agent, AgentActivity::Waiting { since: step.at });
                 }
             }
             // A blocked call gets no rows in a run in which a person decides. The decision is drawn instead.
@@ -125,7 +127,7 @@ impl Builder<'_> {
             Cell { at, agent, entry: AgentEntry::PersonLooks(found) },
             LedgerEntry::FoundByPerson(found),
         );
-        let runs_again = steps::runs_again(self.trace, agent, at);
+        let runs_again = steps::is_rerun_by_person(self.trace, agent, at);
         self.rows.push_agent_cell(Cell { at, agent, entry: AgentEntry::PersonDecides { step: *step, runs_again } });
     }
 
@@ -145,7 +147,7 @@ impl Builder<'_> {
             }
             // `model retries in other words`, and below it `description: "Bill for March"`
             CallDisplay::Quoted { call, previous } => {
-                &[AgentEntry::CallHeading { call, previous }, AgentEntry::Wording(call)]
+                &[AgentEntry::CallHeading { call, previous }, AgentEntry::CallWording(call)]
             }
             // A crowded picture leaves the call out.
             CallDisplay::Unquoted if is_side_by_side || self.trace.agents().len() > 1 => &[],
@@ -153,9 +155,9 @@ impl Builder<'_> {
             CallDisplay::Unquoted => &[AgentEntry::UnquotedCall { is_repeat: true }],
             CallDisplay::AlreadyShown => &[],
         };
-        let entries = call_entries.iter().copied().chain([AgentEntry::Step(*step)]);
+        let entries = call_entries.iter().copied().chain([AgentEntry::HarnessWithholds(*step)]);
         self.rows.start_exchange_with_rows(entries.map(|entry| Cell { at, agent, entry }));
-        self.rows.set_activity(agent, Activity::Idle);
+        self.rows.set_activity(agent, AgentActivity::Idle);
     }
 
     /// Adds the rows for an `AttemptStarted` event. `sent_args` is `None` if the trace lacks the attempt's request.
@@ -169,7 +171,7 @@ impl Builder<'_> {
         let rows_before_call = self.rows.count();
         let text = match sent_args {
             Some(args) => self.add_rows_for_sent_call(at, agent, key, args),
-            None => AttemptText::Numbered,
+            None => AttemptText::NumberOnly,
         };
         let call_has_rows = self.rows.count() > rows_before_call;
 
@@ -182,9 +184,10 @@ impl Builder<'_> {
         }
         // `harness resends` is followed by the words of the first call.
         if let (AttemptText::ResendsCall, Some(args)) = (text, sent_args) {
-            self.rows.continue_exchange(Cell { entry: AgentEntry::Wording(ModelCall { attempt: 1, args }), ..cell });
+            self.rows
+                .continue_exchange(Cell { entry: AgentEntry::CallWording(ModelCall { attempt: 1, args }), ..cell });
         }
-        self.rows.set_activity(agent, Activity::Waiting { since: at });
+        self.rows.set_activity(agent, AgentActivity::Waiting { since: at });
     }
 
     /// Adds the rows of the call that the agent's latest attempt sends. Returns the text for the attempt's own row,
@@ -193,14 +196,14 @@ impl Builder<'_> {
         let state = &mut self.call_states[agent.index()];
         // A harness without a pinned key may log no `Called` step. Such a harness sends exactly what the model wrote,
         // so the call can be recovered from the request.
-        if self.trace.spec().key_of(agent).pin().is_none() {
+        if self.trace.spec().key_source_of(agent).pin_options().is_none() {
             state.pending_args.get_or_insert(args);
         }
         let is_record_new = std::mem::take(&mut state.has_saved_record);
         let attempt = state.attempt;
 
         let display = self.take_pending_call(agent, attempt);
-        self.add_rows_above_attempt(display, Request { at, agent, key, args, is_record_new })
+        self.add_rows_above_attempt(display, SentRequest { at, agent, key, args, is_record_new })
     }
 
     /// Takes the agent's pending call, and decides whether to quote it. The call's arguments are remembered, so that

@@ -13,7 +13,7 @@
 //! For example, attempt 1 sends a quick request at 00:00, which is due at 00:02. Its row gets an `Arrow::SingleRow`. If
 //! the arrival is the next event, that row is extended to 00:02, and can also hold the charge. But if the agent times
 //! out at 00:01, the arrival must appear below the timeout's row. So `push` turns the arrow into an `Arrow::Departure`,
-//! and `land` adds a third row with the `Arrow::Landing`.
+//! and `push_arrival` adds a third row with the `Arrow::Landing`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,11 +22,11 @@ use retryscope_core::trace::{Message, MessageId, Trace};
 
 use crate::stage::sequence::diagram::spacing::wait_threshold;
 use crate::stage::sequence::diagram::{
-    Activity, AgentActivities, AgentEntry, Arrow, Cell, Diagram, Gap, Lane, LayoutInput, LedgerEntry, Row, RowKind,
+    AgentActivities, AgentActivity, AgentEntry, Arrow, Cell, Diagram, Gap, Lane, LayoutInput, LedgerEntry, Row, RowKind,
 };
 use crate::stage::sequence::messages::is_connection_refusal;
 
-pub(super) struct Rows<'a> {
+pub(super) struct RowsBuilder<'a> {
     trace: &'a Trace,
     /// Whether the run is one of several side by side. Every request that arrives then takes a lane.
     is_side_by_side: bool,
@@ -52,7 +52,7 @@ fn travel_time(message: &Message) -> Option<SimDuration> {
     Some(message.arrives_at()?.since(message.sent_at))
 }
 
-impl<'a> Rows<'a> {
+impl<'a> RowsBuilder<'a> {
     pub(super) fn new(LayoutInput { trace, is_side_by_side, .. }: LayoutInput<'a>, start: Time) -> Self {
         Self {
             trace,
@@ -148,9 +148,9 @@ impl<'a> Rows<'a> {
     }
 
     /// Updates the agent's bit in the set of waiting agents. The activity itself is kept only if the run has one agent.
-    pub(super) fn set_activity(&mut self, agent: AgentId, activity: Activity) {
+    pub(super) fn set_activity(&mut self, agent: AgentId, activity: AgentActivity) {
         self.activities.waiting &= !AgentActivities::bit(agent);
-        if matches!(activity, Activity::Waiting { .. }) {
+        if matches!(activity, AgentActivity::Waiting { .. }) {
             self.activities.waiting |= AgentActivities::bit(agent);
         }
         if self.trace.agents().len() == 1 {
@@ -226,7 +226,7 @@ impl<'a> Rows<'a> {
     }
 
     /// Adds the arrival of a message. `received` is the Agent column's entry, if an agent reads the message.
-    pub(super) fn land(&mut self, message: &Message, at: Time, received: Option<Cell<AgentEntry>>) {
+    pub(super) fn push_arrival(&mut self, message: &Message, at: Time, received: Option<Cell<AgentEntry>>) {
         if self.crossing_last_row == Some(message.id) {
             self.crossing_last_row = None;
             self.extend_last_row(at);

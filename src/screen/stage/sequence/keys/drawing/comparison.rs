@@ -18,9 +18,9 @@ use super::{KeyRow, card_x};
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{CARD_MARGIN, SIGN_ROWS};
 use crate::theme::StyleRole;
-use crate::widgets::geometry::{middle, split_at_column};
+use crate::widgets::geometry::{middle_item, split_at_column};
 use crate::widgets::key_font::{self, NOT_EQUAL};
-use crate::widgets::lines::{first_fitting, put, write_centered};
+use crate::widgets::lines::{first_fitting, write_centered, write_clipped};
 
 /// The columns between a large `=` or `≠` and its words.
 const SIGN_GAP: u16 = 2;
@@ -57,21 +57,21 @@ impl Stage<'_> {
 
         // A card also covers some rows above and below its arrow.
         let margin = if self.has_large_keys() { CARD_MARGIN } else { 0 };
-        let rows_between = (first.index + margin + 1)..(second.index - margin);
+        let rows_between = (first.row_index + margin + 1)..(second.row_index - margin);
         let free_lines: Vec<Rect> = rows_between.filter_map(|index| self.free_in_flight_line(index)).collect();
 
         if self.has_large_keys() {
             // A large sign needs `SIGN_ROWS` free lines with no arrow between them.
             let places_for_sign = free_lines.windows(SIGN_ROWS).filter(|lines| are_adjacent(lines));
-            if let Some([top_line, ..]) = middle(places_for_sign) {
+            if let Some([top_line, ..]) = middle_item(places_for_sign) {
                 return self.draw_large_comparison(frame, top_line.y, comparison, style);
             }
         }
 
-        let Some(line) = middle(free_lines.iter().copied()) else { return };
+        let Some(line) = middle_item(free_lines.iter().copied()) else { return };
         // The arrow of a network's copy branches off the arrow above, near the left edge. Indent the words to keep them
         // clear of that branch. A request that the SDK resends gets the same indent.
-        let is_copy_or_resend = names::is_repeat(trace, second.message.id);
+        let is_copy_or_resend = names::is_resend_or_copy(trace, second.message.id);
         let indent = if is_copy_or_resend { line.width / 6 + 1 } else { 0 };
         let [_, line] = split_at_column(line, indent);
         let clear_of_border = Rect { width: line.width.saturating_sub(1), ..line };
@@ -83,14 +83,14 @@ impl Stage<'_> {
     /// Draws the sign in large type with its top at `y`, in line with the cards, and the words beside it.
     fn draw_large_comparison(&self, frame: &mut Frame<'_>, y: u16, comparison: &Comparison, style: Style) {
         // This line supplies only `x` and the width. It is in view, because a stage with cards does not scroll.
-        let first_line = self.line_of(self.columns.in_flight_rows(), 0);
+        let first_line = self.row_area(self.columns.in_flight_rows(), 0);
         let area = Rect { x: card_x(first_line), y, width: first_line.width, height: key_font::ROWS };
         let sign = comparison.large_sign.to_string();
         let [sign_area, words_area] = split_at_column(area, key_font::columns(&sign) + SIGN_GAP);
 
         key_font::draw(frame, sign_area, self.scene.appearance, &sign, style);
         let columns = usize::from(self.columns.in_flight.right() - words_area.x);
-        put(frame, (words_area.x, words_area.y + 1), comparison.beside_large_sign, columns, style);
+        write_clipped(frame, (words_area.x, words_area.y + 1), comparison.beside_large_sign, columns, style);
     }
 }
 

@@ -20,7 +20,7 @@ use crate::stage::sequence::Stage;
 use crate::stage::sequence::diagram::{Lane, Row};
 use crate::theme::symbols::{RIGHT, Stroke};
 use crate::theme::{Glyph, StyleRole};
-use crate::widgets::lines::{LineBuilder, capped_u16, put, replacing_modifiers, write};
+use crate::widgets::lines::{LineBuilder, capped_u16, replacing_modifiers, write_clipped, write_line};
 
 /// The most columns of a ledger entry, so that the arrow beside it can carry a name.
 const ENTRY_COLUMNS_MAX: u16 = 14;
@@ -40,15 +40,17 @@ impl Stage<'_> {
         row: &Row,
         left_limit: u16,
     ) -> u16 {
-        let Some(label) = self.ledger_side(row) else { return 0 };
-        let label = self.grey_unless_in_focus(label, areas.index);
+        let Some(label) = self.ledger_side_label(row) else { return 0 };
+        let label = self.grey_unless_in_focus(label, areas.row_index);
 
         let line = areas.without_padding;
         let free_columns = line.right().saturating_sub(left_limit + SPACE);
         let is_beside_arrow = row.arrow.is_some();
-        let words = label.fit(if is_beside_arrow { free_columns.min(ENTRY_COLUMNS_MAX) } else { free_columns }).line();
+        let words = label
+            .fit_to_width(if is_beside_arrow { free_columns.min(ENTRY_COLUMNS_MAX) } else { free_columns })
+            .into_line();
         let word_columns = capped_u16(words.width()).min(free_columns);
-        write(frame, Rect { x: line.right() - word_columns, width: word_columns, ..line }, &words);
+        write_line(frame, Rect { x: line.right() - word_columns, width: word_columns, ..line }, &words);
 
         let used_columns = SPACE + word_columns;
         if self.is_duplicate(row) {
@@ -80,7 +82,7 @@ impl Stage<'_> {
 
             let (role, stroke) = self.lane_style(lane);
             self.draw_arrow_shaft(frame, areas, self.narrow_lane_x(lane)..tip_x, role, stroke);
-            put(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
+            write_clipped(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
             self.draw_name_on_shaft(frame, areas, areas.after_lanes.x..tip_x, message, role);
         } else {
             // ≡──── copy ────▶ ch_2
@@ -93,8 +95,8 @@ impl Stage<'_> {
 
             let role = self.message_role(message);
             self.draw_arrow_shaft(frame, areas, mark_x..tip_x, role, Stroke::Light);
-            put(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
-            put(frame, (mark_x, y), appearance.glyph(Glyph::COPY), 1, appearance.line_style(role));
+            write_clipped(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
+            write_clipped(frame, (mark_x, y), appearance.glyph(Glyph::COPY), 1, appearance.line_style(role));
             self.draw_name_on_shaft(frame, areas, mark_x + COPY_MARK..tip_x, message, role);
         }
     }
@@ -111,11 +113,11 @@ impl Stage<'_> {
     ) {
         let name_columns = shaft.end.saturating_sub(shaft.start + 2 * SPACE);
         let name = self.scene.trace.message_label(message.id);
-        let name = self.label_with_agent_name(message.agent).with(role, [name]).longest_line();
+        let name = self.label_with_agent_name(message.agent).with_required(role, [name]).longest_line();
         if name.width() <= name_columns.into() {
             let x = shaft.start + (name_columns - capped_u16(name.width())) / 2;
             let padded = LineBuilder::new(self.scene.appearance).text(role, " ").append(name).text(role, " ");
-            write(frame, Rect { x, width: shaft.end - x, ..areas.without_padding }, &padded.line());
+            write_line(frame, Rect { x, width: shaft.end - x, ..areas.without_padding }, &padded.into_line());
         }
     }
 }

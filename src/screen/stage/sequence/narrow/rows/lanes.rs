@@ -17,7 +17,7 @@ use crate::stage::sequence::diagram::Lane;
 use crate::stage::sequence::messages::is_network_copy;
 use crate::theme::StyleRole;
 use crate::theme::symbols::{DOWN, LEFT, RIGHT, UP};
-use crate::widgets::lines::{capped_u16, put, write};
+use crate::widgets::lines::{capped_u16, write_clipped, write_line};
 
 /// The width that is kept free for words such as `no key`. This limits the number of lanes side by side. Lanes that do
 /// not fit are drawn on top of the last lane.
@@ -35,7 +35,7 @@ impl Stage<'_> {
         lanes_in_row: &[&VisibleLane<'_>],
     ) {
         let appearance = self.scene.appearance;
-        let row = areas.index;
+        let row = areas.row_index;
         let rightmost_departure_x = lanes_in_row
             .iter()
             .filter(|visible| visible.lane.departure_row == Some(row))
@@ -48,7 +48,11 @@ impl Stage<'_> {
             let symbol = if visible.lane.departure_row == Some(row) {
                 // If several lanes start in one row, the rightmost has the corner, and the others branch off the line.
                 let is_branch = Some(visible.x) != rightmost_departure_x;
-                if is_branch { appearance.branch(stroke) } else { appearance.line_symbol(stroke, DOWN | sender_side) }
+                if is_branch {
+                    appearance.down_tee_symbol(stroke)
+                } else {
+                    appearance.line_symbol(stroke, DOWN | sender_side)
+                }
             } else if visible.lane.landing_row == Some(row) && has_clock_reached_row {
                 // The lane turns towards its receiver only once the clock has reached this row.
                 appearance.line_symbol(stroke, UP | receiver_side)
@@ -58,7 +62,7 @@ impl Stage<'_> {
             } else {
                 appearance.line_symbol(stroke, UP | DOWN)
             };
-            put(frame, (visible.x, areas.without_padding.y), symbol, 1, appearance.line_style(role));
+            write_clipped(frame, (visible.x, areas.without_padding.y), symbol, 1, appearance.line_style(role));
         }
     }
 
@@ -72,11 +76,12 @@ impl Stage<'_> {
     ) {
         let has_late_copy_just_departed = lanes_in_row.iter().any(|VisibleLane { lane, .. }| {
             let is_late_copy = lane.is_delayed && is_network_copy(self.scene.trace.message(lane.message));
-            is_late_copy && lane.row_below_departure() == areas.index
+            is_late_copy && lane.row_below_departure() == areas.row_index
         });
         if has_late_copy_just_departed {
-            let label = self.empty_label().with(StyleRole::Late, [names::COPY.short]).omitting_parts_that_overflow();
-            write(frame, areas.after_lanes, &label.fit(areas.after_lanes.width).line());
+            let label =
+                self.empty_label().with_required(StyleRole::Late, [names::COPY.short]).with_all_fields_optional();
+            write_line(frame, areas.after_lanes, &label.fit_to_width(areas.after_lanes.width).into_line());
         }
     }
 

@@ -9,16 +9,16 @@
 //! A call and its attempt form one *exchange*: a group of rows with extra space above it.
 
 use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::spec::{HasSpec as _, Pin};
+use retryscope_core::internal::spec::{HasSpec as _, PinOptions};
 use retryscope_core::model::{AgentId, ArgsId, Time};
 use retryscope_core::trace::{Key, Trace};
 
-use super::{Builder, CallDisplay};
+use super::{CallDisplay, DiagramBuilder};
 use crate::stage::sequence::diagram::{AgentEntry, AttemptText, Cell, ModelCall, RecordRow};
 
 /// What the harness sends for a call.
 #[derive(Clone, Copy)]
-pub(super) struct Request {
+pub(super) struct SentRequest {
     pub(super) at: Time,
     pub(super) agent: AgentId,
     pub(super) key: Option<Key>,
@@ -28,7 +28,7 @@ pub(super) struct Request {
     pub(super) is_record_new: bool,
 }
 
-impl Request {
+impl SentRequest {
     const fn cell(self, entry: AgentEntry) -> Cell<AgentEntry> {
         Cell { at: self.at, agent: self.agent, entry }
     }
@@ -76,9 +76,9 @@ enum CallLayout {
     SideBySideQuote { call: ModelCall, previous: Option<ArgsId> },
 }
 
-impl Builder<'_> {
+impl DiagramBuilder<'_> {
     /// Adds the rows of the call. Returns the text for the attempt's own row, which `add_attempt` adds.
-    pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: Request) -> AttemptText {
+    pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: SentRequest) -> AttemptText {
         let layout = self.choose_call_layout(display, request);
         match layout {
             CallLayout::None => {}
@@ -92,12 +92,12 @@ impl Builder<'_> {
         attempt_text(self.trace, layout, request)
     }
 
-    fn choose_call_layout(&self, display: CallDisplay, request: Request) -> CallLayout {
+    fn choose_call_layout(&self, display: CallDisplay, request: SentRequest) -> CallLayout {
         if self.input.is_side_by_side {
             return self.choose_side_by_side_layout(display, request.agent);
         }
 
-        let has_pinned_key = self.trace.spec().key_of(request.agent).pin().is_some();
+        let has_pinned_key = self.trace.spec().key_source_of(request.agent).pin_options().is_some();
         let has_box = has_pinned_key && self.input.options.draws_record_box;
         match display {
             CallDisplay::Quoted { call, .. } if has_box => CallLayout::BoxedRecord { quote: Some(call) },
@@ -137,14 +137,15 @@ impl Builder<'_> {
     /// model asks again
     /// harness BLOCKS the repeat
     /// ```
-    fn shows_unquoted_call(&self, request: Request) -> bool {
-        let sends_once = self.trace.spec().key_of(request.agent).pin().is_some_and(Pin::sends_once);
+    fn shows_unquoted_call(&self, request: SentRequest) -> bool {
+        let sends_once =
+            self.trace.spec().key_source_of(request.agent).pin_options().is_some_and(PinOptions::sends_once);
         // `model asks again` is not drawn if there are several agents, or if a person decides unknown outcomes.
         let shows_second_call = self.trace.agents().len() == 1 && !self.input.options.has_deciding_person;
         request.is_record_new && sends_once && shows_second_call
     }
 
-    fn add_usual_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: Request) {
+    fn add_usual_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: SentRequest) {
         self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
 
         let is_real_client = self.trace.observed().is_some();
@@ -155,7 +156,7 @@ impl Builder<'_> {
                 self.rows.continue_exchange(request.cell(AgentEntry::Arguments { args: request.args, previous }));
             }
         } else {
-            self.rows.continue_exchange(request.cell(AgentEntry::Wording(call)));
+            self.rows.continue_exchange(request.cell(AgentEntry::CallWording(call)));
             // A lesson page can supply its own text for the call that opens the run, and that may take two rows.
             let opens_run = call.attempt == 1 && request.agent.index() == 0;
             if opens_run && self.input.options.has_two_row_call {
@@ -164,7 +165,7 @@ impl Builder<'_> {
         }
     }
 
-    fn add_side_by_side_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: Request) {
+    fn add_side_by_side_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: SentRequest) {
         self.rows.start_exchange(request.cell(AgentEntry::CallHeading { call, previous }));
         let as_sent = ModelCall { args: request.args, ..call };
         self.rows.continue_exchange(request.cell(AgentEntry::SentArguments(as_sent)));
@@ -172,8 +173,8 @@ impl Builder<'_> {
 
     /// The box appears only when the harness saves the record. So a resend without a quote adds no rows here, and has
     /// only the attempt's row: `harness resends the saved call`.
-    fn add_quote_and_box(&mut self, quote: Option<ModelCall>, request: Request) {
-        let Request { key, args, is_record_new, .. } = request;
+    fn add_quote_and_box(&mut self, quote: Option<ModelCall>, request: SentRequest) {
+        let SentRequest { key, args, is_record_new, .. } = request;
         let record_box: &[RecordRow] =
             if is_record_new { &[RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom] } else { &[] };
         let rows = quote.map(RecordRow::Call).into_iter().chain(record_box.iter().copied());
@@ -181,7 +182,7 @@ impl Builder<'_> {
     }
 }
 
-fn attempt_text(trace: &Trace, layout: CallLayout, request: Request) -> AttemptText {
+fn attempt_text(trace: &Trace, layout: CallLayout, request: SentRequest) -> AttemptText {
     let is_new = request.is_record_new;
     match layout {
         CallLayout::BoxedRecord { .. } => AttemptText::SendsBoxedRecord { args: request.args, is_new },
@@ -189,16 +190,16 @@ fn attempt_text(trace: &Trace, layout: CallLayout, request: Request) -> AttemptT
         _ if record_matters(trace, request.agent) => AttemptText::MentionsRecord { is_new },
         CallLayout::UsualQuote { previous, .. } if previous == Some(request.args) => AttemptText::ResendsCall,
         CallLayout::UsualQuote { .. } | CallLayout::SideBySideQuote { .. } => AttemptText::SendsCall,
-        CallLayout::None | CallLayout::UnquotedCall => AttemptText::Numbered,
+        CallLayout::None | CallLayout::UnquotedCall => AttemptText::NumberOnly,
     }
 }
 
 /// Whether the saved record helps to explain the run, as it does after a restart or a rewording. If the only trouble is
 /// a network fault, such as a lost response, the key alone explains the run.
 fn record_matters(trace: &Trace, agent: AgentId) -> bool {
-    let Some(pin) = trace.spec().key_of(agent).pin() else { return false };
+    let Some(pin) = trace.spec().key_source_of(agent).pin_options() else { return false };
     let strategy = trace.strategy_of(agent);
-    let has_custom_key_lifetime = pin.key_lifetime != Pin::KEY_LIFETIME;
+    let has_custom_key_lifetime = pin.key_lifetime != PinOptions::DEFAULT_KEY_LIFETIME;
     let retries_with_other_arguments = strategy.drift.is_some();
     trace.spec().circumstances().iter().any(involves_record)
         || trace.agents().len() > 1
