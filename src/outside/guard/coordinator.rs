@@ -4,14 +4,14 @@
 //! A *request* is one message from the client. A request and its retries belong to one *call* in the journal, a
 //! database that all guards share. For example, a client sends an email, times out and retries:
 //!
-//! 1. Request 1 arrives. [`Coordinator::submit`] finds no earlier call, records call 7 and returns [`ProxyAction::Send`].
-//!    Request 1 is *bound* to call 7 as its sender.
+//! 1. Request 1 arrives. [`Coordinator::submit`] finds no earlier call, records call 7 and returns
+//!    [`ProxyAction::Send`]. Request 1 is *bound* to call 7 as its sender.
 //! 2. The client cancels request 1 at its timeout. [`Coordinator::cancel`] drops the request and records that the
 //!    client gave up. The server is not told, so call 7 keeps running.
 //! 3. Request 2 has the same arguments. `submit` finds that call 7 is still running. Request 2 *joins* it: the request
 //!    is bound to call 7 too, and nothing is sent.
-//! 4. The server responds. [`Coordinator::finish_send`] records the success and returns [`ProxyAction::Reply`] for request
-//!    2.
+//! 4. The server responds. [`Coordinator::finish_send`] records the success and returns [`ProxyAction::Reply`] for
+//!    request 2.
 //! 5. The proxy writes the reply, and passes its *receipt*, which says what the client has learned, to
 //!    [`Coordinator::note_reply_written`]. Call 7 now counts as seen, so a third such request is a new email.
 //!
@@ -19,15 +19,10 @@
 //! first key. So a call can have several *sends*, each with its own [`SendId`].
 //!
 //! A request cannot always use the result that it waited for. Suppose that `set_light(on)` is slow, and the client
-//! meanwhile requests `set_light(off)` and `set_light(on)` again. The third request is bound to the first call, but
-//! must not receive its success, because the light may be off. The request gets a *warning* instead: an error that says
-//! that it may repeat an earlier call.
+//! meanwhile requests `set_light(off)` and `set_light(on)` again. The third request must not receive the first call's
+//! success, because the light may be off. It gets a warning instead.
 //!
-//! A bound request has a [`RequestRole`]: it is a `Sender` if it was sent, and a `Joiner` if it has only joined a call.
-//!
-//! The coordinator returns an [`ProxyAction::Send`] only after the journal has recorded it.
-//!
-//! `M` is the proxy's message type. The coordinator never reads a message, and only hands it back.
+//! The coordinator returns a [`ProxyAction::Send`] only after the journal has recorded it.
 
 mod admission;
 mod binding;
@@ -55,9 +50,9 @@ use super::store::{self, Durability, JournalStore, JournalTable, JournalUpdate};
 
 /// A request without a reply.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct PendingRequest<M> {
+struct PendingRequest<Message> {
     request_id: String,
-    client_message: M,
+    client_message: Message,
     /// The tool and the arguments that the client asks for.
     incoming: NewRequest,
     /// When the client is presumed to give up. A disconnection moves this time into the past.
@@ -68,7 +63,7 @@ struct PendingRequest<M> {
     binding: Option<CallBinding>,
 }
 
-impl<M> PendingRequest<M> {
+impl<Message> PendingRequest<Message> {
     fn is_bound_to(&self, call: CallId) -> bool {
         self.binding.is_some_and(|binding| binding.send_id.call == call)
     }
@@ -88,6 +83,7 @@ impl<M> PendingRequest<M> {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
+    /// Whether this request caused the send, even if the server has already responded.
     fn is_sender_of(&self, send_id: SendId) -> bool {
         self.binding.is_some_and(|binding| {
             binding.send_id == send_id
@@ -95,17 +91,18 @@ impl<M> PendingRequest<M> {
         })
     }
 
-    fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<M> {
+    fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<Message> {
         let receipt =
             ReplyReceipt { request_id: self.request_id, client_deadline: self.client_deadline, client_learns };
         ProxyAction::Reply { message: self.client_message, answer, receipt }
     }
 }
 
+/// `Message` is the proxy's form of a request. The coordinator never reads it, and only hands it back.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Coordinator<M> {
+pub(super) struct Coordinator<Message> {
     settings: Settings,
-    pending: Vec<PendingRequest<M>>,
+    pending: Vec<PendingRequest<Message>>,
     /// The requests that ended last, in case a cancellation shows that the client did not read a reply.
     ended_requests: VecDeque<EndedRequest>,
     /// Updates that could not be committed, for example because the disk was full. Every transaction starts with them,
@@ -116,7 +113,7 @@ pub(super) struct Coordinator<M> {
     has_unrecorded_relayed_write: bool,
 }
 
-impl<M: Clone> Coordinator<M> {
+impl<Message: Clone> Coordinator<Message> {
     pub(super) const fn new(settings: Settings) -> Self {
         Self {
             settings,
@@ -131,23 +128,22 @@ impl<M: Clone> Coordinator<M> {
         self.pending.len()
     }
 
-    /// The requests that wait for the result of a call.
-    pub(super) fn requests_waiting_for(&self, call: CallId) -> impl Iterator<Item = &M> {
+    pub(super) fn requests_waiting_for(&self, call: CallId) -> impl Iterator<Item = &Message> {
         self.pending.iter().filter(move |pending| pending.is_bound_to(call)).map(|pending| &pending.client_message)
     }
 
-    /// Takes a new request with the JSON-RPC id `id`. Returns `None` if the request has to wait.
+    /// Takes a new request. Returns `None` if the request has to wait.
     pub(super) fn submit(
         &mut self,
         store: &mut impl JournalStore,
-        id: String,
-        client_message: M,
+        request_id: String,
+        client_message: Message,
         incoming: NewRequest,
         now: Timestamp,
-    ) -> Option<ProxyAction<M>> {
+    ) -> Option<ProxyAction<Message>> {
         let client_deadline = incoming.arrived_at + self.settings.client_timeout_micros;
         let pending = PendingRequest {
-            request_id: id,
+            request_id,
             client_message,
             incoming,
             client_deadline,
@@ -157,12 +153,12 @@ impl<M: Clone> Coordinator<M> {
         self.advance(store, pending, now)
     }
 
-    /// Reconsiders the waiting requests. Time, another process or a person may have changed their situation.
+    /// Decides again on the waiting requests, as time, another guard or a person may have changed their situation.
     pub(super) fn reconsider_waiting_requests(
         &mut self,
         store: &mut impl JournalStore,
         now: Timestamp,
-    ) -> Vec<ProxyAction<M>> {
+    ) -> Vec<ProxyAction<Message>> {
         self.note_passed_deadlines(store, now);
         std::mem::take(&mut self.pending).into_iter().filter_map(|pending| self.advance(store, pending, now)).collect()
     }
@@ -171,9 +167,9 @@ impl<M: Clone> Coordinator<M> {
     fn advance(
         &mut self,
         store: &mut impl JournalStore,
-        mut pending: PendingRequest<M>,
+        mut pending: PendingRequest<Message>,
         now: Timestamp,
-    ) -> Option<ProxyAction<M>> {
+    ) -> Option<ProxyAction<Message>> {
         if pending.is_in_flight() {
             // The server has this request, and `finish_send` will handle its response.
             self.pending.push(pending);
@@ -202,20 +198,16 @@ impl<M: Clone> Coordinator<M> {
             }
             AdmissionStep::Send { binding, arguments, key } => {
                 pending.binding = Some(binding);
-                Some(ProxyAction::Send {
-                    message: pending.client_message.clone(),
-                    send_id: binding.send_id,
-                    arguments,
-                    key,
-                })
+                let message = pending.client_message.clone();
+                Some(ProxyAction::Send { message, send_id: binding.send_id, arguments, key })
             }
         };
         self.pending.push(pending);
         action
     }
 
-    /// Records the end of an [`ProxyAction::Send`], and returns the replies to the requests that waited for it, even if the
-    /// journal fails. `response` is `None` if there will be none, for example because the server has exited.
+    /// Records the end of a [`ProxyAction::Send`], and returns the replies to the requests that waited for it, even if
+    /// the journal fails. `response` is `None` if there will be none, for example because the server has exited.
     pub(super) fn finish_send(
         &mut self,
         store: &mut impl JournalStore,
@@ -223,7 +215,7 @@ impl<M: Clone> Coordinator<M> {
         outcome: SendOutcome,
         response: Option<&str>,
         now: Timestamp,
-    ) -> Vec<ProxyAction<M>> {
+    ) -> Vec<ProxyAction<Message>> {
         let state = outcome.state();
         let requests_to_answer = self.take_requests_to_answer(send_id, state, response);
         self.release_unanswered_senders(send_id, state);
@@ -231,10 +223,8 @@ impl<M: Clone> Coordinator<M> {
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
         let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
-        let update = JournalUpdate::for_call(
-            send_id.call,
-            RecordChange::SendEnded { send_number: Some(send_id.send_number), outcome },
-        );
+        let change = RecordChange::SendEnded { send_number: Some(send_id.send_number), outcome };
+        let update = JournalUpdate::for_call(send_id.call, change);
         self.commit_or_queue(store, durability, [JournalUpdate { response: response.map(str::to_owned), ..update }]);
 
         let mut replies = Vec::new();
@@ -253,15 +243,12 @@ impl<M: Clone> Coordinator<M> {
     }
 
     /// Removes and returns the requests that get their reply now that a send has ended in `state`.
-    ///
-    /// A request that is not allowed to receive the response stays pending. The next [`Self::reconsider_waiting_requests`] answers it,
-    /// normally with a warning.
     fn take_requests_to_answer(
         &mut self,
         send_id: SendId,
         state: State,
         response: Option<&str>,
-    ) -> Vec<PendingRequest<M>> {
+    ) -> Vec<PendingRequest<Message>> {
         let ready = self.pending.extract_if(.., |pending| {
             let Some(binding) = pending.binding else { return false };
             // "No response will come" claims no success, so every request can be told that.
@@ -271,12 +258,13 @@ impl<M: Clone> Coordinator<M> {
         ready.collect()
     }
 
-    /// A request has the role `Sender` while it waits for the server's response. If it cannot use that response, it
-    /// would wait for ever. This makes it a `SenderAwaitingDecision`, which [`Self::reconsider_waiting_requests`] will answer. For example:
+    /// Marks each request that was sent, but could not use its response, as needing a new decision. Otherwise
+    /// [`Self::advance`] would keep skipping it as in flight. For example:
     ///
     /// 1. `set_light(on)` times out, and `set_light(off)` follows.
     /// 2. With `--trust-keys`, a second `set_light(on)` is sent under the key of the first.
     /// 3. The server reports a success. That may be a replay with the light still off, so the request stays pending.
+    /// 4. The next [`Self::reconsider_waiting_requests`] answers the request, normally with a warning.
     fn release_unanswered_senders(&mut self, send_id: SendId, state: State) {
         for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
             if binding.role == RequestRole::Sender && binding.is_wait_ended_by(send_id, state) {
@@ -292,9 +280,10 @@ impl<M: Clone> Coordinator<M> {
         self.flush_backlog(store, Durability::SurvivesPowerLoss);
     }
 
-    /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. The repeat of a
-    /// failed "write file" normally gets a warning, but needs none after "create folder" has succeeded in the same
-    /// working directory.
+    /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error.
+    ///
+    /// After "write file" fails, its repeat gets a warning for 10 minutes, the *warning period*. A successful "create
+    /// folder" in the same working directory ends that period early.
     pub(super) fn note_relayed_success(&mut self, store: &mut impl JournalStore, sent_at: Timestamp) {
         let update = JournalUpdate::end_warning_periods_after_write(Some(self.settings.client.directory), sent_at);
         self.commit_unless_backlogged(store, update);

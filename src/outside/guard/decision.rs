@@ -1,7 +1,7 @@
-//! Decides whether a new tool call is safe to send, given the earlier calls to the same tool. [`DecisionInput::decide`]
-//! implements the table in `docs/reference/guard.md`.
+//! Decides whether a client's new request is safe to send, given the earlier calls to the same tool.
+//! [`DecisionInput::decide`] implements the table in `docs/reference/guard.md`.
 //!
-//! For example, call 7 emails "Hello" to Ada, and its client times out. The next call gets this decision:
+//! For example, call 7 emails "Hello" to Ada, and its client times out. The next request gets this decision:
 //!
 //! | Call 7 | "Hello" again, a *repeat* | "Hi", which may be a rewording |
 //! |---|---|---|
@@ -9,9 +9,6 @@
 //! | has succeeded, but the client has not seen the result | `Replay` | `WithholdAndWarn` |
 //! | has an unknown outcome | `RefuseUntilResolved` | `WithholdAndWarn` |
 //! | has succeeded, and a retry has already got the result | `SendAsNewWrite` | `SendAsNewWrite` |
-//!
-//! To *withhold* a call is to answer it with a *warning* instead of sending it. A warning is an error that describes
-//! the earlier call to the model. If the model then tries again, its call is normally sent.
 //!
 //! Two calls are the *same operation* if their arguments are equal, apart from the idempotency key. With `--identity`,
 //! the user names the arguments to compare, and says that each operation may run only once.
@@ -33,7 +30,10 @@ pub(super) use self::doubt::{WithheldUntil, WithholdReason};
 pub(super) use self::sharing::AnswerDigests;
 use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
-/// What the new call has in common with an earlier one.
+/// If no client asks about a background job, the guard assumes that it ends this long (10 minutes) after its start.
+const PRESUMED_JOB_DURATION: i64 = REPLAY_PERIOD;
+
+/// What the new request has in common with an earlier call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum RelationToEarlierCall {
     /// The same operation, from the same working directory.
@@ -73,13 +73,12 @@ impl ResultSharing {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Decision {
-    /// Send the call as a new write. Usually both fields are `None`.
+    /// Send the request as a new write. Usually both fields are `None`.
     SendAsNewWrite {
-        /// An earlier call of the same operation that had no effect. The new call inherits its key.
-        call_without_effect: Option<CallId>,
-        /// An earlier call of the same operation that returned "Still running". A model polls such a tool by repeating
-        /// its call, and the first repeat gets a warning. The new call inherits the note that this warning was given,
-        /// so that the model is not warned again at every poll.
+        /// An earlier call of the same operation that had no effect. The new request inherits its key.
+        continued_call: Option<CallId>,
+        /// An identical call that returned "Still running", and which the model is now polling. If the model was warned
+        /// about that call, it is not warned again at the next poll.
         previous_poll: Option<CallId>,
     },
     /// Send the earlier call's arguments again, under its key.
@@ -96,7 +95,7 @@ pub(super) enum Decision {
     Wait,
 }
 
-/// A new call to decide on, with its client and the options that apply.
+/// A new request to decide on, with its client and the options that apply.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct DecisionInput<'a> {
     pub(super) new_request: &'a NewRequest,
@@ -104,8 +103,8 @@ pub(super) struct DecisionInput<'a> {
     pub(super) safety: SafetyOptions,
     /// Whether there is time to wait for the end of another call.
     pub(super) can_wait: bool,
-    /// Normally `None`. If the new call has waited for an earlier call and could not use its result, the guard decides
-    /// a second time. This is then the id of that earlier call.
+    /// The call that this request has already waited for, without getting a result that it could use. This is `None`
+    /// unless the guard is deciding on the request a second time.
     pub(super) already_awaited_call: Option<CallId>,
 }
 
@@ -124,7 +123,7 @@ impl DecisionInput<'_> {
             return decision;
         }
 
-        // Otherwise, the new call may still be a retry, perhaps in other words. It must then wait, or get a warning.
+        // Otherwise, the new request may still be a retry, perhaps a reworded one. It must then wait, or get a warning.
         let mut reasons = Vec::new();
         for earlier in earlier_calls {
             let Some(reason) = self.reason_to_withhold(earlier) else { continue };
@@ -144,11 +143,11 @@ impl DecisionInput<'_> {
         self.decide_new_write(&same_operation)
     }
 
-    /// Returns `None` if the new call cannot be a retry of `earlier`.
+    /// Returns `None` if the new request cannot be a retry of `earlier`.
     fn relation(&self, earlier: &EarlierCall) -> Option<RelationToEarlierCall> {
         let record = &earlier.record;
-        // If the earlier call's client is still waiting, it has no reason to retry. A new call from another environment
-        // is then someone else's. But with `--identity`, not even someone else may run the operation again.
+        // If the earlier call's client is still waiting, it has no reason to retry. A new request from another
+        // environment is then someone else's. But with `--identity`, not even someone else may run the operation again.
         let is_in_progress =
             earlier.is_awaited_by_client && matches!(earlier.current_state, State::Running | State::BackgroundTask);
         if is_in_progress && !self.new_request.may_run_only_once() && self.is_from_other_environment(record) {
@@ -172,12 +171,12 @@ impl DecisionInput<'_> {
         !record.has_environment(&self.client.environment)
     }
 
-    /// Whether a request other than the new call waits for the result of `earlier`.
+    /// Whether a request other than the new request waits for the result of `earlier`.
     fn is_other_request_waiting(&self, earlier: &EarlierCall) -> bool {
-        // The journal tracks only one waiting request for each call. If the new call has already waited for `earlier`,
-        // and is being decided a second time, that request is taken to be the new call itself.
-        let is_awaited_by_new_call = self.already_awaited_call == Some(earlier.record.id);
-        earlier.is_awaited_by_client && !is_awaited_by_new_call
+        // `is_awaited_by_client` does not say which request waits. If the new request has itself waited for this call,
+        // as after a `Join`, assume that no other request does.
+        let is_awaited_by_new_request = self.already_awaited_call == Some(earlier.record.id);
+        earlier.is_awaited_by_client && !is_awaited_by_new_request
     }
 
     fn client_saw_result_before_request(&self, earlier: &Record) -> bool {
@@ -190,7 +189,7 @@ impl DecisionInput<'_> {
     }
 }
 
-/// A new call to a guarded tool.
+/// A new request to a guarded tool.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct NewRequest {
     pub(super) tool: String,
@@ -235,7 +234,7 @@ pub(super) struct SafetyOptions {
 #[derive(Clone, Debug)]
 pub(super) struct EarlierCall {
     pub(super) record: Record,
-    /// The current state. Unlike `record.current_state`, it is `Unknown` for a running call whose guard has died.
+    /// The current state. Unlike `record.state`, it is `Unknown` for a running call whose guard has died.
     pub(super) current_state: State,
     /// Whether a client still waits for its result.
     pub(super) is_awaited_by_client: bool,
@@ -246,12 +245,11 @@ impl EarlierCall {
     fn is_server_still_working(&self, now: Timestamp) -> bool {
         match self.current_state {
             State::Running => true,
-            // The server has started a background job, and the client keeps asking for its result. If the client stops
-            // asking, the guard never learns that the job has ended. So a job that nobody waits for counts as running
-            // only for its first 10 minutes (`REPLAY_PERIOD`).
+            // The guard sees a background job end only if the client keeps asking for its result. So a job that nobody
+            // waits for counts as running only while it is recent.
             State::BackgroundTask => {
-                let is_awaited_or_recent = self.is_awaited_by_client || now < self.record.started_at + REPLAY_PERIOD;
-                is_awaited_or_recent && !self.record.has_dead_background_task(now)
+                let is_recent = now < self.record.started_at + PRESUMED_JOB_DURATION;
+                (self.is_awaited_by_client || is_recent) && !self.record.has_dead_background_task(now)
             }
             _ => false,
         }

@@ -1,6 +1,6 @@
 //! The journal's record of one tool call: how the call ended, and what its client knows about that.
 //!
-//! A call can have several requests from the client (*attempts*), and several *sends* to the server. Each running guard
+//! A call can have several requests from the client, and several *sends* to the server. Each running guard
 //! is a *process*. Processes share the journal, so a retry may come through another one. A client is then recognised by
 //! its guard's working *directory* and *environment* variables.
 //!
@@ -8,11 +8,11 @@
 //!
 //! | Event | Change to the [`Record`] | A repeat would now |
 //! |---|---|---|
-//! | Process A sends the call | A is the `sending_process`, and has attempt 1 | Wait for this call's result |
-//! | The client times out | `client_may_have_given_up` | Wait for this call's result |
-//! | It retries through process B | B has the `latest_request_number`, number 2 | Wait for this call's result |
+//! | Process A sends the call | A is the `sending_process` | Wait for this call's result |
+//! | The client times out | `client_may_have_given_up` is set | Wait for this call's result |
+//! | It retries through process B | B is the `latest_request_process` | Wait for this call's result |
 //! | The server responds | The state is `Succeeded` | Get the stored result |
-//! | B replies to the client | `client_saw_result_at` | Be sent, as a new email |
+//! | B replies to the client | `client_saw_result_at` is set | Be sent, as a new email |
 
 mod change;
 mod delivery;
@@ -78,20 +78,19 @@ pub(super) struct Record {
     /// The digest of the arguments, without the idempotency key. Calls with equal digests count as the same operation.
     pub(super) arguments_digest: String,
     /// With `--identity`, the user names the arguments that identify an operation, which may then run only once. This
-    /// is the digest of those arguments. Two calls are the same operation if either `arguments_digest` or `identity_digest` matches.
+    /// is the digest of those arguments. Two calls are the same operation if either of their digests matches.
     pub(super) identity_digest: Option<String>,
     /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?".
     pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. A resend under `--trust-keys` uses this key again.
     pub(super) key: Option<String>,
-    /// Whether this call inherited its key from an earlier call that, as a person found, had no effect.
-    ///
-    /// If the person finds the same of this call, the next call gets a new key. The service may have stored an error
-    /// under the old key, and would keep replaying that error.
+    /// If a person finds that call 1 had no effect, its repeat, call 2, inherits the key and has this flag. If call 2
+    /// has no effect either, call 3 gets a new key, because the service may be replaying an error under the old one.
     pub(super) is_key_from_not_applied_call: bool,
     /// `None` if the call was recorded in journal format 1. Such a call matches every directory.
     pub(super) directory: Option<DirectoryId>,
-    /// `None` if the environment is not known, as in journal formats 1 to 3. Such a call matches no environment.
+    /// A result is replayed only to a client with this environment. `None` matches no client. It occurs in journal
+    /// formats 1 to 3, and after [`Self::forbid_replay`].
     pub(super) environment: Option<Fingerprint>,
     pub(super) state: State,
     /// Whether the call was made with `--strict`, which makes a person check every outcome that is in doubt.
@@ -104,16 +103,14 @@ pub(super) struct Record {
 
     /// The process that made the latest send.
     pub(super) sending_process: GuardProcessId,
-    /// The number of the latest send.
     pub(super) latest_send_number: u32,
     /// Whether the call was sent again although an earlier send may have taken effect.
     pub(super) is_resent: bool,
     /// When the guard stops expecting the server's response. This is [`END_OF_TIME`] until the client stops waiting.
     pub(super) response_overdue_at: Timestamp,
 
-    /// The process that has the client's latest request.
     pub(super) latest_request_process: GuardProcessId,
-    /// The number of the latest request. Only a reply to this request can mark the result as seen.
+    /// Only a reply to the latest request can mark the result as seen.
     pub(super) latest_request_number: u32,
     /// When the client is presumed to give up on that request. [`NO_OPEN_REQUEST`] once it is answered or cancelled.
     pub(super) client_deadline: Timestamp,
@@ -123,9 +120,7 @@ pub(super) struct Record {
     /// When the result reached the client.
     pub(super) client_saw_result_at: Option<Timestamp>,
 
-    /// The *warnings* that clients have got about this call. A warning is an error reply that says "an earlier call may
-    /// have taken effect". The guard gives it in place of sending a possible retry. If the client then asks again, the
-    /// request is sent.
+    /// The warnings that clients have got about this call.
     pub(super) warnings_given: Vec<Warning>,
     /// The end of the *warning period*, in which a repeat first gets a warning. It starts when the client gets a reply
     /// that invites a retry, such as an error. See [`delivery`].
@@ -167,8 +162,8 @@ impl Record {
         self.is_strict || self.identity_digest.is_some() || self.is_resent
     }
 
-    /// Whether the latest request is neither answered nor cancelled. Unlike [`Self::is_awaited_by_client`], this stays true after
-    /// the client's presumed timeout.
+    /// Whether the latest request is neither answered nor cancelled. Unlike [`Self::is_awaited_by_client`], this stays
+    /// true after the client's presumed timeout.
     const fn has_open_request(&self) -> bool {
         self.client_deadline != NO_OPEN_REQUEST
     }
@@ -203,8 +198,8 @@ impl Record {
         self.is_from_directory(client.directory) && self.has_environment(&client.environment)
     }
 
-    /// Keeps this call's result from answering any retry. A result is replayed only to a client whose environment
-    /// matches the record's, and a record without an environment matches no client.
+    /// Keeps this call's result from answering any retry, by making its environment match no client. Marking the result
+    /// as outdated would not be enough, because `--identity` replays even outdated results.
     pub(super) const fn forbid_replay(&mut self) {
         self.environment = None;
     }

@@ -15,8 +15,8 @@
 //!
 //! The option `--trust-keys` says that the server honours idempotency keys.
 //!
-//! A request that waits for a call has a [`CallBinding`], which names that call. If the call ends without a response that
-//! the request can use, the guard decides on the request again.
+//! A request that waits for a call has a [`CallBinding`], which names that call. If the call ends without a response
+//! that the request can use, the guard decides on the request again.
 
 mod new_write;
 mod obstacles;
@@ -36,14 +36,13 @@ pub(super) enum AdmissionStep {
     Join(CallBinding),
     /// Send these arguments and this key to the server, and let the request wait for the response.
     Send { binding: CallBinding, arguments: String, key: Option<String> },
-    /// Reply with this answer. Once the reply is written, the journal records what the client has learned.
+    /// Reply to the client. Once the reply is written, the journal records what the client has learned.
     Reply(ReplyContent, ClientLearns),
 }
 
-/// `M` is the proxy's form of the client's message, which is not read here.
-pub(super) fn next_step<M>(
+pub(super) fn next_step<Message>(
     journal: &mut dyn JournalTable,
-    request: &PendingRequest<M>,
+    request: &PendingRequest<Message>,
     settings: Settings,
     now: Timestamp,
 ) -> Result<AdmissionStep> {
@@ -59,10 +58,8 @@ pub(super) fn next_step<M>(
 
     let step = Admission { journal, request, settings, now }.decide_and_save()?;
     if let Some(binding) = request.binding
-        && matches!(
-            step,
-            AdmissionStep::Reply(ReplyContent::RefusedUntilResolved(_) | ReplyContent::WithheldWithWarning(_), _)
-        )
+        && let AdmissionStep::Reply(answer, _) = &step
+        && matches!(answer, ReplyContent::RefusedUntilResolved(_) | ReplyContent::WithheldWithWarning(_))
     {
         // The request was waiting for a call, and has now been turned down. It no longer waits, which the journal
         // records in the same way as a client that gives up.
@@ -92,10 +89,9 @@ fn check_awaited_call(journal: &dyn JournalTable, binding: CallBinding, now: Tim
     if binding.sharing == ResultSharing::Denied {
         return Ok(AwaitedCallStatus::NoUsableResponse);
     }
-    // If a call had no effect, the next identical write reuses its record, and sets a new start time. The binding
-    // still holds the old time.
-    let belongs_to_later_write = record.started_at != binding.first_sent_at;
-    if belongs_to_later_write {
+    // If a call had no effect, the next identical write reuses its record, and sets a new start time. The stored
+    // response then belongs to that later write.
+    if record.started_at != binding.call_started_at {
         return Ok(AwaitedCallStatus::NoUsableResponse);
     }
     // The response is only the handle of a background task, and that task was cancelled or has expired.
@@ -112,14 +108,14 @@ fn check_awaited_call(journal: &dyn JournalTable, binding: CallBinding, now: Tim
 }
 
 /// A request that needs a decision. There is one method to carry out each kind of [`Decision`].
-struct Admission<'a, M> {
+struct Admission<'a, Message> {
     journal: &'a mut dyn JournalTable,
-    request: &'a PendingRequest<M>,
+    request: &'a PendingRequest<Message>,
     settings: Settings,
     now: Timestamp,
 }
 
-impl<M> Admission<'_, M> {
+impl<Message> Admission<'_, Message> {
     fn decide_and_save(mut self) -> Result<AdmissionStep> {
         let related = self.journal.records_affecting(&self.request.incoming)?;
         let earlier_calls: Vec<_> =
@@ -127,14 +123,10 @@ impl<M> Admission<'_, M> {
         let find = |id| find_call(&earlier_calls, id);
         match self.decision_input().decide(&earlier_calls) {
             Decision::Wait => Ok(AdmissionStep::Wait),
-            // A new write usually has neither field. Each field names an identical earlier call to inherit from.
-            Decision::SendAsNewWrite { call_without_effect, previous_poll } => {
-                // A call that had no effect passes on its key and record.
-                let call_without_effect = call_without_effect.map(find).transpose()?;
-                // A model polls a slow tool by repeating its call, and the first repeat gets a warning. Each poll
-                // passes on the fact that the model was warned, so that the next poll needs no warning.
+            Decision::SendAsNewWrite { continued_call, previous_poll } => {
+                let continued_call = continued_call.map(find).transpose()?;
                 let previous_poll = previous_poll.map(find).transpose()?;
-                self.record_new_write(call_without_effect, previous_poll)
+                self.record_new_write(continued_call, previous_poll)
             }
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing),
@@ -148,7 +140,7 @@ impl<M> Admission<'_, M> {
     fn decision_input(&self) -> DecisionInput<'_> {
         let new_request = &self.request.incoming;
         let mut safety = self.settings.safety;
-        // If a request has resent call 7 and cannot use the response, the guard decides again. With `--trust-keys`
+        // If a request has resent its call and cannot use the response, the guard decides again. With `--trust-keys`
         // still on, the guard could choose another resend, and so on without end.
         let has_already_resent = self.request.has_role(RequestRole::SenderAwaitingDecision);
         if has_already_resent {

@@ -1,10 +1,11 @@
 //! The link from a request to the call that it waits for.
 //!
-//! A *request* is one message from the client, a *call* is one operation in the journal, and a *send* is one message to
-//! the server for that call.
+//! A *request* is one message from the client, and a *send* is one message to the server. A call can have several of
+//! each.
 //!
-//! For example, request 1 starts call 7, and is bound to it as its [`RequestRole::Sender`]. The client times out and retries.
-//! Request 2 is not sent, but is bound to call 7 as a [`RequestRole::Joiner`], and gets the response to the first send.
+//! For example, request 1 starts call 7, and is bound to it as its [`RequestRole::Sender`]. The client times out and
+//! retries. Request 2 is not sent, but is bound to call 7 as a [`RequestRole::Joiner`], and gets the response to the
+//! first send.
 //!
 //! The option `--trust-keys` makes the guard send a retry too, under the call's first idempotency key. Even a request
 //! that was sent may then be unable to use its response:
@@ -25,9 +26,8 @@ use crate::guard::store::{JournalUpdate, RecordSelector};
 pub(super) struct CallBinding {
     /// The call, and the send whose response the request waits for.
     pub(super) send_id: SendId,
-    /// When the call was first sent.
-    pub(super) first_sent_at: Timestamp,
-    /// A call numbers its requests as *attempts*, from 1. This is the request's number.
+    pub(super) call_started_at: Timestamp,
+    /// A call numbers its requests from 1.
     request_number: u32,
     pub(super) role: RequestRole,
     /// Whether the request may get the call's result. It is `Denied` for the second `set_light(on)` above. The guard
@@ -46,10 +46,11 @@ pub(super) enum RequestRole {
 }
 
 impl CallBinding {
-    /// Binds the call's latest attempt to the call's latest send.
+    /// Binds the call's latest request to the call's latest send.
     pub(super) const fn new(record: &Record, role: RequestRole, sharing: ResultSharing) -> Self {
         let send_id = SendId { call: record.id, send_number: record.latest_send_number };
-        Self { send_id, first_sent_at: record.started_at, request_number: record.latest_request_number, role, sharing }
+        let request_number = record.latest_request_number;
+        Self { send_id, call_started_at: record.started_at, request_number, role, sharing }
     }
 
     /// Whether the request's wait is over once the send `send_id` has ended in `state`.
@@ -71,7 +72,7 @@ impl CallBinding {
 
     /// How the text of a reply refers to the call.
     pub(super) const fn call_label(self) -> CallLabel {
-        CallLabel { call: self.send_id.call, sent_at: self.first_sent_at }
+        CallLabel { call: self.send_id.call, sent_at: self.call_started_at }
     }
 
     /// What the client learns if it receives the response that ended the call in `state`.
@@ -84,12 +85,10 @@ impl CallBinding {
     }
 
     /// The journal update for a request that no longer waits, with a time limit for the server. If the server has not
-    /// responded by `overdue_at`, the call's outcome becomes unknown.
+    /// responded by `response_overdue_at`, the call's outcome becomes unknown.
     pub(super) const fn gave_up_update_with_overdue_at(self, response_overdue_at: Timestamp) -> JournalUpdate {
-        JournalUpdate::for_call(
-            self.send_id.call,
-            RecordChange::ClientGaveUp { request_number: Some(self.request_number), response_overdue_at },
-        )
+        let change = RecordChange::ClientGaveUp { request_number: Some(self.request_number), response_overdue_at };
+        JournalUpdate::for_call(self.send_id.call, change)
     }
 
     /// The journal update for a request that no longer waits. It sets no new time limit for the server.

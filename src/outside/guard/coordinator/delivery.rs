@@ -6,11 +6,11 @@
 //! cancellation. [`Coordinator::cancel`] then finds the reply's [`ReplyReceipt`], which says what the client would have
 //! learned, and marks the result as not seen again.
 //!
-//! A request and its retries are *bound* to one *call* in the journal, and all wait for that call's result. Several
-//! guard processes can share the journal. A request's *deadline* is the time at which its client presumably times out.
+//! A request's *binding* names the call that it waits for, and the *send*: the message that took this call to the
+//! server. A request's *deadline* is the time at which its client presumably times out.
 //!
 //! "Not seen" must survive a power loss, or a retry could pass for a new write. Losing "seen" only makes the guard more
-//! cautious, so that needs only to survive a process crash. An update that cannot be committed is queued in `uncommitted_backlog`.
+//! cautious, so that needs only to survive a process crash.
 
 use super::{CancellationReason, Coordinator, PendingRequest, ReplyReceipt};
 use crate::guard::record::{CallId, FINISHED_CALL_RETENTION, RecordChange, State, Timestamp};
@@ -37,7 +37,7 @@ impl EndedRequest {
     }
 }
 
-impl<M: Clone> Coordinator<M> {
+impl<Message: Clone> Coordinator<Message> {
     /// Records that a reply was written to the client. `at` is the time at which the writing began.
     pub(in crate::guard) fn note_reply_written(
         &mut self,
@@ -45,10 +45,8 @@ impl<M: Clone> Coordinator<M> {
         receipt: ReplyReceipt,
         at: Timestamp,
     ) {
-        // The deadline is normally only a guess, so the client may well read a late reply. `assumes_late_replies_are_read` is
-        // therefore set, unless the user passes `--client-timeout` (the real timeout) or `--strict`.
-        let is_before_client_timeout = at < receipt.client_deadline;
-        if is_before_client_timeout || self.settings.assumes_late_replies_are_read {
+        // A reply before the deadline counts as read. By default a late one does too, as the deadline is only a guess.
+        if at < receipt.client_deadline || self.settings.assumes_late_replies_are_read {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
             self.commit_or_queue(store, Durability::SurvivesProcessCrash, updates);
         }
@@ -60,8 +58,8 @@ impl<M: Clone> Coordinator<M> {
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, receipt.update_if_discarded());
     }
 
-    /// Takes a cancellation, and returns whether the coordinator knows its request. Afterwards, [`Self::is_stopped_by_person`]
-    /// says whether to cancel the call at the server too.
+    /// Takes a cancellation, and returns whether the coordinator knows its request. Afterwards,
+    /// [`Self::is_stopped_by_person`] says whether to cancel the call at the server too.
     pub(in crate::guard) fn cancel(
         &mut self,
         store: &mut impl JournalStore,
@@ -92,7 +90,7 @@ impl<M: Clone> Coordinator<M> {
     /// The journal updates for a request that was cancelled before its reply, and has left `self.pending`.
     fn cancellation_updates(
         &self,
-        cancelled: &PendingRequest<M>,
+        cancelled: &PendingRequest<Message>,
         reason: CancellationReason,
         now: Timestamp,
     ) -> Vec<JournalUpdate> {
@@ -104,17 +102,15 @@ impl<M: Clone> Coordinator<M> {
             return vec![binding.gave_up_update()];
         }
 
-        // Nobody waits any more. Unless the server responds by `response_overdue_at`, the call's outcome becomes unknown.
+        // Nobody waits any more. The server gets a time limit, after which the call's outcome becomes unknown.
         let give_up = binding.gave_up_update_with_overdue_at(self.settings.response_overdue_at(now));
         if may_be_timeout(reason, cancelled.client_deadline, now) {
             // The call runs on, so that a retry can get its result.
             return vec![give_up];
         }
 
-        // The cancellation is not a timeout, so assume that a person has pressed the client's Stop button.
-        //
-        // The guard may send a call to the server more than once, and numbers these *sends*. The Stop names the send
-        // that this request waited for, so that it cannot end a later send.
+        // The cancellation is not a timeout, so assume that a person has pressed the client's Stop button. The update
+        // names this request's send, so that it cannot end a later send of the same call.
         let stop = RecordChange::StopPressed {
             process: self.settings.client.process,
             send_number: binding.send_id.send_number,
@@ -137,15 +133,15 @@ impl<M: Clone> Coordinator<M> {
         if self.is_awaited(call, now) {
             return false;
         }
-        let target = RecordSelector::Call(call);
+        let selector = RecordSelector::Call(call);
         // Every transaction first commits the updates in `uncommitted_backlog`, which may need to survive a power loss.
-        match self.transaction(store, Durability::SurvivesPowerLoss, |table| table.find(&target)) {
+        match self.transaction(store, Durability::SurvivesPowerLoss, |table| table.find(&selector)) {
             Ok(record) => record.is_some_and(|record| record.state == State::Stopped),
             // A broken journal must not keep a person from stopping a call, so look among the uncommitted updates.
             Err(_) => self
                 .uncommitted_backlog
                 .iter()
-                .any(|update| update.selector == target && matches!(update.change, RecordChange::StopPressed { .. })),
+                .any(|update| update.selector == selector && matches!(update.change, RecordChange::StopPressed { .. })),
         }
     }
 
@@ -181,11 +177,9 @@ impl<M: Clone> Coordinator<M> {
             pending.client_deadline = DISCONNECTED_DEADLINE;
             // The update below says that the client has given up, so `note_passed_deadlines` has nothing to add.
             pending.is_deadline_handled = true;
-            updates.extend(
-                pending
-                    .binding
-                    .map(|binding| binding.gave_up_update_with_overdue_at(self.settings.response_overdue_at(now))),
-            );
+            if let Some(binding) = pending.binding {
+                updates.push(binding.gave_up_update_with_overdue_at(self.settings.response_overdue_at(now)));
+            }
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }
@@ -194,15 +188,14 @@ impl<M: Clone> Coordinator<M> {
     /// stays pending, and still gets its reply.
     pub(super) fn note_passed_deadlines(&mut self, store: &mut impl JournalStore, now: Timestamp) {
         let mut updates = Vec::new();
-        for pending in
-            self.pending.iter_mut().filter(|pending| !pending.is_deadline_handled && pending.client_deadline <= now)
-        {
+        for pending in &mut self.pending {
+            if pending.is_deadline_handled || now < pending.client_deadline {
+                continue;
+            }
             pending.is_deadline_handled = true;
-            updates.extend(
-                pending
-                    .binding
-                    .map(|binding| JournalUpdate::for_call(binding.send_id.call, RecordChange::ClientDeadlinePassed)),
-            );
+            if let Some(binding) = pending.binding {
+                updates.push(JournalUpdate::for_call(binding.send_id.call, RecordChange::ClientDeadlinePassed));
+            }
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }
@@ -219,16 +212,17 @@ fn must_mark_result_unseen(
     if now >= replied_at + FINISHED_CALL_RETENTION {
         return false;
     }
-    // An SDK gives a reason such as "caller cancelled" only if its caller got no result.
-    if reason == CancellationReason::CallerGotNoResult {
-        return true;
+    match reason {
+        // The reason, such as "timed out" or the Python SDK's "caller cancelled", shows that the reply was dropped.
+        CancellationReason::TimeoutOrBrokenConnection | CancellationReason::CallerGotNoResult => true,
+        // A reason such as "AbortError" proves nothing, because some clients send it even after reading the reply. But
+        // after the deadline, the client may have timed out.
+        CancellationReason::Other => may_be_timeout(reason, receipt.client_deadline, now),
     }
-    // A client that has timed out drops the reply. Any other cancellation proves nothing, because some clients cancel
-    // every request, even after reading its reply.
-    may_be_timeout(reason, receipt.client_deadline, now)
 }
 
-/// Some clients word a timeout like a stop by a person, so any cancellation after the deadline may be a timeout.
+/// Some clients give the same reason for a timeout as for a Stop, so any cancellation after the deadline may be a
+/// timeout.
 fn may_be_timeout(reason: CancellationReason, deadline: Timestamp, now: Timestamp) -> bool {
     reason == CancellationReason::TimeoutOrBrokenConnection || now >= deadline
 }

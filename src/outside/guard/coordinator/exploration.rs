@@ -12,7 +12,7 @@
 //! | If | The guard |
 //! |---|---|
 //! | the retry is identical | *shares* the first call's result with it |
-//! | the retry is reworded | replies with a *warning*, and sends it only if the client tries again |
+//! | the retry is reworded | replies with a warning, and sends it only if the client tries again |
 //! | the retry is identical, but the outcome is unknown | *refuses* it until a person says what happened |
 //!
 //! Two environment variables raise the number of requests, each for one kind of test:
@@ -39,11 +39,12 @@ use self::world::World;
 use crate::guard::decision::SafetyOptions;
 use crate::guard::record::Resolution;
 
-/// Events refer to things by index. A *request* is a message from a client, a *flight* is a message to the server that
-/// has no response yet, and a *write* is an execution of the tool.
+/// Events refer to things by index. A *request* is a message from a client, an *open send* is a message to the server
+/// that has no response yet, and a *write* is an execution of the tool.
 #[derive(Clone, Copy, Debug)]
 enum Event {
-    /// `arguments_index` is 0 or 1. A guard cannot tell whether other arguments are a reworded retry or a different write.
+    /// `arguments_index` is 0 or 1. A guard cannot tell whether other arguments are a reworded retry or a different
+    /// write.
     Request {
         guard: usize,
         arguments_index: usize,

@@ -1,18 +1,15 @@
 //! The types that two parts of the guard exchange. The *proxy* reads and writes the messages of the MCP client and
-//! server. The *coordinator* decides what to do with each request, and records that in a database, the *journal*.
+//! server. The *coordinator* decides what to do with each request, and records that in the journal.
 //!
-//! A client's request and its retries belong to one *call* in the journal. Each of these requests is an *attempt*, and
-//! each message to the server is a *send*. For example, a request is sent, and its retry gets the stored result. That
-//! makes one call, two attempts and one send.
+//! A *request* is one message from the client, and a *send* is one message to the server. If a request is sent, and its
+//! retry gets the stored result, their call has two requests and one send.
 //!
 //! An ordinary request takes three steps:
 //!
-//! 1. For a new request, the coordinator gives the proxy an [`ProxyAction::Send`] with a [`SendId`].
-//! 2. The proxy passes the server's response back with that id, and gets an [`ProxyAction::Reply`].
-//! 3. The proxy writes the [`ReplyContent`] to the client, and returns the [`ReplyReceipt`], which marks the result as seen.
-//!
-//! If a request may be the retry of an earlier call, the guard can answer it with a *warning* instead of sending it. A
-//! warning is an error reply that describes the earlier call. Normally the client gets through if it tries again.
+//! 1. For a new request, the coordinator gives the proxy a [`ProxyAction::Send`] with a [`SendId`].
+//! 2. The proxy passes the server's response back with that id, and gets a [`ProxyAction::Reply`].
+//! 3. The proxy writes the [`ReplyContent`] to the client, and returns the [`ReplyReceipt`], which marks the result as
+//!    seen.
 
 use crate::guard::decision::{EarlierCall, RelationToEarlierCall, SafetyOptions, WithheldUntil, WithholdReason};
 use crate::guard::record::{CallId, Client, END_OF_TIME, RecordChange, SECOND, SendOutcome, State, Timestamp};
@@ -29,10 +26,9 @@ const WAIT_MAX: i64 = 4 * SECOND;
 pub(in crate::guard) struct Settings {
     pub(in crate::guard) client: Client,
     pub(in crate::guard) safety: SafetyOptions,
-    /// In microseconds.
     pub(in crate::guard) client_timeout_micros: i64,
-    /// Whether to assume that the client still reads a reply that comes after `client_timeout_micros`, as long as it has not
-    /// cancelled the request.
+    /// Whether to assume that the client still reads a reply that comes after `client_timeout_micros`, as long as it
+    /// has not cancelled the request.
     pub(in crate::guard) assumes_late_replies_are_read: bool,
 }
 
@@ -75,7 +71,8 @@ pub(in crate::guard) struct BackgroundTaskEnd {
 /// | `CallerGotNoResult` | A person has pressed Stop. | The client has discarded the reply. |
 /// | `Other` | A person has pressed Stop. | The client has read the reply. |
 ///
-/// Once `client_timeout_micros` has passed, the first row always applies, because some clients word a timeout like a Stop.
+/// After the client's deadline, the first row always applies, because some clients send the same text for a timeout as
+/// for a Stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum CancellationReason {
     /// A text that names a timeout or a broken connection.
@@ -89,11 +86,11 @@ pub(in crate::guard) enum CancellationReason {
 
 /// What the proxy must do next. `message` is the client's request.
 #[derive(Clone, Debug)]
-pub(in crate::guard) enum ProxyAction<M> {
+pub(in crate::guard) enum ProxyAction<Message> {
     /// Send these arguments and this key to the server, and pass its response to `finish_send`.
-    Send { message: M, send_id: SendId, arguments: String, key: Option<String> },
+    Send { message: Message, send_id: SendId, arguments: String, key: Option<String> },
     /// Reply to the client, and then pass the receipt to `note_reply_written`.
-    Reply { message: M, answer: ReplyContent, receipt: ReplyReceipt },
+    Reply { message: Message, answer: ReplyContent, receipt: ReplyReceipt },
 }
 
 /// The id and the time by which a reply refers to a call, as in "Call 7 at 2026-12-25T09:30:00Z".
@@ -155,8 +152,8 @@ impl ReplyContent {
     /// The unknown call that a person must resolve before this request can go on.
     pub(in crate::guard) fn call_to_ask_about(&self) -> Option<&BlockingCall> {
         match self {
-            Self::RefusedUntilResolved(obstacle) => Some(obstacle),
-            Self::WithheldWithWarning(obstacles) => obstacles.iter().find(|obstacle| obstacle.can_ask_person()),
+            Self::RefusedUntilResolved(blocking) => Some(blocking),
+            Self::WithheldWithWarning(calls) => calls.iter().find(|blocking| blocking.can_ask_person()),
             _ => None,
         }
     }
@@ -177,9 +174,8 @@ pub(super) enum ClientLearns {
     NothingToRecord,
     /// The reply says that a call has ended in `state`.
     CallResult {
-        /// The call.
         selector: RecordSelector,
-        /// The number of the attempt that the reply answers. `None` selects the call's latest attempt.
+        /// The number of the request that the reply answers. `None` selects the call's latest request.
         request_number: Option<u32>,
         state: State,
     },
@@ -194,10 +190,8 @@ impl ReplyReceipt {
         match self.client_learns {
             ClientLearns::NothingToRecord => Vec::new(),
             ClientLearns::CallResult { ref selector, request_number, state } => {
-                vec![JournalUpdate::new(
-                    selector.clone(),
-                    RecordChange::ReplyDelivered { request_number, state, is_late, at },
-                )]
+                let change = RecordChange::ReplyDelivered { request_number, state, is_late, at };
+                vec![JournalUpdate::new(selector.clone(), change)]
             }
             // A recorded warning lets the client's next request through. A late warning is not recorded, because the
             // client may have stopped reading.
@@ -217,16 +211,13 @@ impl ReplyReceipt {
 
     /// The journal update for a reply that the client has discarded. It marks the result as not seen.
     ///
-    /// A warning needs no update, and still counts as read. Some clients send a cancellation after every reply, and
-    /// they would otherwise be warned for ever.
+    /// A discarded warning needs no update. It stays recorded, so that a client cannot be warned for ever.
     pub(super) fn update_if_discarded(&self) -> Option<JournalUpdate> {
         let ClientLearns::CallResult { selector, request_number, .. } = &self.client_learns else {
             return None;
         };
         // The server has already responded, so there is no need to set a time limit for its response.
-        Some(JournalUpdate::new(
-            selector.clone(),
-            RecordChange::ClientGaveUp { request_number: *request_number, response_overdue_at: END_OF_TIME },
-        ))
+        let change = RecordChange::ClientGaveUp { request_number: *request_number, response_overdue_at: END_OF_TIME };
+        Some(JournalUpdate::new(selector.clone(), change))
     }
 }

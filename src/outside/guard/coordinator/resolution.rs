@@ -18,7 +18,7 @@ pub(in crate::guard) enum QuestionStatus {
     CallDeleted,
 }
 
-impl<M: Clone> Coordinator<M> {
+impl<Message: Clone> Coordinator<Message> {
     /// Whether a person's resolution of `subject` is still needed.
     pub(in crate::guard) fn question_status(
         &mut self,
@@ -26,7 +26,7 @@ impl<M: Clone> Coordinator<M> {
         subject: SendId,
         now: Timestamp,
     ) -> QuestionStatus {
-        // This only reads the journal (`store`). But every transaction first commits any updates that failed earlier,
+        // This only reads the journal. But every transaction first commits any updates that failed earlier,
         // and those updates may need to survive a power loss.
         let status =
             self.transaction(store, Durability::SurvivesPowerLoss, |table| subject_status(table, subject, now));

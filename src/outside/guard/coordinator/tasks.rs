@@ -1,7 +1,7 @@
 //! Records the progress of MCP's background jobs, as the client polls or cancels them.
 //!
 //! MCP calls such a job a *task*. The server answers a tool call with the task's id, and the client then polls for the
-//! result. The guard watches those polls, and updates the call's entry in its journal (`store`).
+//! result. The guard watches those polls, and updates the call's entry in its journal.
 //!
 //! If the journal cannot be written, as on a full disk, updates wait in a queue, the *backlog*.
 
@@ -12,11 +12,11 @@ use crate::guard::record::{RecordChange, Timestamp};
 use crate::guard::store::{Durability, JournalStore, JournalUpdate, RecordSelector};
 
 /// The client's requests for one call are numbered. This value selects the latest request, whatever its number.
-const LATEST_ATTEMPT: Option<u32> = None;
+const LATEST_REQUEST: Option<u32> = None;
 /// The guard's messages to the server are numbered too. This value selects the latest message.
 const LATEST_SEND: Option<u32> = None;
 
-impl<M: Clone> Coordinator<M> {
+impl<Message: Clone> Coordinator<Message> {
     /// Records that the client asked about a task, which is still running. `lifetime_micros` is how long the server
     /// says that it keeps the task.
     pub(in crate::guard) fn note_task_polled(
@@ -42,7 +42,7 @@ impl<M: Clone> Coordinator<M> {
     ) {
         // If the task has no result by `response_overdue_at`, the call's outcome becomes unknown.
         let change = RecordChange::ClientGaveUp {
-            request_number: LATEST_ATTEMPT,
+            request_number: LATEST_REQUEST,
             response_overdue_at: self.settings.response_overdue_at(now),
         };
         self.commit_or_queue_once(store, JournalUpdate::new(self.task_selector(task_id), change));
@@ -50,10 +50,8 @@ impl<M: Clone> Coordinator<M> {
 
     /// Records that the client has cancelled a task. The call ends at once, because the client may never poll again.
     pub(in crate::guard) fn note_task_cancelled(&mut self, store: &mut impl JournalStore, task_id: String) {
-        self.commit_or_queue_once(
-            store,
-            JournalUpdate::new(self.task_selector(task_id), RecordChange::BackgroundTaskCancelled),
-        );
+        let update = JournalUpdate::new(self.task_selector(task_id), RecordChange::BackgroundTaskCancelled);
+        self.commit_or_queue_once(store, update);
     }
 
     /// Records the server's `response` that it does not know a task.
@@ -84,7 +82,7 @@ impl<M: Clone> Coordinator<M> {
         let selector = self.task_selector(task_id);
         let client_learns = ClientLearns::CallResult {
             selector: selector.clone(),
-            request_number: LATEST_ATTEMPT,
+            request_number: LATEST_REQUEST,
             state: end.outcome.state(),
         };
         let change = RecordChange::SendEnded { send_number: LATEST_SEND, outcome: end.outcome };
@@ -95,19 +93,16 @@ impl<M: Clone> Coordinator<M> {
         ReplyReceipt { request_id, client_deadline: arrived_at + self.settings.client_timeout_micros, client_learns }
     }
 
-    const fn task_selector(&self, id: String) -> RecordSelector {
-        RecordSelector::BackgroundTask { task_id: id, client: self.settings.client }
+    const fn task_selector(&self, task_id: String) -> RecordSelector {
+        RecordSelector::BackgroundTask { task_id, client: self.settings.client }
     }
 
     /// Skips the update if the backlog has one of the same kind for the same task. Otherwise a client that repeats a
     /// request could grow the backlog without limit.
     fn commit_or_queue_once(&mut self, store: &mut impl JournalStore, update: JournalUpdate) {
         let kind = discriminant(&update.change);
-        if !self
-            .uncommitted_backlog
-            .iter()
-            .any(|queued| queued.selector == update.selector && discriminant(&queued.change) == kind)
-        {
+        let mut queued_for_task = self.uncommitted_backlog.iter().filter(|queued| queued.selector == update.selector);
+        if !queued_for_task.any(|queued| discriminant(&queued.change) == kind) {
             self.commit_or_queue(store, Durability::SurvivesPowerLoss, [update]);
         }
     }

@@ -1,28 +1,16 @@
-//! Decides whether an earlier call is a reason to *withhold* a new one: to answer with a warning instead of sending it.
+//! Decides whether an earlier call is a reason to *withhold* a new request: to answer it with a warning instead of
+//! sending it. The guard asks this only if it cannot answer the request with that call's result.
 //!
-//! A new call is withheld if it may be a retry. Suppose that call 7 emails "Hello" to Ada. A retry is then either a
-//! *repeat*, with the same arguments, or a rewording, such as "Hi":
+//! Suppose that call 7 emails "Hello" to Ada. A retry is either a *repeat* of "Hello", or a rewording such as "Hi":
 //!
-//! | Call 7's client has got | "Hello" again | "Hi" |
-//! |---|---|---|
-//! | "sent" | is sent | is sent |
-//! | "disk full", although the email may have gone out | is withheld in the warning period | is sent |
-//! | a vague "Error executing tool" | is withheld | is withheld in the warning period |
-//! | nothing, and has timed out | is withheld, unless call 7's result can answer it | is withheld |
-//!
-//! The *warning period* is the 10 minutes after the error has reached the client. In the last two rows, the client does
-//! not know what happened, so the outcome is *in doubt*.
-//!
-//! The warning describes call 7. If the model then tries again, its call is normally sent.
-//!
-//! All guards of a user share one journal, so call 7 may also come from a client in another working directory.
-//!
-//! A [`DecisionInput`] is the new call with its client and options.
+//! - If the client has timed out, the outcome is *in doubt*. Both "Hello" and "Hi" are withheld.
+//! - If it has just read "disk full", the email may still have gone out. Only "Hello" is withheld.
+//! - If it has read "sent", nothing is withheld.
 
 use super::{DecisionInput, EarlierCall, RelationToEarlierCall};
 use crate::guard::record::{CallId, Record, State};
 
-/// A reason to withhold the new call: it may be a retry of `new_request`.
+/// A reason to withhold the new request: it may be a retry of `earlier_call`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) struct WithholdReason {
     pub(in crate::guard) earlier_call: CallId,
@@ -30,19 +18,18 @@ pub(in crate::guard) struct WithholdReason {
     pub(in crate::guard) withheld_until: WithheldUntil,
 }
 
-/// The event after which a withheld call is sent, if the client repeats it.
+/// The event after which a withheld request is sent, if the client repeats it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     ClientWarnedOnce,
     /// The client has had a second warning, because the first came after its timeout and may never have been read.
-    /// `Admission::warn` puts this in place of `ClientWarnedOnce` if the client has already timed out.
     ClientWarnedTwice,
     /// The earlier call has ended.
     EarlierCallEnds,
     /// A person has *resolved* the earlier call, by saying whether it took effect.
     ResolvedByPerson,
-    /// The call is never sent. The operation may run only once, and a person has confirmed that it did.
+    /// The request is never sent. The operation may run only once, and a person has confirmed that it did.
     Forever,
 }
 
@@ -51,13 +38,13 @@ impl DecisionInput<'_> {
         if !earlier.current_state.may_have_effect() {
             return None;
         }
-        // Some calls are unrelated, such as one with other arguments from another directory.
+        // All guards share the journal, so some calls are unrelated, such as "Hi" from another working directory.
         let relation = self.relation(earlier)?;
         let withheld_until = self.withheld_until(earlier, relation)?;
         Some(WithholdReason { earlier_call: earlier.record.id, relation, withheld_until })
     }
 
-    /// What must happen before the new call is sent, if anything. The strictest rule comes first.
+    /// What must happen before the new request is sent, if anything. The strictest rule comes first.
     fn withheld_until(&self, earlier: &EarlierCall, relation: RelationToEarlierCall) -> Option<WithheldUntil> {
         let record = &earlier.record;
         let has_person_confirmed_effect = earlier.current_state == State::Applied;
@@ -86,14 +73,17 @@ impl DecisionInput<'_> {
         let needs_warning = if relation.is_repeat_in_same_directory() {
             is_in_doubt || self.is_suspicious_repeat(record)
         } else {
-            // A call with other arguments, or from another directory, is less likely to be a retry.
+            // A request with other arguments, or from another directory, is less likely to be a retry.
             is_in_doubt
         };
-        // A client is warned only once. But a warning in reply to "Hi" does not count for a repeat of "Hello".
-        if needs_warning && !record.was_client_warned(self.client, relation.is_repeat(), self.new_request.arrived_at) {
-            return Some(WithheldUntil::ClientWarnedOnce);
+        if !needs_warning {
+            return None;
         }
-        None
+
+        // One warning is enough, if the client had it before making this request. A repeat needs a warning that
+        // answered a repeat: a warning in reply to "Hi" does not let a second "Hello" through.
+        let was_warned = record.was_client_warned(self.client, relation.is_repeat(), self.new_request.arrived_at);
+        if was_warned { None } else { Some(WithheldUntil::ClientWarnedOnce) }
     }
 
     /// Whether the client was left without the outcome of `earlier`, as after a timeout, and so may be retrying it.
@@ -105,15 +95,19 @@ impl DecisionInput<'_> {
         }
 
         // A vague reply, such as "Error executing tool send", may hide a timeout, so reading it does not end the doubt.
-        // "Hello" may be a retry however late it comes. "Hi" is suspected only until the warning period is over.
         if earlier.current_state.may_hide_timeout() {
-            let is_warning_period_over =
-                record.warning_period_ends_at.is_some_and(|until| until <= self.new_request.arrived_at);
-            return relation.is_repeat() || !is_warning_period_over;
+            // A repeat may be a retry however late it comes.
+            if relation.is_repeat() {
+                return true;
+            }
+            // A rewording is suspected until the end of the warning period, 10 minutes after the client got the reply.
+            // If the client never got the reply, there is no such end.
+            return record.warning_period_ends_at.is_none_or(|end| self.new_request.arrived_at < end);
         }
 
         if let Some(seen_at) = record.client_saw_result_at {
-            // The client has the result now. But it may have given up, and made the new call, before the result came.
+            // The client has the result now. But it may have given up, and made the new request, before the result
+            // came.
             return record.client_may_have_given_up && self.new_request.arrived_at < seen_at;
         }
 
@@ -125,7 +119,8 @@ impl DecisionInput<'_> {
     /// Whether a repeat may be a retry, although the earlier call's outcome is not in doubt.
     fn is_suspicious_repeat(&self, earlier: &Record) -> bool {
         if self.client_saw_result_before_request(earlier) {
-            // After "sent", the client wants a second email. Soon after "disk full", it is probably retrying.
+            // After "sent", the client wants a second email. But in the 10 minutes after an error such as "disk full",
+            // it is probably retrying.
             return self.is_in_warning_period(earlier);
         }
         // The repeat came before the client had the first result, so it may be an early retry. But if the two calls

@@ -1,25 +1,25 @@
-//! The guard has decided to send a call as a new write. Does it inherit anything from an identical earlier call? It
+//! The guard has decided to send a request as a new write. Does it inherit anything from an identical earlier call? It
 //! does in only two cases:
 //!
-//! - The earlier call had no effect, as when the server has asked "Confirm?". The new call *continues* it, and inherits
-//!   its idempotency key, if any, and normally its record in the journal.
-//! - The earlier call returned "Still running", and the model soon asks again. The new call inherits the record of its
-//!   warnings, so that a model that polls is warned only once.
+//! - The earlier call had no effect, as when the server has asked "Confirm?". The new request *continues* it, and
+//!   inherits its idempotency key, if any, and normally its record in the journal.
+//! - The earlier call returned "Still running", and the model soon asks again. The new request inherits the record of
+//!   its warnings, so that a model that polls is warned only once.
 
 use super::{Decision, DecisionInput, EarlierCall};
 use crate::guard::record::State;
 
 impl DecisionInput<'_> {
-    /// `same_operation` holds the earlier calls that the new one repeats, latest first. Calls that were made with other
+    /// `same_operation` holds the earlier calls that the request repeats, latest first. Calls that were made with other
     /// *environment* variables may be another account's, and come after all the rest.
     pub(super) fn decide_new_write(&self, same_operation: &[&EarlierCall]) -> Decision {
-        let call_without_effect = same_operation.iter().find(|earlier| self.continues_call(earlier));
+        let continued_call = same_operation.iter().find(|earlier| self.continues_call(earlier));
         let latest = same_operation.iter().max_by_key(|earlier| earlier.record.id);
         let previous_poll = latest.filter(|earlier| {
             earlier.current_state == State::RepliedStillRunning && self.is_in_warning_period(&earlier.record)
         });
         Decision::SendAsNewWrite {
-            call_without_effect: call_without_effect.map(|earlier| earlier.record.id),
+            continued_call: continued_call.map(|earlier| earlier.record.id),
             previous_poll: previous_poll.map(|earlier| earlier.record.id),
         }
     }

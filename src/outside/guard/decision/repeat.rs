@@ -1,20 +1,17 @@
-//! Decides on a *repeat*: a new call of the same operation as an earlier one, from the same working directory.
+//! Decides on a *repeat*: a new request for the same operation as an earlier call, from the same working directory.
 //!
 //! For example, call 7 is `create(a)`. Its client times out, and requests `create(a)` again. Instead of running the
 //! tool twice, the guard tries to *share* call 7's result: to give it to the repeat as well.
 //!
 //! Sharing is not always allowed. If `delete(a)` came in between, call 7's "created" is no longer true. The guard then
 //! still finds out how call 7 ends, so that it can tell the model in a warning.
-//!
-//! A [`DecisionInput`] is the new call with its client and options.
 
 use super::sharing::may_share_result;
 use super::{Decision, DecisionInput, EarlierCall, ResultSharing};
 use crate::guard::record::State;
 
 impl DecisionInput<'_> {
-    /// Decides on a repeat of `earlier`. Returns `None` if `earlier` neither answers nor forbids the repeat, which may
-    /// then still need a warning.
+    /// Returns `None` if `earlier` neither answers nor forbids the repeat. The repeat may then still need a warning.
     pub(super) fn decide_repeat(&self, earlier: &EarlierCall) -> Option<Decision> {
         let record = &earlier.record;
         let may_share = may_share_result(self.new_request, &self.client, earlier);

@@ -10,23 +10,23 @@
 use super::{EarlierCall, NewRequest};
 use crate::guard::record::{Client, Record};
 
-/// Whether `call` may get the result of `earlier`. It must be the same request, from the same working directory and
+/// Whether `request` may get the result of `earlier`. It must be the same request, from the same working directory and
 /// environment variables.
-pub(super) fn may_share_result(call: &NewRequest, client: &Client, earlier: &EarlierCall) -> bool {
+pub(super) fn may_share_result(request: &NewRequest, client: &Client, earlier: &EarlierCall) -> bool {
     let record = &earlier.record;
-    let is_same_request = call.is_same_operation(record)
-        && has_no_conflicting_answers(call, record)
+    let is_same_request = request.is_same_operation(record)
+        && has_no_conflicting_answers(request, record)
         && record.matches_directory_and_environment(client);
     if !is_same_request {
         return false;
     }
     // The result may be only the id of a background job. That id is of no use if the job was cancelled or has expired.
-    if record.has_dead_background_task(call.arrived_at) {
+    if record.has_dead_background_task(request.arrived_at) {
         return false;
     }
     // With `--identity charge=invoice`, the user has said that each invoice may be charged only once. A repeat then
     // never means a new write.
-    if call.may_run_only_once() {
+    if request.may_run_only_once() {
         return true;
     }
     // The client has already been shown this result, in the guard's warning about a possible retry. A client that calls
@@ -35,16 +35,17 @@ pub(super) fn may_share_result(call: &NewRequest, client: &Client, earlier: &Ear
         return false;
     }
 
-    // The guard clears `replay_until` when another write, such as "set off", may have undone the earlier call.
+    // `replay_until` is the time limit for sharing. The guard clears it when another write, such as "set off", may have
+    // undone the earlier call.
     let Some(replay_until) = record.replay_until else { return false };
     // The result must be recent, or still to come. Yesterday's backup must not stand in for today's.
-    earlier.is_server_still_working(call.arrived_at) || call.arrived_at < replay_until
+    earlier.is_server_still_working(request.arrived_at) || request.arrived_at < replay_until
 }
 
 /// The digests of a client's answers to a server's questions, such as "yes" to "Confirm?".
 ///
-/// To answer, the client repeats its call with `inputResponses`. It also echoes the server's `requestState`, which
-/// holds the answers to any earlier questions.
+/// To answer, the client repeats its call with `inputResponses`. It also echoes the server's `requestState`, an opaque
+/// token that holds the answers to any earlier questions.
 pub(in crate::guard) struct AnswerDigests<'a> {
     /// Covers `inputResponses` and `requestState`.
     pub(in crate::guard) with_state: &'a str,
@@ -65,8 +66,8 @@ impl<'a> AnswerDigests<'a> {
 }
 
 /// Whether the user's answers in the two calls allow sharing.
-fn has_no_conflicting_answers(call: &NewRequest, record: &Record) -> bool {
-    let Some(new) = call.answer_digests.as_deref().map(AnswerDigests::parse) else {
+fn has_no_conflicting_answers(request: &NewRequest, record: &Record) -> bool {
+    let Some(new) = request.answer_digests.as_deref().map(AnswerDigests::parse) else {
         // SDKs start a retry without the answers, and expect to be asked again.
         return true;
     };

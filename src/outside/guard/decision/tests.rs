@@ -1,20 +1,20 @@
-//! Tests what the guard does with a new tool call, given one earlier call to the same tool: call 7.
+//! Tests what the guard does with a new request, given one earlier call to the same tool: call 7.
 //!
-//! Call 7 has the operation "same" and the key "1". The new call has the key "2". It is either a *repeat* of "same", or
-//! the operation "other", which could be a reworded retry. *Elsewhere* is another working directory.
+//! Call 7 has the operation "same" and the key "1". The new request has the key "2". It is either a *repeat* of "same",
+//! or the operation "other", which could be a reworded retry. *Elsewhere* is another working directory.
 //!
-//! | Decision | The new call |
+//! | Decision | The new request |
 //! |---|---|
 //! | `SendAsNewWrite` | is sent as a new write |
 //! | `Resend` | is sent under call 7's key |
 //! | `Join` | is not sent, but waits for call 7's result |
 //! | `Replay` | gets call 7's stored result |
 //! | `Wait` | is decided later |
-//! | `WithholdAndWarn` | gets a *warning*: an error that describes call 7. The next try is normally sent. |
+//! | `WithholdAndWarn` | gets a warning about call 7 |
 //! | `RefuseUntilResolved` | is turned down until a person has checked call 7 |
 //!
-//! `Join` and `Resend` also say whether the new call may receive call 7's success (`Allowed`), or gets a warning in its
-//! place (`Denied`).
+//! `Join` and `Resend` also say whether the new request may receive call 7's success (`Allowed`), or gets a warning in
+//! its place (`Denied`).
 
 mod warnings;
 
@@ -24,11 +24,11 @@ use super::*;
 use crate::guard::environment::Environment;
 use crate::guard::record::{END_OF_TIME, GuardProcessId};
 
-/// The new write inherits nothing from call 7.
-const SEND_AS_NEW_WRITE: Decision = Decision::SendAsNewWrite { call_without_effect: None, previous_poll: None };
+const SEND_AS_NEW_WRITE: Decision = Decision::SendAsNewWrite { continued_call: None, previous_poll: None };
 const DEFAULT_SAFETY: SafetyOptions = SafetyOptions { trust_keys: false, is_strict: false };
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
 const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT_SAFETY };
+/// When the new request arrives, in microseconds. The origin is arbitrary, so earlier times may be negative.
 const NOW: Timestamp = 100;
 
 // Each client runs its own guard process. The first one sent call 7.
@@ -103,21 +103,21 @@ fn warn_other_directory() -> Decision {
 }
 
 fn decide(operation: &str, client: Client, safety: SafetyOptions, earlier: &EarlierCall) -> Decision {
-    let call = NewRequest {
+    let request = NewRequest {
         arguments_digest: operation.into(),
         key: Some("2".into()),
         arrived_at: NOW,
         ..NewRequest::default()
     };
-    DecisionInput { new_request: &call, client, safety, can_wait: true, already_awaited_call: None }
+    DecisionInput { new_request: &request, client, safety, can_wait: true, already_awaited_call: None }
         .decide(std::slice::from_ref(earlier))
 }
 
-/// The decision on each kind of new call, as in a row of the table in `docs/reference/guard.md`.
+/// The decision on each kind of new request, as in a row of the table in `docs/reference/guard.md`.
 struct Expected {
     repeat: Decision,
     repeat_with_trusted_keys: Decision,
-    other_call: Decision,
+    other_arguments: Decision,
     repeat_elsewhere: Decision,
 }
 
@@ -126,7 +126,7 @@ impl Expected {
         let elsewhere = Client { process: OTHER_GUARD, directory: 2, ..client() };
         assert_eq!(decide("same", client(), DEFAULT_SAFETY, earlier), self.repeat, "{earlier:?}");
         assert_eq!(decide("same", client(), TRUSTING, earlier), self.repeat_with_trusted_keys, "{earlier:?}");
-        assert_eq!(decide("other", client(), DEFAULT_SAFETY, earlier), self.other_call, "{earlier:?}");
+        assert_eq!(decide("other", client(), DEFAULT_SAFETY, earlier), self.other_arguments, "{earlier:?}");
         assert_eq!(decide("same", elsewhere, DEFAULT_SAFETY, earlier), self.repeat_elsewhere, "{earlier:?}");
         assert_eq!(decide("other", elsewhere, DEFAULT_SAFETY, earlier), SEND_AS_NEW_WRITE, "{earlier:?}");
     }
@@ -138,13 +138,14 @@ fn a_seen_result_or_a_rejection_withholds_nothing() {
     let expected = Expected {
         repeat: SEND_AS_NEW_WRITE,
         repeat_with_trusted_keys: SEND_AS_NEW_WRITE,
-        other_call: SEND_AS_NEW_WRITE,
+        other_arguments: SEND_AS_NEW_WRITE,
         repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
     expected.assert_after(&call_with_seen_result(State::Succeeded));
     expected.assert_after(&call_with_unseen_outcome(State::Rejected));
     expected.assert_after(&after_warning_period(State::Failed));
-    // The guard clears `warning_period_ends_at` when a later write succeeds, because that write may have fixed the error's cause.
+    // The guard clears `warning_period_ends_at` when a later write succeeds, because that write may have fixed the
+    // error's cause.
     let error_with_fixed_cause =
         with_record_change(in_warning_period(State::Failed), |it| it.warning_period_ends_at = None);
     expected.assert_after(&error_with_fixed_cause);
@@ -155,7 +156,7 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: SEND_AS_NEW_WRITE,
+        other_arguments: SEND_AS_NEW_WRITE,
         repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
     expected.assert_after(&in_warning_period(State::Failed));
@@ -173,7 +174,7 @@ fn a_repeat_joins_a_call_whose_client_still_waits() {
     let expected = Expected {
         repeat: Join(7, Allowed),
         repeat_with_trusted_keys: Join(7, Allowed),
-        other_call: SEND_AS_NEW_WRITE,
+        other_arguments: SEND_AS_NEW_WRITE,
         repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
     expected.assert_after(&awaited());
@@ -189,7 +190,7 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
     let expected = Expected {
         repeat: Join(7, Allowed),
         repeat_with_trusted_keys: Resend(7, Allowed),
-        other_call: Wait,
+        other_arguments: Wait,
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&call_with_unseen_outcome(State::Running));
@@ -207,7 +208,7 @@ fn a_repeat_joins_a_possibly_undone_call_but_is_denied_its_result() {
     let expected = Expected {
         repeat: Join(7, Denied),
         repeat_with_trusted_keys: Resend(7, Denied),
-        other_call: Wait,
+        other_arguments: Wait,
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&possibly_undone(State::Running));
@@ -218,7 +219,7 @@ fn an_unseen_result_is_replayed() {
     let expected = Expected {
         repeat: Replay(7),
         repeat_with_trusted_keys: Replay(7),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&call_with_unseen_outcome(State::Succeeded));
@@ -233,7 +234,7 @@ fn a_retry_gets_a_replay_without_repeating_the_users_confirmation() {
     let expected = Expected {
         repeat: Replay(7),
         repeat_with_trusted_keys: Replay(7),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&with_record_change(call_with_unseen_outcome(State::Succeeded), |it| {
@@ -246,7 +247,7 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&possibly_undone(State::Succeeded));
@@ -255,10 +256,11 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
     let confirmed_by_person = State::Applied;
     expected.assert_after(&possibly_undone(confirmed_by_person));
 
-    // A result is not replayed once a warning has quoted it. A client that still asks again wants a new write.
-    let already_shown =
+    // A result is not replayed once a warning has quoted it. Here that warning came too late to count as read, so the
+    // record lists no warning, and the client needs another.
+    let already_quoted =
         with_record_change(call_with_unseen_outcome(State::Succeeded), |it| it.was_result_quoted_in_warning = true);
-    expected.assert_after(&already_shown);
+    expected.assert_after(&already_quoted);
 }
 
 fn withhold_until_end() -> Decision {
@@ -270,7 +272,7 @@ fn a_repeat_of_a_possibly_undone_background_job_is_withheld_until_the_job_ends()
     let expected = Expected {
         repeat: withhold_until_end(),
         repeat_with_trusted_keys: withhold_until_end(),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&possibly_undone(State::BackgroundTask));
@@ -281,7 +283,7 @@ fn a_background_job_that_has_presumably_ended_causes_only_a_warning() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
     let expired_job = with_record_change(call_with_unseen_outcome(State::BackgroundTask), |it| {
@@ -301,7 +303,7 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
     // The result says "timed out", but is not marked as an error, so those words may be mere data.
@@ -310,7 +312,8 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
     expected.assert_after(&call_with_unseen_outcome(State::Stopped));
 }
 
-/// A call whose client has got only "Error executing tool", and so still does not know what happened.
+/// A call whose client has got only "Error executing tool". That reply starts a warning period. But it does not say
+/// what happened, so the outcome stays unseen.
 fn delivered_error_without_cause(warning_period_end: Timestamp) -> EarlierCall {
     with_record_change(call_with_unseen_outcome(State::ErrorWithoutCause), |record| {
         record.warning_period_ends_at = Some(warning_period_end);
@@ -322,7 +325,7 @@ fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered()
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&delivered_error_without_cause(NOW + 1));
@@ -334,7 +337,7 @@ fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
-        other_call: SEND_AS_NEW_WRITE,
+        other_arguments: SEND_AS_NEW_WRITE,
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&delivered_error_without_cause(NOW));
@@ -346,7 +349,7 @@ fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
     let expected = Expected {
         repeat: RefuseUntilResolved(7),
         repeat_with_trusted_keys: Resend(7, Allowed),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&call_with_unseen_outcome(State::Unknown));
@@ -357,7 +360,7 @@ fn the_resend_of_a_possibly_undone_or_old_call_is_denied_its_result() {
     let expected = Expected {
         repeat: RefuseUntilResolved(7),
         repeat_with_trusted_keys: Resend(7, Denied),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&possibly_undone(State::Unknown));
@@ -369,20 +372,23 @@ fn a_client_that_reuses_its_key_gets_even_a_possibly_undone_result() {
     let expected = Expected {
         repeat: RefuseUntilResolved(7),
         repeat_with_trusted_keys: Resend(7, Allowed),
-        other_call: warn_other_arguments(),
+        other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    let with_same_key_as_new_call = with_record_change(possibly_undone(State::Unknown), |it| it.key = Some("2".into()));
-    expected.assert_after(&with_same_key_as_new_call);
+    let with_same_key_as_new_request =
+        with_record_change(possibly_undone(State::Unknown), |it| it.key = Some("2".into()));
+    expected.assert_after(&with_same_key_as_new_request);
 }
 
-/// Call 7 came through a guard whose environment variables name the staging database. The new call is for production.
+/// Call 7 came through a guard whose environment variables name the staging database. The new request is for
+/// production.
 #[test]
 fn a_call_from_another_environment_is_forwarded_if_nothing_has_gone_wrong() {
     let being_delivered = EarlierCall { is_awaited_by_client: true, ..call_with_unseen_outcome(State::Succeeded) };
-    let seen_just_after_new_call =
+    // Call 7's result was delivered between the arrival of the new request and the decision on it.
+    let seen_just_after_new_request =
         with_record_change(call_with_seen_result(State::Succeeded), |it| it.client_saw_result_at = Some(NOW + 1));
-    for earlier in [call_with_seen_result(State::Succeeded), awaited(), being_delivered, seen_just_after_new_call] {
+    for earlier in [call_with_seen_result(State::Succeeded), awaited(), being_delivered, seen_just_after_new_request] {
         for safety in [DEFAULT_SAFETY, TRUSTING] {
             assert_eq!(decide("same", client_of("production"), safety, &earlier), SEND_AS_NEW_WRITE, "{earlier:?}");
             assert_eq!(decide("other", client_of("production"), safety, &earlier), SEND_AS_NEW_WRITE, "{earlier:?}");
@@ -393,7 +399,7 @@ fn a_call_from_another_environment_is_forwarded_if_nothing_has_gone_wrong() {
 /// Here call 7's client has a reason to retry, and may have restarted with other environment variables.
 #[test]
 fn another_environment_gets_every_refusal_and_warning_but_no_result() {
-    for (earlier, for_repeat, for_other_call) in [
+    for (earlier, for_repeat, for_other_arguments) in [
         (in_warning_period(State::Failed), warn_repeat(), SEND_AS_NEW_WRITE),
         (call_with_unseen_outcome(State::Running), Wait, Wait),
         (call_with_unseen_outcome(State::BackgroundTask), withhold_until_end(), warn_other_arguments()),
@@ -404,7 +410,7 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
     ] {
         for safety in [DEFAULT_SAFETY, TRUSTING] {
             assert_eq!(decide("same", client_of("production"), safety, &earlier), for_repeat, "{earlier:?}");
-            assert_eq!(decide("other", client_of("production"), safety, &earlier), for_other_call, "{earlier:?}");
+            assert_eq!(decide("other", client_of("production"), safety, &earlier), for_other_arguments, "{earlier:?}");
         }
     }
 }

@@ -1,27 +1,24 @@
 //! The guard has sent a tool call, and keeps a [`Record`] of it in the journal. This file lists the events that can
 //! follow, and applies them to that record.
 //!
-//! The record counts two things: the client's requests (*attempts*), and the guard's messages to the server (*sends*).
+//! The record counts two things: the client's requests, and the guard's messages to the server (*sends*).
 //! A call can have several sends if the user passes `--trust-keys`, which says that the server honours idempotency
-//! keys. For example, a client asks for an email, which is attempt 1 and send 1:
+//! keys. For example, a client asks for an email, which is request 1 and send 1:
 //!
 //! | Event | Change |
 //! |---|---|
-//! | The client times out. | `ClientGaveUp` for attempt 1 |
-//! | It retries, which is attempt 2. With `--trust-keys`, the guard sends the call again, which is send 2. | |
+//! | The client times out. | `ClientGaveUp` for request 1 |
+//! | It retries, which is request 2. With `--trust-keys`, the guard sends the call again, which is send 2. | |
 //! | The server returns an error for send 1. | `SendEnded`, which is ignored, as send 2 may still succeed |
 //! | The server returns a success for send 2. | `SendEnded` |
-//! | The guard passes that success to the client. | `ReplyDelivered` for attempt 2 |
-//!
-//! The guard uses the record to recognise later retries. It may answer a retry with a *warning*: "an earlier call may
-//! have taken effect". The request then goes to the server only if the client tries again.
+//! | The guard passes that success to the client. | `ReplyDelivered` for request 2 |
 
 use super::{Client, DirectoryId, END_OF_TIME, GuardProcessId, Record, Resolution, SendOutcome, State, Timestamp};
 
 /// An event in the life of a call.
 ///
-/// In the fields `send` and `attempt`, `None` means the latest. Several guards share the journal, and `process` is the
-/// one that reports the event.
+/// If a send or request number is optional, `None` means the latest. Several guards share the journal, and `process` is
+/// the one that reports the event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum RecordChange {
     /// The server has responded, or no response will come.
@@ -133,7 +130,7 @@ impl Record {
         }
     }
 
-    fn is_latest_request(&self, attempt: Option<u32>) -> bool {
-        attempt.is_none_or(|attempt| attempt == self.latest_request_number)
+    fn is_latest_request(&self, request_number: Option<u32>) -> bool {
+        request_number.is_none_or(|number| number == self.latest_request_number)
     }
 }

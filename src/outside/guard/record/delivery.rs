@@ -1,29 +1,18 @@
 //! Records whether a call's result has reached the client, and whether that result invites a retry.
 //!
-//! Suppose that a call sends an email. Until the client has *seen* the result (`seen_at`), an identical request counts
+//! Suppose that a call sends an email. Until the client has *seen* the result, an identical request counts
 //! as a retry. A client that has read "sent" and calls again wants a second email.
 //!
 //! But a client that reads an error and calls again is retrying, although the first email may have gone out. So an
-//! error starts a *warning period*, which ends at `warning_period_ends_at`. In that period, the guard answers a possible retry with
-//! a warning, and forwards the request only if the client repeats it.
-//!
-//! | The reply | State | Counts as seen | Starts a warning period |
-//! |---|---|---|---|
-//! | A success, in time | `Succeeded` | Yes | No |
-//! | A success after the client's presumed timeout (`is_late`) | `Succeeded` | Yes | Yes |
-//! | A malformed success, which the client's SDK may turn into an error | `SucceededButSdkMayThrow` | Yes | Yes |
-//! | "Still running" | `RepliedStillRunning` | Yes | Yes |
-//! | "Disk full" | `Failed` | Yes | Yes |
-//! | "Error executing tool", which may hide a timeout | `ErrorWithoutCause` | No | Yes |
-//! | "Invalid arguments" | `Rejected` | No | No: the call had no effect, so a retry is safe |
-//! | "Timed out" | `Unknown` | No | No: retries are refused until a person has checked |
+//! error starts a *warning period*, in which an identical request first gets a warning.
 
 use super::{DirectoryId, Record, SECOND, State, Timestamp};
 
 const WARNING_PERIOD: i64 = 600 * SECOND;
 
 impl Record {
-    /// Records that a reply, which describes `delivered_state`, reached the client.
+    /// Records that a reply, which describes `delivered_state`, reached the client. The reply `is_late` if it came
+    /// after the client's presumed timeout.
     pub(super) fn note_reply_delivered(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
         self.close_request();
 
@@ -35,15 +24,25 @@ impl Record {
             return;
         }
 
-        let counts_as_seen = self.state.has_replayable_result();
-        if counts_as_seen {
-            self.client_saw_result_at = Some(at);
-            let may_cause_retry = is_late
-                || matches!(self.state, State::Failed | State::SucceededButSdkMayThrow | State::RepliedStillRunning);
-            self.warning_period_ends_at = if may_cause_retry { Some(at + WARNING_PERIOD) } else { None };
-        } else if self.state.may_hide_timeout() {
-            // A vague error invites a retry, but does not tell the client what happened. So the result stays unseen.
-            self.warning_period_ends_at = Some(at + WARNING_PERIOD);
+        match self.state {
+            // A success invites a retry only if the client may already have timed out.
+            State::Succeeded | State::Applied => {
+                self.client_saw_result_at = Some(at);
+                self.warning_period_ends_at = if is_late { Some(at + WARNING_PERIOD) } else { None };
+            }
+            // These results are clear, but invite a retry, as "disk full" does.
+            State::Failed | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
+                self.client_saw_result_at = Some(at);
+                self.warning_period_ends_at = Some(at + WARNING_PERIOD);
+            }
+            // A vague reply, such as "Error executing tool", does not say what happened, so the result stays unseen.
+            // Here the period only limits how long a request with other arguments is suspected of being a retry.
+            State::ErrorWithoutCause | State::ReadsLikeTimeout => {
+                self.warning_period_ends_at = Some(at + WARNING_PERIOD);
+            }
+            // In the other states, the reply makes no difference to a retry. For example, a retry is safe after
+            // "invalid arguments" (`Rejected`), and needs a person after "timed out" (`Unknown`).
+            _ => {}
         }
     }
 

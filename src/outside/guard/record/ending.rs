@@ -1,13 +1,13 @@
 //! The guard has sent a tool call, and now the server responds, or a person steps in. Which [`State`] does the call's
 //! record in the journal get?
 //!
-//! For example, call 7 sends an email, and the server responds "disk full". That [`SendOutcome`] makes the state `Failed`.
-//! The email may still have gone out, so the guard answers a repeat with one *warning*, and forwards the request only
-//! if the client tries again.
+//! For example, call 7 sends an email. After each of these responses, the email may have gone out:
 //!
-//! After the error "timed out", the state is `Unknown` instead. Repeats are then refused until a person *resolves* the
-//! call, by saying whether it took effect. If the response is not marked as an error, the same words may be mere data,
-//! such as a line from a log. That outcome is `ReadsLikeTimeout`, and a warning is enough.
+//! | The response ([`SendOutcome`]) | State | A repeat |
+//! |---|---|---|
+//! | The error "disk full" | `Failed` | gets one warning |
+//! | The error "timed out" | `Unknown` | is refused until a person says whether call 7 took effect |
+//! | An ordinary result that says "timed out", perhaps quoting a log | `ReadsLikeTimeout` | gets one warning |
 //!
 //! The option `--trust-keys` says that the server honours idempotency keys. A call without a result can then be
 //! *resent* under its key. The *sends* of a call are numbered, and each may get a response.
@@ -18,7 +18,7 @@ impl Record {
     /// Records a response that has passed [`Self::accepts_outcome`].
     pub(super) fn record_outcome(&mut self, outcome: &SendOutcome) {
         self.state = if self.needs_person_after(outcome) { State::Unknown } else { outcome.state() };
-        // The server may respond with the ID of a *task*, a background job whose result the client fetches later.
+        // The server may respond with the ID of a background task, whose result the client fetches later.
         if let SendOutcome::BackgroundTask { id, lifetime_micros } = outcome {
             self.background_task_id = Some(id.clone());
             self.set_task_lifetime(*lifetime_micros);
@@ -52,8 +52,8 @@ impl Record {
         }
     }
 
-    /// Whether the response to send number `send` can still change the state.
-    pub(super) fn accepts_outcome(&self, send: u32, outcome: &SendOutcome) -> bool {
+    /// Whether the response to this send can still change the state.
+    pub(super) fn accepts_outcome(&self, send_number: u32, outcome: &SendOutcome) -> bool {
         // The first success is final. It counts even if it is late, or a person has decided otherwise.
         if self.state.is_success() {
             return false;
@@ -62,7 +62,7 @@ impl Record {
             return true;
         }
         // An error from send 1 must not end the call, because send 2 may still succeed.
-        if send != self.latest_send_number {
+        if send_number != self.latest_send_number {
             return false;
         }
 
@@ -78,18 +78,20 @@ impl Record {
 
     /// Whether the call ends if a person presses Stop in the client of `stopping_guard`.
     ///
-    /// Two clients can wait for one call. Suppose that guard A has sent the call. A second client then makes an
-    /// identical request through guard B, and waits for the same result. A Stop in either client must not take that
-    /// result away from the other.
+    /// Two clients can wait for one call, each through its own guard. The first client's guard, `sending_process`, has
+    /// sent the call. The second client's guard, `latest_request_process`, has then got an identical request. A Stop in
+    /// one client must not take the result away from the other.
     pub(super) fn can_stop(&self, stopping_guard: GuardProcessId) -> bool {
-        // Stop is pressed at A, while the request at B is still open.
-        let later_client_waits = self.latest_request_process != stopping_guard && self.has_open_request();
-        // Stop is pressed at B. The record does not track the older request at A, so A's client is assumed to wait
-        // unless there is a sign that a client has given up.
-        let first_client_waits = self.sending_process != stopping_guard && !self.client_may_have_given_up;
-
-        let other_client_waits = first_client_waits || later_client_waits;
-        self.state == State::Running && !other_client_waits
+        // The second client presses Stop. The record does not track the first client's request, so assume that it
+        // still waits, unless either client has shown a sign of giving up.
+        if stopping_guard != self.sending_process && !self.client_may_have_given_up {
+            return false;
+        }
+        // The first client presses Stop, while the second still waits.
+        if stopping_guard != self.latest_request_process && self.has_open_request() {
+            return false;
+        }
+        self.state == State::Running
     }
 
     /// Records a person's finding on whether the call took effect.

@@ -9,7 +9,7 @@
 //! | seen "disk full" | may be a retry | for 10 minutes | after 10 minutes |
 //! | missed the response | may be a retry, even much later | until it is deleted | after 7 days |
 //!
-//! The 10 minutes are the *warning period*, which ends at `warning_period_ends_at`. The email may have gone out despite the error,
+//! The 10 minutes are the *warning period*. The email may have gone out despite the error,
 //! so a repeat in that period gets a warning before it can be sent.
 
 use super::{END_OF_TIME, LONG_AGO, Record, SECOND, State, Timestamp};
@@ -50,13 +50,12 @@ impl Record {
             State::Applied | State::NotApplied => false,
             // The server has done nothing: it has refused the call, or has asked a question such as "Confirm?".
             State::Rejected | State::NeedsInput => false,
-            // The response is "disk full", a vague "Error executing tool", or a result that merely mentions a timeout.
-            // In these states, a repeat gets through after one warning.
+            // After an ordinary error or a vague response, a repeat gets through with one warning.
             State::Failed | State::ErrorWithoutCause | State::ReadsLikeTimeout => false,
             // The user has pressed Stop. A warning is normally enough, but options such as `--strict` demand a person.
             State::Stopped => self.needs_person_instead_of_warning(),
-            // The server's last word is "sent", a malformed "sent", or "still running" with no job to follow.
-            // `--strict` blocks other calls to the tool until the client has seen that response.
+            // The server's final response reports no error. With `--strict`, other calls to the tool are blocked until
+            // the client has seen that response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.is_strict && self.client_saw_result_at.is_none()
             }

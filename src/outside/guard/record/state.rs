@@ -23,7 +23,7 @@ pub(in crate::guard) enum State {
     /// The result says that the work is still going on, and gives no way to follow it.
     #[strum(serialize = "accepted")]
     RepliedStillRunning,
-    /// An ordinary error, which may have followed an effect.
+    /// An error such as "disk full". It may have followed an effect, but says what went wrong, so a warning is enough.
     Failed,
     /// The result reads like a timeout, but reports no error. The tool may merely have returned text that mentions one.
     #[strum(serialize = "guessed-timeout")]

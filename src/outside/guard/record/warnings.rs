@@ -1,7 +1,7 @@
 //! Remembers which clients have been warned about a call.
 //!
 //! Suppose that call 7 sends an email, and a person stops it. The next request may be its retry, even if the arguments
-//! differ. So the guard does not send that request, but answers with a *warning*: "Call 7 may have taken effect". Call
+//! differ. So the guard does not send that request, but answers with a warning: "Call 7 may have taken effect". Call
 //! 7's record keeps a [`Warning`], so that the client gets through if it tries again.
 //!
 //! In this file, the *call* is always the earlier one, whose record holds the warnings. A *request* is a later message
@@ -32,8 +32,7 @@ pub(in crate::guard) struct Warning {
 
 impl Record {
     pub(super) fn add_warning(&mut self, client: Client, is_repeat: bool, at: Timestamp) {
-        if self.warnings_given.iter().any(|earlier| earlier.process == client.process && earlier.is_repeat == is_repeat)
-        {
+        if self.warnings_given.iter().any(|given| given.process == client.process && given.is_repeat == is_repeat) {
             return;
         }
         if self.warnings_given.len() == WARNINGS_MAX {
@@ -57,7 +56,7 @@ impl Record {
     /// 4. Call 8 also gets "Still running". Its record already has a warning, so the next poll is sent at once.
     pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
         let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
-        // The warned client has made call 8, so call 8 has that client's environment.
+        // The warned client has made this call, so the two have the same environment.
         self.warnings_given =
             repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
     }

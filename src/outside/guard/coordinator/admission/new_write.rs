@@ -7,7 +7,7 @@
 //! 1. Call 7 sends an email with the idempotency key "a", and gets no response.
 //! 2. A person finds no email, and tells the guard so. Call 7's state becomes `NotApplied`.
 //! 3. The model asks for the same email again, with the key "b".
-//! 4. The first request may only be late, so the guard sends the new one with "a", and reuses call 7's record.
+//! 4. The original request may only be late, so the guard sends the new one with "a", and reuses call 7's record.
 //!
 //! A call is continued in the same way if the server has asked "Confirm?", and the client calls again with its answer.
 
@@ -17,14 +17,14 @@ use crate::guard::decision::{EarlierCall, NewRequest, ResultSharing};
 use crate::guard::record::{REPLAY_PERIOD, Record, State};
 use crate::guard::store::Result;
 
-impl<M> Admission<'_, M> {
+impl<Message> Admission<'_, Message> {
     /// Records the request, and returns the step that sends it. Usually both arguments are `None`.
     ///
-    /// - `call_without_effect` is the call that the request continues, like call 7 above.
+    /// - `continued_call` is the call that the request continues.
     /// - `previous_poll` is an identical call to which the tool has recently replied "Still running".
     pub(super) fn record_new_write(
         &mut self,
-        call_without_effect: Option<&EarlierCall>,
+        continued_call: Option<&EarlierCall>,
         previous_poll: Option<&EarlierCall>,
     ) -> Result<AdmissionStep> {
         let incoming = &self.request.incoming;
@@ -36,12 +36,11 @@ impl<M> Admission<'_, M> {
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
-        match call_without_effect {
+        match continued_call {
             None => self.insert_record(&mut record)?,
             Some(continued) => self.continue_call(&continued.record, &mut record)?,
         }
 
-        // Link the request to its new call, and allow it to receive that call's result.
         let binding = CallBinding::new(&record, RequestRole::Sender, ResultSharing::Allowed);
         Ok(AdmissionStep::Send { binding, arguments: incoming.arguments.clone(), key: record.key })
     }
@@ -52,28 +51,28 @@ impl<M> Admission<'_, M> {
         Ok(())
     }
 
-    /// Saves the request's `record` with the key of call 7, the `continued` call, and normally in that call's place.
+    /// Saves the request's `record`, normally with the key of the `continued` call and in that call's place.
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         choose_key(record, continued, &self.request.incoming);
 
-        // If call 7 was made with other environment variables, reuse its key but not its record:
+        // If the continued call had other environment variables, the guard cannot tell who made it:
         //
-        // - Call 7 may come from this client before a restart, so the request still needs the key "a".
-        // - Call 7 may come from another account, whose late response must not answer this request.
+        // - It may be this client before a restart. So the request still takes over the key.
+        // - It may be another account, whose late response must not answer this request. So the record is not reused.
         if !continued.has_environment(&self.settings.client.environment) {
-            // Remove "a" from call 7. Otherwise later emails would inherit it too, and the server would skip them.
+            // Clear the old record's key. Otherwise later emails would inherit it too, and the server would skip them.
             self.journal.save(&Record { key: None, ..continued.clone() })?;
             return self.insert_record(record);
         }
 
         record.id = continued.id;
-        // A call numbers the client's requests (attempts) and its own sends to the server. The numbering goes on, so
-        // that a late error or cancellation from step 1 is not applied to the new request.
+        // A call numbers the client's requests and its own sends to the server. The numbering goes on, so that a late
+        // error or cancellation of the original request is not applied to the new one.
         record.latest_send_number = continued.latest_send_number;
         record.latest_request_number = continued.latest_request_number;
 
-        // The client may have timed out on its first request (step 1), and may retry once more, in other words. This
-        // flag makes the guard watch for such a retry. A client that was only asked "Confirm?" has no reason to retry.
+        // The client may have timed out on the original request, and may yet send a reworded retry. This flag makes the
+        // guard watch for such a retry. A client that was only asked "Confirm?" has no reason to retry.
         if continued.state == State::NotApplied {
             record.client_may_have_given_up = true;
         }
@@ -109,19 +108,19 @@ impl<M> Admission<'_, M> {
     }
 }
 
-/// Chooses the key of a request that continues a call. On entry, `record` holds the request's own key, "b".
+/// Replaces the request's own key in `record` with the continued call's key, unless that key has failed twice.
 ///
-/// The request inherits the call's key, "a", unless that key has *failed* twice. A key fails each time that a person
-/// finds no effect, as in step 2. After two failures, the service may be replaying an error that it stored under "a".
+/// A key fails each time that a person finds that a call with this key had no effect. After two failures, the service
+/// may be replaying an error that it has stored under the key.
 fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
     if incoming.key.is_none() || continued.key.is_none() {
         return;
     }
 
     let has_just_failed = continued.state == State::NotApplied;
-    let has_failed_twice = has_just_failed && continued.is_key_from_not_applied_call;
-    if has_failed_twice {
-        // Keep "b". But if the model has written "a" again, use the spare key that the guard has generated.
+    let had_failed_before = continued.is_key_from_not_applied_call;
+    if has_just_failed && had_failed_before {
+        // Keep the request's own key. But if the model has written the failed key again, use a generated one.
         if incoming.key == continued.key && incoming.generated_key.is_some() {
             record.key.clone_from(&incoming.generated_key);
         }
@@ -129,5 +128,5 @@ fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
     }
 
     record.key.clone_from(&continued.key);
-    record.is_key_from_not_applied_call = has_just_failed || continued.is_key_from_not_applied_call;
+    record.is_key_from_not_applied_call = has_just_failed || had_failed_before;
 }

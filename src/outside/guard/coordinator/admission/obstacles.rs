@@ -4,8 +4,8 @@
 //! - A *refusal* says "A person must first check whether call 7 took effect."
 //! - A *warning* says "Call 7 may already have done this. Ask again if you want another email."
 //!
-//! In both replies, call 7 is the [`BlockingCall`]. The reply normally quotes its arguments and response, so that the model
-//! can see what has already happened.
+//! In both replies, call 7 is the [`BlockingCall`]. The reply normally quotes its arguments and response, so that the
+//! model can see what has already happened.
 
 use super::{Admission, AdmissionStep, find_call};
 use crate::guard::coordinator::{BlockingCall, ClientLearns, ReplyContent};
@@ -16,7 +16,7 @@ use crate::guard::store::{CallPayload, Result};
 /// How many earlier calls a warning quotes. It lists the ids of the others.
 const QUOTED_CALLS_MAX: usize = 3;
 
-impl<M> Admission<'_, M> {
+impl<Message> Admission<'_, Message> {
     /// Answers with a refusal. It stands until a person has *resolved* the call, by saying whether it took effect.
     pub(super) fn refuse(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let reason = WithholdReason {
@@ -24,9 +24,9 @@ impl<M> Admission<'_, M> {
             relation: RelationToEarlierCall::RepeatInSameDirectory,
             withheld_until: WithheldUntil::ResolvedByPerson,
         };
-        let mut obstacle = self.blocking_call(reason, earlier);
-        self.quote_and_mark_as_quoted(&mut obstacle)?;
-        Ok(AdmissionStep::Reply(ReplyContent::RefusedUntilResolved(Box::new(obstacle)), ClientLearns::NothingToRecord))
+        let mut blocking = self.blocking_call(reason, earlier);
+        self.quote_and_mark_as_quoted(&mut blocking)?;
+        Ok(AdmissionStep::Reply(ReplyContent::RefusedUntilResolved(Box::new(blocking)), ClientLearns::NothingToRecord))
     }
 
     /// Answers with a warning. Each of the `reasons` names one earlier call, and the warning lists the latest first.
@@ -36,24 +36,25 @@ impl<M> Admission<'_, M> {
         earlier_calls: &[EarlierCall],
     ) -> Result<AdmissionStep> {
         let has_client_timed_out = self.now >= self.request.client_deadline;
-        let mut obstacles = Vec::new();
+        let mut blocking_calls = Vec::new();
         for mut reason in reasons.iter().rev().copied() {
-            // A warning normally promises that the next try will be sent (`ClientWarnedOnce`). But a warning after the client's
-            // timeout does not count, as it may never be read. The reply then announces one more (`ClientWarnedTwice`).
+            // A warning normally promises that the next try will be sent. But a warning after the client's timeout may
+            // never be read, and does not count. It must say that the next try will get another warning.
             if has_client_timed_out && reason.withheld_until == WithheldUntil::ClientWarnedOnce {
                 reason.withheld_until = WithheldUntil::ClientWarnedTwice;
             }
-            let mut obstacle = self.blocking_call(reason, find_call(earlier_calls, reason.earlier_call)?);
+            let mut blocking = self.blocking_call(reason, find_call(earlier_calls, reason.earlier_call)?);
             // A call from another working directory may belong to another project, so it is never quoted.
-            if obstacles.len() < QUOTED_CALLS_MAX && reason.relation != RelationToEarlierCall::RepeatInOtherDirectory {
-                self.quote_and_mark_as_quoted(&mut obstacle)?;
+            let may_quote = reason.relation != RelationToEarlierCall::RepeatInOtherDirectory;
+            if may_quote && blocking_calls.len() < QUOTED_CALLS_MAX {
+                self.quote_and_mark_as_quoted(&mut blocking)?;
             }
-            obstacles.push(obstacle);
+            blocking_calls.push(blocking);
         }
 
         // The client does not count as warned yet. The journal records that later, if the reply goes out before the
         // client's timeout.
-        Ok(AdmissionStep::Reply(ReplyContent::WithheldWithWarning(obstacles), ClientLearns::Warning(reasons)))
+        Ok(AdmissionStep::Reply(ReplyContent::WithheldWithWarning(blocking_calls), ClientLearns::Warning(reasons)))
     }
 
     fn blocking_call(&self, reason: WithholdReason, earlier: &EarlierCall) -> BlockingCall {
@@ -61,19 +62,19 @@ impl<M> Admission<'_, M> {
         BlockingCall { reason, earlier: earlier.clone(), is_from_other_environment, payload: CallPayload::default() }
     }
 
-    /// Adds the earlier call's arguments and response to `obstacle`. If that shows a result, the journal records it.
-    fn quote_and_mark_as_quoted(&mut self, obstacle: &mut BlockingCall) -> Result<()> {
-        let record = &obstacle.earlier.record;
-        obstacle.payload = self.journal.payload(record.id)?;
-        if obstacle.is_from_other_environment {
+    /// Adds the earlier call's arguments and response to `blocking`. If that shows a result, the journal records it.
+    fn quote_and_mark_as_quoted(&mut self, blocking: &mut BlockingCall) -> Result<()> {
+        let record = &blocking.earlier.record;
+        blocking.payload = self.journal.payload(record.id)?;
+        if blocking.is_from_other_environment {
             // With other environment variables, the response may belong to another account.
-            obstacle.payload.response = None;
+            blocking.payload.response = None;
             return Ok(());
         }
 
         // The guard normally answers an identical retry with the call's stored result, such as "email sent". But a
         // client that reads "email sent" in a warning, and still asks again, wants a second email. So once a result is
-        // quoted, this flag keeps it from answering a retry.
+        // quoted, even in a refusal, this flag keeps it from answering a retry.
         if record.state.has_replayable_result() && !record.was_result_quoted_in_warning {
             self.journal.save(&Record { was_result_quoted_in_warning: true, ..record.clone() })?;
         }

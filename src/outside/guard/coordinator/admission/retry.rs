@@ -1,10 +1,6 @@
 //! The guard has recognised a client's request as a retry. This file records that in the journal, and returns the
 //! [`AdmissionStep`] that the guard takes next.
 //!
-//! A *request* is one message from the client, and a *send* is one message to the server. A *call* is one entry in the
-//! journal. It can have several sends, and several requests, which it numbers as *attempts*. A [`CallBinding`] links a
-//! request to its call.
-//!
 //! For example, call 7 is `set_light(on)`. Its client times out, and requests `set_light(on)` again:
 //!
 //! | Method | Call 7 | The retry |
@@ -13,10 +9,9 @@
 //! | `replay` | has ended | gets the stored result |
 //! | `resend` | has no result, and the user trusts the server to honour keys | is sent under call 7's idempotency key |
 //!
-//! Normally a retry must not get an *outdated* result. If `set_light(off)` came between the requests, call 7's success
-//! no longer means that the light is on. The retry then joins or resends with [`ResultSharing::Denied`], only to find out how
-//! call 7 ends. After that, the guard decides on the same request a second time. Usually it replies "Not sent, because
-//! call 7 has succeeded", and turns the light on if the client asks once more.
+//! If `set_light(off)` came between the two requests, call 7's result is *outdated*: its success no longer means that
+//! the light is on. The retry then joins or resends with [`ResultSharing::Denied`], only to find out how call 7 ends.
+//! After that, the guard decides on the retry again, and usually answers it with a warning.
 
 use super::{Admission, AdmissionStep};
 use crate::guard::coordinator::{CallBinding, ReplyContent, RequestRole};
@@ -24,7 +19,7 @@ use crate::guard::decision::{EarlierCall, ResultSharing};
 use crate::guard::record::State;
 use crate::guard::store::Result;
 
-impl<M> Admission<'_, M> {
+impl<Message> Admission<'_, Message> {
     /// Makes the request wait for the earlier call, without sending anything.
     pub(super) fn join(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
         self.register_as_latest_request(earlier, sharing).map(AdmissionStep::Join)
@@ -34,16 +29,18 @@ impl<M> Admission<'_, M> {
     pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
 
-        // `ReplyContent::Replay` tells the client "This call was not sent". That is false for a request that has itself
-        // resent the call, and is now being decided a second time. Such a request gets the plain response.
-        // This happens with `--identity`, which lets an operation run only once, and so replays even outdated results.
+        // A `Replay` tells the client "This call was not sent". So a request that was sent gets the plain response
+        // instead. For example:
+        //
+        // 1. This request resends the call, but is denied its result.
+        // 2. The server responds, and the guard decides on the request again.
+        // 3. The user has said that the operation may run only once (`--identity`), so the guard chooses a replay.
         let was_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
             response => ReplyContent::Replay(binding.call_label(), response),
         };
-        let to_record_on_delivery = binding.what_client_learns(earlier.current_state);
-        Ok(AdmissionStep::Reply(answer, to_record_on_delivery))
+        Ok(AdmissionStep::Reply(answer, binding.what_client_learns(earlier.current_state)))
     }
 
     /// Records that this request now waits for the call's result. The journal tracks only a call's latest request, so
@@ -52,7 +49,7 @@ impl<M> Admission<'_, M> {
         let mut record = earlier.record.clone();
         let was_previous_request_abandoned = !earlier.is_awaited_by_client && record.client_saw_result_at.is_none();
         if was_previous_request_abandoned {
-            // The client stopped waiting before it saw a result, so its model may also retry in other words. This flag
+            // The client stopped waiting before it saw a result, so its model may also send a reworded retry. This flag
             // makes the guard watch for that.
             record.client_may_have_given_up = true;
             // A call that is still running gets a deadline, after which its outcome counts as unknown. `min` keeps a

@@ -3,16 +3,14 @@
 //!
 //! A correct guard makes three promises:
 //!
-//! 1. It repeats no write silently. Instead of forwarding a possible retry, it responds with a *warning*. If the client
-//!    repeats the request after reading the warning, the guard forwards it.
+//! 1. It repeats no write silently. It sends a possible retry only after the client has had a warning.
 //! 2. It loses no write. So it never answers with the result of a call that another write may have undone.
 //! 3. If nothing has gone wrong, it delays no request, and needs no person.
 //!
 //! Each client has its own guard, but the guards record their calls and warnings in one shared journal. Two guards with
 //! different *environment* variables may serve two databases, so neither may use the other's results.
 //!
-//! Events refer to the clients' requests by number, from 0. A *flight* is a message to the server that has no response
-//! yet. Flights are numbered from 0 too.
+//! Requests are numbered from 0. So are *open sends*, the messages to the server that have no response yet.
 
 use std::collections::HashSet;
 
@@ -29,15 +27,18 @@ pub(super) enum Defect {
     /// The guard reuses a result although another write *ended* later. A slow "light on" ends after "light off", and
     /// the guard still answers a retry of "light off" with the stored success.
     ReplaysAfterOtherWriteEnded,
-    /// The guard forwards an identical retry as already warned, but the warning went to a request with other arguments.
+    /// The guard sends an identical retry, although it has only warned a request with other arguments.
     CountsWarningToOtherArguments,
-    /// The guard forwards a retry as already warned, but the warning went to a client in another environment.
+    /// The guard sends a retry, although it has only warned a client in another environment.
     CountsWarningInOtherEnvironment,
-    /// The guard forwards a retry as already warned, but the warning came after the client had timed out.
+    /// The guard sends a retry, although its warning came after the client had timed out.
     CountsLateWarning,
     /// A retry stays blocked even after a warning.
     ForgetsWarnings,
 }
+
+const LIGHT_ON: Event = Event::Request { guard: 0, arguments_index: 0 };
+const LIGHT_OFF: Event = Event::Request { guard: 0, arguments_index: 1 };
 
 /// The start of the checker's message "a possible retry was sent without a warning".
 const RETRY_WAS_SENT: &str = "a possible retry";
@@ -52,15 +53,15 @@ struct WrongOptions {
 
 #[test]
 fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
-    // | Setup            | A reply after the client's timeout | A possible retry                              |
-    // | `DEFAULT`        | counts as read                     | gets a warning                                |
-    // | `TRUSTING_KEYS`  | counts as read                     | may be resent under the first idempotency key |
-    // | `STATED_TIMEOUT` | counts as unread                   | gets a warning                                |
-    // | `STRICT`         | counts as unread                   | is blocked until a person has checked         |
+    // | Setup            | A result after the client's timeout | A possible retry                              |
+    // | `DEFAULT`        | counts as read                      | gets a warning                                |
+    // | `TRUSTING_KEYS`  | counts as read                      | may be resent under the first idempotency key |
+    // | `STATED_TIMEOUT` | counts as unread                    | gets a warning                                |
+    // | `STRICT`         | counts as unread                    | is blocked until a person has checked         |
     let cases = [
         // The guard resends a call, but the `DEFAULT` server ignores keys.
         WrongOptions { promised: DEFAULT, actual: TRUSTING_KEYS, problem: "an operation was repeated" },
-        // The guard assumes that the client has read a late reply.
+        // The guard assumes that the client has read a late result.
         WrongOptions { promised: STATED_TIMEOUT, actual: DEFAULT, problem: RETRY_WAS_SENT },
         // The guard only warns, when it should wait for a person.
         WrongOptions { promised: STRICT, actual: STATED_TIMEOUT, problem: RETRY_WAS_SENT },
@@ -80,10 +81,9 @@ fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
         let promised = DEFAULT;
         let actual = Setup { planted_defect: Some(defect), ..promised };
         let mut world = World::new(promised, actual);
-        // To shorten the search, start with "light on" and "light off" already sent.
-        for arguments_index in [0, 1] {
-            world.apply(Event::Request { guard: 0, arguments_index }).unwrap();
-        }
+        // To shorten the search, start with both writes already sent.
+        world.apply(LIGHT_ON).unwrap();
+        world.apply(LIGHT_OFF).unwrap();
         let mut path = Vec::new();
         let mut visited = HashSet::new();
         let violation = explore(&world, &mut path, &mut visited).unwrap_err();
@@ -96,9 +96,9 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     let actual = Setup { requests_max: 2, guard_count: 2, ..DEFAULT };
     let promised = Setup { has_two_environments: true, ..actual };
     let mut world = World::new(promised, actual);
-    world.apply(Event::Request { guard: 0, arguments_index: 0 }).unwrap();
+    world.apply(LIGHT_ON).unwrap();
 
-    // Guard 1 should send its request at once. Instead, it makes the request wait for guard 0's call.
+    // Guard 1 should send its own "light on" at once. Instead, it makes the request wait for guard 0's call.
     let delay = world.apply(Event::Request { guard: 1, arguments_index: 0 }).unwrap_err();
     assert!(delay.starts_with("a call was delayed"), "{delay}");
 
@@ -108,11 +108,10 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     assert!(loss.starts_with("a write was lost"), "{loss}");
 }
 
-const ORIGINAL: Event = Event::Request { guard: 0, arguments_index: 0 };
 /// The server answers the first request with a text such as "Request timed out". The next request needs a
 /// warning even if it has other arguments, because it may be a reworded retry.
 const POSSIBLE_TIMEOUT: [Event; 2] =
-    [ORIGINAL, Event::Respond { open_send: 0, response: ResponseKind::ReadsLikeTimeout }];
+    [LIGHT_ON, Event::Respond { open_send: 0, response: ResponseKind::ReadsLikeTimeout }];
 
 /// The exploration must pass without the defect, and fail with it. It begins after the events in `start`, because some
 /// defects only show after a fourth request or a restart.
@@ -139,7 +138,7 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_to_other_arguments() {
 fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() {
     let setup = Setup { guard_count: 2, has_two_environments: true, ..DEFAULT };
     let start = [
-        ORIGINAL,
+        LIGHT_ON,
         // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
         Event::PersonStops { request: 0 },
         // The defect needs a restart. Until then, guard 0 counts only the warnings from its own process. After
@@ -147,20 +146,21 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() 
         Event::Crash { guard: 0 },
     ];
     // The search must find the rest. Client 1 makes the same request, and guard 1 warns it. Client 0 then retries, and
-    // guard 0 forwards that retry, although client 0 has never been warned.
+    // guard 0 sends that retry, although client 0 has never been warned.
     assert_found(Defect::CountsWarningInOtherEnvironment, setup, &start, "an operation was repeated");
 }
 
+/// A late warning must never count as read, even in a setup in which a late result does.
 #[test]
 fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
     let start = [
         // Request 0 is sent, and keeps running.
-        ORIGINAL,
+        LIGHT_ON,
         // Request 1 is another write, and succeeds. It may undo request 0, whose result must no longer answer a retry.
-        Event::Request { guard: 0, arguments_index: 1 },
+        LIGHT_OFF,
         Event::Respond { open_send: 1, response: ResponseKind::Success },
         // Request 2 is a retry of request 0. It waits for the running call, and will get a warning when that call ends.
-        ORIGINAL,
+        LIGHT_ON,
         // The client gives up on request 0.
         Event::CancelOnTimeout { request: 0 },
         // Request 2, the only one still waiting, times out. Its client will never read the warning.

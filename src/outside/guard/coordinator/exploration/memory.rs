@@ -1,9 +1,8 @@
 //! A journal in memory for the guard's model checker, which clones and hashes it to try every order of events. It
 //! stores no arguments. It can be given a deliberate [`Defect`], to test that the checker finds it.
 //!
-//! Several defects concern *warnings*. If a request may be a retry of an earlier call, the guard does not send it, but
-//! replies "that call may have taken effect". The earlier call's record lists these warnings, so that a client that has
-//! been warned gets through on its next try.
+//! Several defects concern warnings. A call's record lists the warnings about it, so that a client that has been warned
+//! gets through on its next try.
 
 use std::collections::BTreeMap;
 
@@ -37,13 +36,13 @@ impl JournalStore for MemoryJournal {
 impl JournalTable for MemoryJournal {
     /// The checker has one server and one tool, so every record is relevant until the time at which the guard starts to
     /// ignore it.
-    fn records_affecting(&self, call: &NewRequest) -> Result<Vec<Record>> {
+    fn records_affecting(&self, request: &NewRequest) -> Result<Vec<Record>> {
         let records = self.calls.values().map(|stored| &stored.record);
-        Ok(records.filter(|record| record.relevant_until() > call.arrived_at).cloned().collect())
+        Ok(records.filter(|record| record.relevant_until() > request.arrived_at).cloned().collect())
     }
 
-    fn select(&self, target: &RecordSelector) -> Result<Vec<Record>> {
-        let is_selected = |record: &&Record| match target {
+    fn select(&self, selector: &RecordSelector) -> Result<Vec<Record>> {
+        let is_selected = |record: &&Record| match selector {
             RecordSelector::Call(id) => record.id == *id,
             RecordSelector::AllWithWarningPeriod => record.warning_period_ends_at.is_some(),
             // The checker's server starts no background jobs.
@@ -93,7 +92,8 @@ impl JournalTable for MemoryJournal {
 
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
         // A write may undo earlier calls. So the guard marks their results as outdated when the write starts, and again
-        // when its response arrives. `ReplaysAfterOtherWriteEnded` skips the second marking. `ReplaysAfterOtherWriteSent` skips both.
+        // when its response arrives. `ReplaysAfterOtherWriteEnded` skips the second marking.
+        // `ReplaysAfterOtherWriteSent` skips both.
         let ignores_this_end = self.is_recording_response && self.defect == Some(Defect::ReplaysAfterOtherWriteEnded);
         if ignores_this_end || self.defect == Some(Defect::ReplaysAfterOtherWriteSent) {
             return Ok(());

@@ -1,8 +1,7 @@
 //! The referee of the guard's model checker, a test that runs real guards through every order of a few events. It notes
 //! what the clients, the server and a person can observe, never reads the guards' journal, and checks three promises:
 //!
-//! - [`no_silent_repeat`]: the tool does not run again for a client that has had neither its result nor a *warning*,
-//!   which is an error reply that says "this may repeat an earlier call". A warning can quote that call's result.
+//! - [`no_silent_repeat`]: the tool does not run again for a client that has had neither its result nor a warning.
 //! - [`no_lost_write`]: a new request is not answered with an old result that may no longer be true.
 //! - [`no_trouble`]: if nothing has gone wrong, the guard delays nothing and asks nobody.
 //!
@@ -10,10 +9,10 @@
 //! |---|---|---|
 //! | *request* | a client | One message to its guard |
 //! | *write* | the server | One execution of the tool |
-//! | *call* | the guards | One entry in the journal. If its write had no effect, an identical write can reuse it. |
+//! | *call* | the guards | One entry in the journal. It can cover several writes, if the earlier ones had no effect. |
 //!
-//! The promises depend on a client's [`ClientKnowledge`]: the writes for which it has seen a success, an error, no outcome or
-//! a warning. For example:
+//! The promises depend on a client's [`ClientKnowledge`]: the writes for which it has seen a success, an error, no
+//! outcome or a warning. For example:
 //!
 //! 1. [`Observer::make_request`]: a client makes request 0.
 //! 2. [`Observer::receive_send`]: the server runs the tool, which is write 0.
@@ -96,7 +95,7 @@ pub(super) struct Request {
     pub(super) made_at: Timestamp,
     pub(super) status: RequestStatus,
     known_when_made: ClientKnowledge,
-    /// The writes whose result was already too stale to answer this request. A copy of [`Observer::outdated_writes`].
+    /// A copy of [`Observer::outdated_writes`] from the time at which the client made this request.
     outdated_writes_when_made: WriteSet,
     /// Whether the server has run the tool for this request, and not only looked up its key.
     has_executed: bool,
@@ -140,7 +139,7 @@ pub(super) struct Observer {
     writes_that_read_like_timeout: WriteSet,
     /// The writes that the server has not responded to.
     running_writes: WriteSet,
-    /// The writes whose result must no longer answer a new request. A write becomes stale in two ways:
+    /// The writes whose result must no longer answer a new request. There are two causes:
     ///
     /// - Another call may have undone it. After `create(a)` and `delete(a)`, the first "created" must not answer
     ///   another `create(a)`.
@@ -181,13 +180,14 @@ impl Observer {
         let environment = self.environment(guard);
         if let Some(index) = self.write_recognised_by_key(key.as_deref(), environment) {
             self.writes[index].requests_received += 1;
-            // The tool does not run again. But the guard cannot see that, so the resend still makes other calls stale.
+            // The tool does not run again. But the guard cannot see that, and must assume that other calls may be
+            // undone.
             self.mark_other_calls_outdated(self.writes[index].call);
             return Ok(index);
         }
         self.check_no_silent_repeat(request)?;
 
-        // The new write may undo every earlier write.
+        // The tool runs, and may undo every earlier write, even an earlier write of the same call.
         self.outdated_writes = self.all_writes();
         self.running_writes.insert(self.writes.len());
         self.requests[request].has_executed = true;
@@ -242,8 +242,7 @@ impl Observer {
         self.writes[write].resolution.get_or_insert(resolution);
     }
 
-    /// A call may take effect at any time while it runs. So it makes the other calls' writes stale when it is sent, and
-    /// again when it ends.
+    /// A call may take effect at any time while it runs, and so undo other calls. Its own result stays valid.
     fn mark_other_calls_outdated(&mut self, call: CallId) {
         self.outdated_writes.extend(self.all_writes().filter(|write| self.writes[write].call != call));
     }
@@ -264,8 +263,8 @@ impl Observer {
         self.writes[write].environment == self.environment(guard)
     }
 
-    fn has_arguments(&self, write: usize, arguments: usize) -> bool {
-        self.writes[write].arguments_index == arguments
+    fn has_arguments(&self, write: usize, arguments_index: usize) -> bool {
+        self.writes[write].arguments_index == arguments_index
     }
 
     fn is_identical(&self, write: usize, request: &Request) -> bool {

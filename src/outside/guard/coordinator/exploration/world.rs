@@ -12,7 +12,7 @@
 //! | Request | A message from a client to its guard | Request 0 | Request 1 |
 //! | Call | An entry in the journal, the guards' shared database | A new call | The same call |
 //! | Send | A message from a guard to the server | Send 1 of that call | Send 2 of that call |
-//! | Flight | A send that has no response yet | `flights[0]` | `flights[1]` |
+//! | Open send | A send that has no response yet | `open_sends[0]` | `open_sends[1]` |
 //! | Write | One execution of the tool | Write 0 | Still write 0, as the server knows the key |
 //!
 //! Some tests plant a bug, a [`Defect`], or give the guards the wrong options, to prove that the checker notices.
@@ -41,13 +41,13 @@ const ARGUMENTS: [&str; 2] = ["first", "reworded"];
 
 /// Made once, because every explored crash starts a guard, and hashing its environment is slow without optimisation.
 static ENVIRONMENTS: LazyLock<[Environment; 2]> = LazyLock::new(|| {
-    ["staging", "production"].map(|database| Environment::new([("DATABASE".into(), database.into())], 0))
+    let salt = 0;
+    ["staging", "production"].map(|database| Environment::new([("DATABASE".into(), database.into())], salt))
 });
 
 /// An index into `Observer::requests`. The coordinator gets this in place of the client's message.
 type RequestIndex = usize;
 
-/// A send without a response.
 #[derive(Clone, Copy, Hash)]
 struct OpenSend {
     guard: usize,
@@ -188,19 +188,19 @@ impl World {
         if self.observer.requests.len() == self.setup.requests_max {
             let pending = self.guards.iter().flat_map(|guard| &guard.pending).map(|pending| pending.client_message);
             let unanswered: Vec<_> = pending.chain(self.question.iter().map(|question| question.request)).collect();
-            self.observer.keep_knowledge_only_for(&unanswered);
+            self.observer.forget_unneeded_knowledge(&unanswered);
         }
     }
 
-    fn make_request(&mut self, guard: usize, arguments: usize) -> PromiseResult {
+    fn make_request(&mut self, guard: usize, arguments_index: usize) -> PromiseResult {
         // Advance the clock before and after the request, so that no other event has the same time. The guard compares
         // times to tell whether a reply came before the request or after it.
         let made_at = self.now + 1;
         self.now = made_at + 1;
-        let must_forward = self.observer.must_send_at_once(guard, arguments);
-        self.observer.make_request(guard, arguments, made_at);
+        let must_send = self.observer.must_send_at_once(guard, arguments_index);
+        self.observer.make_request(guard, arguments_index, made_at);
         let action = self.submit(self.observer.requests.len() - 1);
-        if must_forward && !matches!(action, Some(ProxyAction::Send { .. })) {
+        if must_send && !matches!(action, Some(ProxyAction::Send { .. })) {
             return Err("a call was delayed although nothing had gone wrong");
         }
         self.perform(guard, action)
@@ -211,9 +211,10 @@ impl World {
         // Each request has its own idempotency key, as if a language model had made one up each time.
         let key = Some(index.to_string());
         let arguments_digest = ARGUMENTS[request.arguments_index].into();
-        let call = NewRequest { arguments_digest, key, arrived_at: request.made_at, ..NewRequest::default() };
+        let incoming = NewRequest { arguments_digest, key, arrived_at: request.made_at, ..NewRequest::default() };
         let request_id = index.to_string();
-        self.guards[request.guard].submit(&mut self.journal, request_id, index, call, self.now)
+        let client_message = index;
+        self.guards[request.guard].submit(&mut self.journal, request_id, client_message, incoming, self.now)
     }
 
     fn cancel(&mut self, request: usize, reason: CancellationReason) {
@@ -238,8 +239,8 @@ impl World {
         self.perform(guard, action)
     }
 
-    fn respond(&mut self, flight: usize, response: ResponseKind) -> Vec<ProxyAction<RequestIndex>> {
-        let OpenSend { guard, send_id, write, .. } = self.open_sends.remove(flight);
+    fn respond(&mut self, open_send: usize, response: ResponseKind) -> Vec<ProxyAction<RequestIndex>> {
+        let OpenSend { guard, send_id, write, .. } = self.open_sends.remove(open_send);
         let outcome = match response {
             ResponseKind::Success => SendOutcome::Success,
             ResponseKind::Rejection => SendOutcome::Rejected,
@@ -258,7 +259,7 @@ impl World {
     fn crash(&mut self, guard: usize) {
         self.observer.crash(guard);
         self.question.take_if(|question| self.observer.requests[question.request].guard == guard);
-        self.open_sends.retain(|flight| flight.guard != guard);
+        self.open_sends.retain(|send| send.guard != guard);
         self.journal.live_processes[guard] += GUARD_COUNT;
         self.guards[guard] = self.setup.start_guard(self.journal.live_processes[guard]);
     }
@@ -280,7 +281,6 @@ impl World {
                 ProxyAction::Reply { message: request, answer, mut receipt } => {
                     self.observer.reply(request, &answer)?;
 
-                    // A *warning* tells the client that its request was not sent, as it may repeat an earlier call.
                     let is_warning = matches!(answer, ReplyContent::WithheldWithWarning(_));
                     if is_warning && self.setup.planted_defect == Some(Defect::CountsLateWarning) {
                         // The planted bug: the guard believes that the client has read the warning, even if the client
@@ -302,9 +302,9 @@ impl World {
     /// Opens a form if the request was refused because of an unknown outcome. Only one form is open at a time.
     fn ask_person_if_needed(&mut self, request: usize, answer: &ReplyContent) {
         if self.question.is_none()
-            && let Some(obstacle) = answer.call_to_ask_about()
+            && let Some(blocking) = answer.call_to_ask_about()
         {
-            let record = &obstacle.earlier.record;
+            let record = &blocking.earlier.record;
             let send_in_doubt = SendId { call: record.id, send_number: record.latest_send_number };
             // If a person finds that a write had no effect, the guard reuses its call for the next identical request. A
             // call can therefore have several writes, and the question is about the latest.

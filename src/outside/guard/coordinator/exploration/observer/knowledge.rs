@@ -10,7 +10,7 @@
 //! | reads "sent" | `successes` |
 //! | reads "no such contact" | `apparent_failures` |
 //! | times out | `unknown_outcomes` |
-//! | asks for "Hi", and gets the *warning* "Not sent, because write 0 may have taken effect" | `warned_about` |
+//! | asks for "Hi", and gets the warning "Not sent, because write 0 may have taken effect" | `warned_about` |
 //! | asks for "Hello" again, and gets that warning | `warned_about` and `warned_about_on_repeat` |
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
@@ -26,7 +26,7 @@ pub(super) struct ClientKnowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: WriteSet,
     /// The writes whose result may look like a failure to the client. Usually that result is an ordinary error, such as
-    /// "no such contact". It can also be a success that came after the client had timed out.
+    /// "no such contact". It can also be a late success, as the client may already have reported a timeout.
     pub(super) apparent_failures: WriteSet,
     /// The writes that the client has a reason to retry, such as a timeout.
     pub(super) unknown_outcomes: WriteSet,
@@ -61,18 +61,14 @@ impl Observer {
             return false;
         }
 
-        // Within one directory, assume that it is the same client. The exception is a client that still has the write's
-        // environment, while the warning went to another environment:
-        //
-        // | At the write | At the warning | Now    | Was this client warned?                                      |
-        // | any          | `DB=a`         | `DB=a` | Presumably, as nothing has changed since the warning.        |
-        // | `DB=a`       | `DB=a`         | `DB=b` | Perhaps, and it has since restarted with other variables.    |
-        // | `DB=a`       | `DB=b`         | `DB=a` | No. It has kept its variables, so `DB=b` was another client. |
-        let at_write = self.writes[write].environment;
-        let at_warning = self.environment(warning_guard);
-        let now = self.environment(guard);
-        let was_other_client_warned = now == at_write && now != at_warning;
-        !was_other_client_warned
+        // This client has the environment in which the write was made, say `DB=a`, so its variables have not changed.
+        // A warning under `DB=b` then went to someone else.
+        if self.is_same_environment(write, guard) {
+            return self.environment(warning_guard) == self.environment(guard);
+        }
+        // This client's environment differs from the write's. Some clients change a variable each time that they
+        // restart their guard, so a warning in any environment may have gone to this client.
+        true
     }
 
     /// What a client learns if it reads this answer to its request. `Err` describes a bug in the guard.
@@ -108,13 +104,13 @@ impl Observer {
             // No response is stored, but a person has confirmed the effect. `label.call` is the write's entry in the
             // journal.
             ReplyContent::Replay(label, None) => learned.successes = self.writes_of_call(label.call),
-            // The request was not sent. Each obstacle is an earlier call that the warning names.
-            ReplyContent::WithheldWithWarning(obstacles) => {
-                let arguments = self.requests[request].arguments_index;
-                for obstacle in obstacles {
-                    let writes = self.writes_of_call(obstacle.earlier.record.id);
+            ReplyContent::WithheldWithWarning(blocking_calls) => {
+                let arguments_index = self.requests[request].arguments_index;
+                for blocking in blocking_calls {
+                    let writes = self.writes_of_call(blocking.earlier.record.id);
                     learned.warned_about.extend(writes);
-                    learned.warned_about_on_repeat.extend(writes.filter(|write| self.has_arguments(write, arguments)));
+                    let repeated = writes.filter(|write| self.has_arguments(write, arguments_index));
+                    learned.warned_about_on_repeat.extend(repeated);
                 }
             }
             ReplyContent::NoResponse(_)

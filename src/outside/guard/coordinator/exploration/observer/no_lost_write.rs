@@ -2,7 +2,7 @@
 //! test with simulated clients, uses this file to check the old results in each reply.
 //!
 //! For example, a client requests `set_light(on)`, `set_light(off)` and `set_light(on)`. If the first success answered
-//! the third request, the light would stay off. A result that must no longer answer a new request is *stale*.
+//! the third request, the light would stay off. A result that must no longer answer a new request is *outdated*.
 //!
 //! In the checker, a *write* is one execution of the tool, and a *call* is its entry in the guard's journal.
 
@@ -28,7 +28,7 @@ impl Observer {
                 }
                 self.writes[write].call
             }
-            // The guard says that the call took effect, as a person confirmed.
+            // No response is stored (`None`), so the guard reports that a person has confirmed the effect.
             ReplyContent::Replay(label, None) => label.call,
             _ => return Ok(()),
         };
@@ -39,8 +39,9 @@ impl Observer {
             return Ok(());
         }
 
-        // The guard has reused the success of an earlier call. A call usually has one write, but has more if the guard
-        // ran it again. The journal keeps one result for the whole call, so any of its writes may justify the answer.
+        // The guard has reused the success of an earlier call. That is right only if the call has an identical write,
+        // whose result was not yet outdated when the client made this request. If the call ran more than once, any of
+        // its writes will do, because the journal keeps one result for the whole call.
         let justifies_answer =
             |write| self.is_identical(write, request) && !request.outdated_writes_when_made.contains(write);
         if self.writes_of_call(answering_call).any(justifies_answer) {
@@ -49,17 +50,16 @@ impl Observer {
         Err("a write was lost, because another call's result answered it")
     }
 
-    /// If the guard declines to send a request, it names earlier calls as *obstacles*, and may quote their responses.
-    /// It must not quote a response from other *environment* variables: the client of the production database must not
-    /// read "inserted" from staging.
+    /// A warning or a refusal may quote the responses to earlier calls. It must not quote a server that was started
+    /// with other environment variables: the client of the production database must not read "inserted" from staging.
     pub(super) fn check_no_result_from_other_environment(
         &self,
         request_index: usize,
         answer: &ReplyContent,
     ) -> PromiseResult {
-        for obstacle in blocking_calls(answer) {
-            let quotes_response = obstacle.payload.response.is_some();
-            if quotes_response && self.is_from_other_environment(obstacle, request_index) {
+        for blocking in blocking_calls(answer) {
+            let quotes_response = blocking.payload.response.is_some();
+            if quotes_response && self.is_from_other_environment(blocking, request_index) {
                 return Err("a result from another environment was quoted");
             }
         }
@@ -68,28 +68,28 @@ impl Observer {
 
     /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded".
     pub(super) fn results_quoted_in_warning(&self, request_index: usize, answer: &ReplyContent) -> WriteSet {
-        let mut shown = WriteSet::NONE;
-        for obstacle in blocking_calls(answer) {
+        let mut quoted = WriteSet::NONE;
+        for blocking in blocking_calls(answer) {
             // The guard also hides a result from another working directory, which may belong to another project.
-            let is_from_other_directory = obstacle.reason.relation == RelationToEarlierCall::RepeatInOtherDirectory;
-            let is_result_hidden = is_from_other_directory || self.is_from_other_environment(obstacle, request_index);
-            if obstacle.earlier.current_state.has_replayable_result() && !is_result_hidden {
-                shown.extend(self.writes_of_call(obstacle.earlier.record.id));
+            let is_from_other_directory = blocking.reason.relation == RelationToEarlierCall::RepeatInOtherDirectory;
+            let is_result_hidden = is_from_other_directory || self.is_from_other_environment(blocking, request_index);
+            if blocking.earlier.current_state.has_replayable_result() && !is_result_hidden {
+                quoted.extend(self.writes_of_call(blocking.earlier.record.id));
             }
         }
-        shown
+        quoted
     }
 
-    fn is_from_other_environment(&self, obstacle: &BlockingCall, request_index: usize) -> bool {
+    fn is_from_other_environment(&self, blocking: &BlockingCall, request_index: usize) -> bool {
         let guard = self.requests[request_index].guard;
-        self.writes_of_call(obstacle.earlier.record.id).any(|write| !self.is_same_environment(write, guard))
+        self.writes_of_call(blocking.earlier.record.id).any(|write| !self.is_same_environment(write, guard))
     }
 }
 
 fn blocking_calls(answer: &ReplyContent) -> &[BlockingCall] {
     match answer {
-        ReplyContent::WithheldWithWarning(obstacles) => obstacles,
-        ReplyContent::RefusedUntilResolved(obstacle) => std::slice::from_ref(obstacle.as_ref()),
+        ReplyContent::WithheldWithWarning(blocking_calls) => blocking_calls,
+        ReplyContent::RefusedUntilResolved(blocking) => std::slice::from_ref(blocking.as_ref()),
         _ => &[],
     }
 }

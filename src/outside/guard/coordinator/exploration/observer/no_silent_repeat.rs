@@ -1,28 +1,25 @@
 //! The guard promises not to run a tool again unless the client has had the earlier result or a warning. The guard's
 //! model checker, a test with simulated clients, checks that promise whenever the tool is about to run.
 //!
-//! A *write* is one execution of the tool. Suppose that write 0 emails "Hello". A *warning* is then the reply "Not
-//! sent, because write 0 may have taken effect". Two kinds of request need one:
+//! A *write* is one execution of the tool. Suppose that write 0 emails "Hello". Two kinds of request are checked:
 //!
-//! | Kind | The request | Is a warning enough? |
-//! |---|---|---|
-//! | *Repeat* | "Hello" again, before the client has read "sent" | Not if the client should get write 0's result |
-//! | *Possible retry* | "Hello" or a reworded "Hi", after write 0 has timed out | Normally yes |
+//! - A *repeat* asks for "Hello" again, before the client has read "sent".
+//! - A *possible retry* asks for "Hello" or a reworded "Hi", after write 0 has timed out.
 //!
-//! Each client has its own guard. The two guards may differ in their working *directory*, as for two projects, or in
-//! their *environment* variables, as for two databases.
+//! So "Hello" after a timeout is both, and must pass both checks.
 //!
-//! Below, `write` is always the earlier "Hello", and `request` is the new request for which the tool is about to run.
-//! `request.known_when_made` holds what the client had learned about each write before it made that request.
+//! There are up to two clients, each with its own guard. They may differ in their working directory, as for two
+//! projects, or in their environment variables, as for two databases.
+//!
+//! Below, `write` is always the earlier write, and `request` is the new request for which the tool is about to run.
 
-use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
+use super::{Observer, PromiseResult, Request, RequestStatus};
 
 impl Observer {
     /// Fails if running the tool for this request may duplicate a write without the client's consent.
     pub(super) fn check_no_silent_repeat(&self, request_index: usize) -> PromiseResult {
         let request = &self.requests[request_index];
-        // `WriteSet` is a set of write numbers, and is `Copy`.
-        let at_risk: WriteSet = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
+        let at_risk = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
 
         let repeated = at_risk.filter(|write| self.is_repeat(write, request));
         if repeated.any(|write| self.is_still_running(write)) {
@@ -32,7 +29,6 @@ impl Observer {
             return Err("an operation was repeated although the client did not know its outcome");
         }
 
-        // A repeat can be a possible retry too, and must then pass both checks.
         let possibly_retried = at_risk.filter(|write| self.is_possible_retry(write, request));
         if !possibly_retried.all(|write| self.may_send_possible_retry(write, request)) {
             return Err("a possible retry was sent without a warning");
@@ -82,10 +78,11 @@ impl Observer {
         if known.apparent_failures.contains(write) && self.possibly_fixed_failures.contains(write) {
             return true;
         }
-        // Any other repeat needs a warning first, and that warning must have answered "Hello", not "Hi".
+        // Any other repeat needs a warning first, and that warning must have answered an identical request.
         known.warned_about_on_repeat.contains(write) && self.is_warning_enough_for_repeat(write, request)
     }
 
+    /// A warning is enough only if the guard cannot settle the repeat by giving it the write's result.
     fn is_warning_enough_for_repeat(&self, write: usize, request: &Request) -> bool {
         // The client cannot be given the write's result, which may be for another database.
         if !self.is_same_environment(write, request.guard) {
@@ -113,7 +110,7 @@ impl Observer {
         if !request.known_when_made.unknown_outcomes.contains(write) {
             return false;
         }
-        // In the write's directory, both "Hello" and "Hi" are suspected. In another directory, only "Hello" is.
+        // In the write's directory, any arguments are suspected. In another directory, only identical ones are.
         self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments_index)
     }
 
@@ -122,15 +119,16 @@ impl Observer {
         if self.must_wait_for_person(write) {
             return false;
         }
-        // The client has got a result after all, such as "no such contact", so its request may be a correction.
+        // A write stays in `unknown_outcomes` even if a result arrives later. If the client has since got an error,
+        // such as "no such contact", its request may be a correction.
         if known.apparent_failures.contains(write) {
             return true;
         }
         if self.is_same_directory(write, request.guard) {
-            // Any warning about the write will do, whether it answered "Hello" or "Hi".
+            // Any warning about the write will do, even one that answered a reworded request.
             known.warned_about.contains(write)
         } else {
-            // The request is "Hello" from another directory. Only a warning that answered "Hello" counts.
+            // In another directory, the warning must have answered a request with identical arguments.
             known.warned_about_on_repeat.contains(write)
         }
     }

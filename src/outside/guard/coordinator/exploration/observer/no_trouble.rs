@@ -3,15 +3,13 @@
 //!
 //! 1. No person is needed, unless there has been *trouble*. Trouble is a timeout, an ambiguous error, a crash, or a
 //!    person recording whether a call took effect.
-//! 2. A request is forwarded at once, unless there has been trouble, or the guard has one of the four excuses in
+//! 2. A request is sent at once, unless there has been trouble, or the guard has one of the four excuses in
 //!    [`Observer::must_send_at_once`].
 //!
 //! Neither rule applies with `--strict`, which tells the guard to ask a person whenever it is in doubt.
 //!
-//! A *warning* is an error that the guard returns instead of forwarding a request: "this may repeat an earlier call".
-//!
 //! Each client has its own guard, and `guard` is its index, 0 or 1. The two guards may differ in their working
-//! *directory* or their *environment* variables. `arguments` is an index too, and selects one of two sets of arguments.
+//! *directory* or their *environment* variables.
 //!
 //! A *write* is one execution of the tool.
 
@@ -25,7 +23,7 @@ impl Observer {
     }
 
     /// Rule 2. Whether the guard would have no excuse for delaying a new request with these arguments.
-    pub(in super::super) fn must_send_at_once(&self, guard: usize, arguments: usize) -> bool {
+    pub(in super::super) fn must_send_at_once(&self, guard: usize, arguments_index: usize) -> bool {
         if self.has_had_trouble || self.setup.safety.is_strict {
             return false;
         }
@@ -43,7 +41,7 @@ impl Observer {
         // The guard may let two identical requests wait for one result. Two environments never share a result.
         let is_identical_request_waiting = self.requests.iter().any(|request| {
             request.status == RequestStatus::Waiting
-                && request.arguments_index == arguments
+                && request.arguments_index == arguments_index
                 && self.directory(request.guard) == self.directory(guard)
                 && self.environment(request.guard) == self.environment(guard)
         });
@@ -53,13 +51,13 @@ impl Observer {
 
         // The last excuse is an earlier write that the client has seen fail.
         let failures = self.knowledge(guard).apparent_failures;
-        !failures.any(|write| self.may_warn_about_failure(write, guard, arguments))
+        !failures.any(|write| self.may_warn_about_failure(write, guard, arguments_index))
     }
 
     /// Whether a new request may get a warning about a failed write, such as a "write file" that got "no such folder".
-    fn may_warn_about_failure(&self, write: usize, guard: usize, arguments: usize) -> bool {
+    fn may_warn_about_failure(&self, write: usize, guard: usize, arguments_index: usize) -> bool {
         // The environment is not compared, because the client may have restarted with other variables before retrying.
-        let is_repeat = self.has_arguments(write, arguments) && self.is_same_directory(write, guard);
+        let is_repeat = self.has_arguments(write, arguments_index) && self.is_same_directory(write, guard);
         if !is_repeat {
             return false;
         }

@@ -1,29 +1,24 @@
 //! The guard's model checker is a test with simulated clients. This file follows each of their requests, and notes what
-//! the client has learned from it about the *writes*, which are the executions of the tool.
+//! the guard may assume that the client knows about the *writes*, which are the executions of the tool.
 //!
-//! There are up to two clients, each with its own guard. `guard` is the index of that pair. `arguments` is an index
-//! too, and selects one of two sets of arguments.
+//! For example, a client asks for an email. Its request is `Waiting`, then `JustAnswered` while the reply is on its
+//! way, and then `Done`. If the client gives up without telling the guard, the request is `TimedOut`, and any reply is
+//! late. By default, a reply counts as follows:
 //!
-//! For example, a client asks for an email:
+//! | Reply | Read in time | Sent in time, but dropped | Late |
+//! |---|---|---|---|
+//! | "sent" | Success | Unknown outcome | Unknown outcome and apparent failure |
+//! | "no such contact" | Apparent failure | Unknown outcome | Unknown outcome and apparent failure |
+//! | A warning | Warned | Unknown outcome, but warned | Unknown outcome |
 //!
-//! | Status of the request | Meaning |
-//! |---|---|
-//! | `Waiting` | The guard has not replied yet. |
-//! | `JustAnswered` | The reply "sent" is on its way. The client may still cancel, and drop the reply. |
-//! | `TimedOut` | The client has given up without telling the guard, so a late reply may follow. |
-//! | `Done` | The client has read the reply or cancelled the request, or the guard has crashed. |
-//!
-//! A [`ClientKnowledge`] sorts the writes by what the client has got: a success, no outcome, an *apparent failure* such as
-//! "no such contact", or a *warning*. A warning is the reply "Not sent, because this may repeat an earlier write".
-//!
-//! A result is *stale* if the guard may no longer answer a new request with it. *Trouble* is an event, such as a
-//! timeout or a crash, after which the guard may ask a person to check a write.
+//! *Trouble* is an event, such as a timeout or a crash, after which the guard may ask a person to check a write.
 
 use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, WriteSet};
 use crate::guard::coordinator::ReplyContent;
 use crate::guard::record::Timestamp;
 
 impl Observer {
+    /// Each client has its own guard, and `guard` is the index of both.
     pub(in super::super) fn make_request(&mut self, guard: usize, arguments_index: usize, made_at: Timestamp) {
         let known_when_made = self.knowledge(guard);
         self.mark_replies_read();
@@ -46,8 +41,8 @@ impl Observer {
         }
         self.check_no_lost_write(index, answer)?;
         self.check_no_result_from_other_environment(index, answer)?;
-        // A result becomes stale once a warning quotes it. A client that reads "sent" in a warning, and still asks
-        // again, wants a second email.
+        // Once a warning has quoted a result, that result must not answer a new request. A client that reads "sent" in
+        // a warning, and still asks again, wants a second email.
         self.outdated_writes.extend(self.results_quoted_in_warning(index, answer));
 
         let conveyed = self.knowledge_from_reply(index, answer)?;
@@ -57,8 +52,7 @@ impl Observer {
                 request.knowledge_gained = conveyed;
                 request.status = RequestStatus::JustAnswered;
             }
-            // A late reply counts as read if the guard does not know the client's timeout, and so cannot be sure that
-            // the reply is late. That is the default, without `--client-timeout` or `--strict`.
+            // By default, the guard only guesses the client's timeout, and may assume that a late result is still read.
             RequestStatus::TimedOut if self.setup.assumes_late_replies_are_read => {
                 request.learn_from_late_reply(conveyed);
             }
@@ -134,10 +128,10 @@ impl Observer {
 
     /// An optimisation, called once the clients have made all their requests. It erases facts that no check will read
     /// again, so that more states are equal, and the model checker has fewer to visit.
-    pub(in super::super) fn keep_knowledge_only_for(&mut self, unanswered_requests: &[usize]) {
+    pub(in super::super) fn forget_unneeded_knowledge(&mut self, unanswered_requests: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
-            // Keep the failures. Suppose that "write file" has failed, and "create folder" has yet to run. Its success
-            // will allow a repeat of "write file", so the checker still needs to know of that failure.
+            // Keep the failures, because writes that have yet to run still need them. A later success, such as "add
+            // contact", allows a failed email to be repeated without a warning.
             request.knowledge_gained = ClientKnowledge {
                 apparent_failures: request.knowledge_gained.apparent_failures,
                 ..ClientKnowledge::default()
@@ -163,7 +157,7 @@ impl Request {
         let mut apparent_failures = reply.apparent_failures;
         apparent_failures.extend(reply.successes);
 
-        // A late warning does not count, because the client may never read it.
+        // Leave out any warning. It would let a duplicate through, so the guard may rely on it only if it was in time.
         self.knowledge_gained = ClientKnowledge { apparent_failures, unknown_outcomes, ..ClientKnowledge::default() };
     }
 }

@@ -1,6 +1,7 @@
 //! A set of *writes*, which are the executions of the tool in the guard's model checker. Writes are numbered from 0.
 
 /// Holds one bit for each write, because the checker copies and hashes these sets in every state that it visits.
+/// There can be at most eight writes.
 #[derive(Clone, Copy, Default, Hash)]
 pub(super) struct WriteSet(u8);
 

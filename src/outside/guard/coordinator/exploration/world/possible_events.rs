@@ -1,6 +1,6 @@
 //! The guard's model checker is a test that tries every order of a few events. This file answers: what can happen next?
 //!
-//! For example, a client has made one *request*, and its guard has forwarded it. The forwarded message is a *flight*
+//! For example, a client has made one *request*, and its guard has sent it on. That message is an *open send*
 //! until the server responds. The server's execution of the tool is a *write*, and the entry in the guard's journal is
 //! a *call*.
 //!
@@ -44,7 +44,7 @@ impl World {
             //
             // The server will now replay its first success, with the light still off. Try that response, to check that
             // the guard does not pass it on.
-            let resends = (0..self.open_sends.len()).filter(|flight| self.open_sends[*flight].is_resend);
+            let resends = (0..self.open_sends.len()).filter(|index| self.open_sends[*index].is_resend);
             events.extend(resends.map(|open_send| Event::Respond { open_send, response: ResponseKind::Success }));
         }
         events

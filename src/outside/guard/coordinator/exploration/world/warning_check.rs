@@ -1,13 +1,13 @@
 //! The guard's model checker is a test that runs real guards through every order of a few events. This file checks that
 //! a warning does not block a client for ever.
 //!
-//! If a request may be a retry, a guard *withholds* it: the client gets a warning, and nothing is sent to the server.
-//! The warning names earlier calls, its *obstacles*. Each obstacle says when a repeat of the request will be sent:
+//! A warning names the earlier calls that block a request. For each, the guard says when a repeat of the request will
+//! be sent:
 //!
-//! | The obstacle says | Situation | First repeat | Second repeat |
+//! | `WithheldUntil` | Situation | First repeat | Second repeat |
 //! |---|---|---|---|
-//! | `WithheldUntil::ClientWarnedOnce` | The warning came in time | Is sent | |
-//! | `WithheldUntil::ClientWarnedTwice` | The client had timed out, and may have missed the warning | Is warned too | Is sent |
+//! | `ClientWarnedOnce` | The warning came in time | Is sent | |
+//! | `ClientWarnedTwice` | The client had timed out, and may have missed the warning | Is warned too | Is sent |
 
 use super::{ARGUMENTS, World};
 use crate::guard::coordinator::exploration::observer::PromiseResult;
@@ -21,14 +21,14 @@ impl World {
         request_index: usize,
         answer: &ReplyContent,
     ) -> PromiseResult {
-        let ReplyContent::WithheldWithWarning(obstacles) = answer else { return Ok(()) };
-        let all_withheld_until = |event| obstacles.iter().all(|obstacle| obstacle.reason.withheld_until == event);
+        let ReplyContent::WithheldWithWarning(blocking_calls) = answer else { return Ok(()) };
+        let all_withheld_until = |event| blocking_calls.iter().all(|blocking| blocking.reason.withheld_until == event);
         let repeats_needed = if all_withheld_until(WithheldUntil::ClientWarnedOnce) {
             1
         } else if all_withheld_until(WithheldUntil::ClientWarnedTwice) {
             2
         } else {
-            // The table does not cover this warning. Either its obstacles are of mixed kinds, or repeating is not
+            // The table does not cover this warning. Either its blocking calls are of mixed kinds, or repeating is not
             // enough, as when a person must first check an earlier call.
             return Ok(());
         };
@@ -37,17 +37,16 @@ impl World {
         let request = &self.observer.requests[request_index];
         let mut guard = self.guards[request.guard].clone();
         let mut journal = self.journal.clone();
-        // The guard identifies an operation by its arguments.
-        let call = NewRequest {
+        let repeated = NewRequest {
             arguments_digest: ARGUMENTS[request.arguments_index].into(),
             arrived_at: self.now,
             ..NewRequest::default()
         };
-        let mut still_blocking: Vec<_> = obstacles.iter().map(|obstacle| obstacle.reason.earlier_call).collect();
+        let mut still_blocking: Vec<_> = blocking_calls.iter().map(|blocking| blocking.reason.earlier_call).collect();
         for repeat in 1..=repeats_needed {
             let request_id = "repeat".to_owned();
-            let Some(ProxyAction::Reply { answer: ReplyContent::WithheldWithWarning(new_obstacles), receipt, .. }) =
-                guard.submit(&mut journal, request_id, request_index, call.clone(), self.now)
+            let Some(ProxyAction::Reply { answer: ReplyContent::WithheldWithWarning(now_blocking), receipt, .. }) =
+                guard.submit(&mut journal, request_id, request_index, repeated.clone(), self.now)
             else {
                 // The repeat was not withheld.
                 return Ok(());
@@ -55,7 +54,7 @@ impl World {
             // Suppose that the first warning named call 1, and that call 2 has been made since the original request. A
             // warning about call 2 is news to the client, and is fine. Endless warnings about call 1 are the bug. So
             // keep only the calls that every warning has named.
-            still_blocking.retain(|id| new_obstacles.iter().any(|obstacle| obstacle.reason.earlier_call == *id));
+            still_blocking.retain(|id| now_blocking.iter().any(|blocking| blocking.reason.earlier_call == *id));
             if repeat == repeats_needed && !still_blocking.is_empty() {
                 return Err("a client was withheld again after it had read the warning");
             }
