@@ -13,7 +13,7 @@
 //! - [`table`] runs the same 1,296 plans for every preset strategy and contract.
 //! - [`map`] runs a grid over two parameters of a scenario.
 //! - [`fix`] finds the smallest policy change that is safe under every plan.
-//! - [`study`] compares the model with published measurements.
+//! - [`study`] compares the simulator with published measurements.
 //!
 //! ```
 //! use retryscope_core::model::{Fault, Scenario, Strategy};

@@ -10,9 +10,7 @@
 //! | `mend` | What would make it safe | The service honours keys, and the client pins its key. |
 //! | `meanwhile` | What the client can do until then | It sends once, and asks a person after a timeout. |
 //!
-//! The *recommended* policy is the one that the user should adopt today. In the example, the service's owner has yet to
-//! add keys, so the recommended policy is `meanwhile`. It is not fully safe, because the network can still deliver its
-//! one request twice.
+//! The *recommended* policy is the one that the user should adopt today. Each [`Remedy`] says which policy that is.
 
 use super::Answer;
 use super::spec::SpecAdvice;
@@ -36,20 +34,20 @@ pub struct Advice {
 /// What has to change for a client to be safe.
 #[derive(Clone, Debug)]
 pub enum Remedy {
-    /// Nothing, because the policy is safe already.
+    /// Nothing, because the policy is safe already. The current policy is recommended.
     Unneeded,
-    /// Only the retry policy. The [`Fix`] holds the new policy and its outcomes.
+    /// Only the retry policy. The [`Fix`] holds the recommended policy and its outcomes.
     Policy(Fix),
-    /// The retry policy, and also some of the facts that the user gave as answers to the questionnaire.
+    /// The retry policy and the service. Until the service has changed, [`Advice::meanwhile`] is recommended.
     Answers {
-        /// The new answers, such as that the service honours keys.
+        /// The changes, as new answers to the questionnaire, such as that the service honours keys.
         answers: Vec<Answer>,
         /// The user's scenario with the new answers applied.
         scenario: Box<Scenario>,
         /// The policy that is safe in the new `scenario`.
         mend: Fix,
     },
-    /// No change was found that makes the client safe.
+    /// No change was found that makes the client safe. [`Advice::meanwhile`] is still recommended.
     None,
 }
 
@@ -77,12 +75,10 @@ impl Advice {
 
     /// The results of the recommended policy against today's service.
     pub(super) fn recommended_results(&self) -> &SweepResult {
-        if let Remedy::Policy(Fix { swept: results, .. }) = &self.mend {
-            return results;
-        }
-        match &self.meanwhile {
-            Some(Fix { swept: results, .. }) => results,
-            None => &self.now,
+        match (&self.mend, &self.meanwhile) {
+            (Remedy::Policy(safe_policy), _) => &safe_policy.swept,
+            (_, Some(interim_policy)) => &interim_policy.swept,
+            (_, None) => &self.now,
         }
     }
 
@@ -90,10 +86,9 @@ impl Advice {
     pub fn is_recommendation_safe(&self) -> bool {
         match &self.mend {
             Remedy::Policy(_) => true,
-            Remedy::Answers { answers, .. } => {
-                let service_must_change = answers.iter().any(Answer::is_of_service);
-                !service_must_change
-            }
+            // This is false for every result of `advise`. Only an `Advice` that a library user builds can have answers
+            // that leave the service unchanged.
+            Remedy::Answers { answers, .. } => !answers.iter().any(Answer::is_of_service),
             // No safe replacement is on offer, so the user is safe only if the current policy already is.
             Remedy::Unneeded | Remedy::None => self.is_safe(),
         }

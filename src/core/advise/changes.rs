@@ -22,6 +22,7 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
     let mut new_answers = Vec::new();
     let mut has_key_instruction = false;
     for question in &questions {
+        // `given` finds the answer that describes a scenario.
         let Some(new_answer_index) = question.given(&fixed) else { continue };
         let old_answer_index = question.given(scenario);
         if old_answer_index == Some(new_answer_index) {
@@ -32,14 +33,14 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
         has_key_instruction |= question.id.as_str() == CLIENT_KEY;
     }
 
-    // This is the user's strategy after following the instructions so far. Each step below brings it closer to the fix.
-    //
-    // Answers can contradict the scenario, as with a lookup by key in a client without a key. In that case, start from
-    // the unchanged strategy, so that no difference is missed.
-    let mut partly_fixed = answered(scenario, &new_answers).unwrap_or_else(|_| scenario.clone()).strategy;
+    // Follow the instructions so far, to see what is still missing. The questions do not cover every setting, so the
+    // new answers may conflict with an old setting. If they do, compare the fix with the unchanged strategy.
+    let mut partly_fixed = match answered(scenario, &new_answers) {
+        Ok(with_new_answers) => with_new_answers.strategy,
+        Err(_) => scenario.strategy.clone(),
+    };
 
-    // A `drift` changes the arguments in a retry. A fix that removes the drift and uses one key sends the same request
-    // every time. The user achieves that by pinning the key.
+    // To stop a retry from changing its arguments, the user has to pin the key.
     let stops_changing_arguments = partly_fixed.drift.is_some() && fix.strategy.drift.is_none();
     if stops_changing_arguments && fix.strategy.key == KeyPolicy::PerIntent {
         if !has_key_instruction {

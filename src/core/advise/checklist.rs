@@ -3,8 +3,7 @@
 //! A precaution is listed only if it concerns this client and service. For example, "Treat a 409 for a repeated key as
 //! 'already done'" needs a service that responds in that way, and a client that can send one key twice.
 //!
-//! The *recommended* policy is the user's own if that is safe, and otherwise the policy after the fix. A client can
-//! resend at two levels: the harness makes a new attempt, and an SDK (`strategy.transport`) resends within one attempt.
+//! The *recommended* policy is the user's own if that is safe, and otherwise the policy after the fix.
 
 use super::Advice;
 use super::spec::SpecAdvice;
@@ -65,9 +64,9 @@ impl SpecAdvice {
             None if had_sdk_before_fix => {}
             None => items.push("Check that no SDK or proxy retries on its own.".into()),
         }
-        if needs_operation_id(&run) && is_task_restarted(scenario) {
-            items
-                .push("Pass the operation ID down from the caller, so that a restarted task gets the same key.".into());
+        if needs_operation_id(&run) && is_task_given_to_another_agent(scenario) {
+            let advice = "Pass the operation ID down from the caller, so that a restarted task gets the same key.";
+            items.push(advice.into());
         }
 
         let may_ask_person = self.results().recommended_results().escalations > 0;
@@ -126,11 +125,11 @@ fn harness_may_resend_key(run: &RunSpec) -> bool {
 
     let retries = strategy.max_attempts.get() > 1;
     let restarts_after_crash = strategy.crash.is_some();
-    retries || restarts_after_crash || is_task_restarted(run.settings())
+    retries || restarts_after_crash || is_task_given_to_another_agent(run.settings())
 }
 
-/// Whether a queue or a workflow starts the task again. A scenario models this as several agents with the same task.
-fn is_task_restarted(scenario: &Scenario) -> bool {
+/// A queue or a workflow that starts a task again appears in a scenario as several agents with the same task.
+fn is_task_given_to_another_agent(scenario: &Scenario) -> bool {
     let distinct_tasks = scenario.tasks();
     !scenario.others.is_empty() && distinct_tasks.len() == 1
 }

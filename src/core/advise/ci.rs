@@ -59,7 +59,8 @@ impl SpecAdvice {
             _ => Delays::Critical,
         };
 
-        // A client is told to send once because its service takes no keys, or forgets them too soon.
+        // The recommended client stands in for its service here. It sends once because that service takes no keys, or
+        // forgets them too soon.
         let service_may_miss_repeat = never_resends;
         // A copy takes effect again if the service misses the repeat, or runs the copy while the original is still
         // running. No client can prevent either duplicate.

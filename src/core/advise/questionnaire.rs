@@ -118,12 +118,7 @@ impl Question {
     }
 
     /// The text of the matching answer, or the scenario's own value if none matches.
-    ///
-    /// The texts are written for a payment. If the task sends an e-mail, `substitute_nouns` turns "charge" into
-    /// "e-mail".
     pub fn answer_text(&self, scenario: &Scenario) -> String {
-        let effect = scenario.task.effect();
-
         // Suppose that a file's client sends one key, but changes the amount in its retry. `given` would match the
         // ordinary answer for one key, whose text says nothing of changed arguments. So test for this case first.
         if self.id == CLIENT_KEY
@@ -132,7 +127,8 @@ impl Question {
             return text.to_owned();
         }
         if let Some(index) = self.given(scenario) {
-            return effect.substitute_nouns(&self.answers[index].say);
+            // If the task is not a payment, replace words such as "charge".
+            return scenario.task.effect().substitute_nouns(&self.answers[index].say);
         }
         self.unlisted_answer_text(scenario)
     }
@@ -203,25 +199,23 @@ impl Answer {
     }
 }
 
-/// Describes a `PerIntent` key whose retries change the arguments in a way that no listed answer covers. `None` for any
-/// other strategy.
+/// Describes the key of a client whose retries change the arguments. `None` if the ordinary text will do.
 fn changed_arguments_text(strategy: &Strategy) -> Option<&'static str> {
+    // A `Scenario` calls both a fixed key and a hashed key `PerIntent`. The key is hashed if the strategy's drift says
+    // that the key follows the arguments.
     if strategy.key != KeyPolicy::PerIntent {
         return None;
     }
-    // A `drift` says which arguments change in a retry. The listed answer `hashed` covers a reworded description.
     let drift = strategy.drift.as_ref()?;
-    let reworded_description = rewording::rewording_drift();
-    if *drift == reworded_description {
-        return None;
-    }
 
-    let key_changes_with_arguments = drift.key_follows;
-    Some(if key_changes_with_arguments {
-        "a hash of arguments that change"
+    if *drift == rewording::drift_of_hashed_answer() {
+        // Choosing the answer `hashed` sets exactly this drift, so that answer's own text fits.
+        None
+    } else if drift.key_follows {
+        Some("a hash of arguments that change")
     } else {
-        "one key, with arguments that change"
-    })
+        Some("one key, with arguments that change")
+    }
 }
 
 /// Applies all answers. Fails if they contradict each other or the scenario.
@@ -238,6 +232,7 @@ pub fn is_same(one: &Scenario, other: &Scenario) -> bool {
     let mut renamed = other.clone();
     renamed.name = one.name.clone();
     renamed.strategy.name = one.strategy.name.clone();
+    // The contracts were compared above.
     renamed.contract = one.contract.clone();
     *one == renamed
 }

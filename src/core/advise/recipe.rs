@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use serde_json::json;
 
-use super::spec::ready_for_fault_injection;
+use super::spec::searched_spec;
 use super::{Answer, Remedy, bounds};
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::spec::RunSpec;
@@ -91,7 +91,7 @@ pub(super) fn spec_with_fixed_client(spec: &RunSpec) -> RunSpec {
 
 /// Names the strategy "recipe", and rewords its retries. It also drops the run's fault, as the check injects its own.
 fn named_and_reworded(spec: &RunSpec) -> RunSpec {
-    let named = ready_for_fault_injection(spec).edited(|parts| {
+    let named = searched_spec(spec).edited(|parts| {
         parts.base_scenario.strategies_mut().for_each(|strategy| strategy.name = Text::new("recipe"));
     });
     try_add_rewording(&named).unwrap_or(named)
@@ -131,7 +131,7 @@ pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
     let mut scenario = without_rewording(recipe).to_scenario();
     for strategy in scenario.strategies_mut() {
         strategy.drift = None;
-        // JSON reports call this strategy "mended", as they did in earlier releases.
+        // A saved file calls this strategy "recipe", but JSON reports keep the name from earlier releases.
         strategy.name = Text::new("mended");
     }
     scenario

@@ -6,7 +6,7 @@ use crate::model::number::WholeNumber;
 use crate::model::strategy::Drift;
 
 /// The model changes a free-text argument from the second attempt on, and a hashed key changes with it.
-pub(super) fn rewording_drift() -> Drift {
+pub(super) fn drift_of_hashed_answer() -> Drift {
     let args = Map::from_iter([("description".to_owned(), "reworded by the model".into())]);
     Drift { from_attempt: WholeNumber::new(2), args, key_follows: true }
 }

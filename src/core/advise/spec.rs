@@ -3,14 +3,6 @@
 //! For example, [`SpecAdvice::judge`] searches many faults, and finds that a naive retry charges twice after a lost
 //! response. That run is the counterexample. [`SpecAdvice::with_fix`] then pins the client's key and searches again.
 //! The changed client is the recommended policy.
-//!
-//! Three runs are derived from the user's scenario file:
-//!
-//! | Function | The run | Used for |
-//! |---|---|---|
-//! | [`faultless`] | The file without its fault | Examples |
-//! | `ready_for_fault_injection` | The same, with time for two requests to overlap | The search, and its estimated size |
-//! | `with_stated_fault` | The searched run, with the file's fault put back | Testing that fault too |
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -27,10 +19,6 @@ use crate::search::fix::{SweepResult, is_wrong};
 use crate::search::safety::assumed::{Assumptions, DUPLICATE_OR_FALSE_REPORT};
 use crate::search::safety::{ExtraRuns, Failure, sweep};
 
-/// The released [`Remedy`] has no variant for "not worked out yet". So even an unsafe policy has `Unneeded`, until
-/// [`SpecAdvice::with_fix`] replaces it.
-const NO_FIX_TRIED: Remedy = Remedy::Unneeded;
-
 /// The verdict on a run's client and service, and how to fix them.
 #[derive(Clone, Debug)]
 pub struct SpecAdvice {
@@ -43,19 +31,18 @@ pub struct SpecAdvice {
     extra_runs: OnceLock<ExtraRuns>,
 }
 
-/// The client and service of a run, without its fault and expectations.
 pub fn without_fault_or_expectations(spec: &RunSpec) -> RunSpec {
     spec.edited(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
 }
 
-/// Like [`faultless`], but it also lets requests overlap. The search injects its faults into this run.
-pub(super) fn ready_for_fault_injection(spec: &RunSpec) -> RunSpec {
+/// The run into which the search injects faults. It lacks the fault that the user's scenario file states.
+pub(super) fn searched_spec(spec: &RunSpec) -> RunSpec {
     spec.edited(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
 }
 
-/// The current policy under the fault that the user's scenario file states.
-fn with_stated_fault(spec: &RunSpec) -> RunSpec {
-    ready_for_fault_injection(spec).with_fault(spec.base_scenario().fault.clone())
+/// The searched run, with the fault from the user's scenario file put back.
+pub(super) fn with_stated_fault(spec: &RunSpec) -> RunSpec {
+    searched_spec(spec).with_fault(spec.base_scenario().fault.clone())
 }
 
 /// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
@@ -70,7 +57,7 @@ pub(super) fn with_time_for_requests_to_overlap(scenario: &Scenario) -> Scenario
 impl SpecAdvice {
     /// Whether the search will finish in reasonable time.
     pub fn is_affordable(spec: &RunSpec) -> bool {
-        ready_for_fault_injection(spec).is_affordable(&bounds(spec.settings()))
+        searched_spec(spec).is_affordable(&bounds(spec.settings()))
     }
 
     /// Judges the policy without looking for a fix. If `stop` is raised, the result is incomplete.
@@ -80,12 +67,12 @@ impl SpecAdvice {
 
     /// Like [`Self::judge`]. It adds each simulated run to `progress`.
     pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
-        let input = ready_for_fault_injection(spec);
-        let mut outcomes = sweep::check(&input, &bounds(spec.settings()), stop, progress);
+        let mut outcomes = sweep::check(&searched_spec(spec), &bounds(spec.settings()), stop, progress);
         add_failure_under_stated_fault(&mut outcomes, &with_stated_fault(spec));
 
         let scenario = without_fault(&spec.to_scenario());
-        Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: NO_FIX_TRIED, meanwhile: None })
+        // `Remedy` has no variant for "not worked out yet", so even an unsafe policy has `Unneeded` until `with_fix`.
+        Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: Remedy::Unneeded, meanwhile: None })
     }
 
     /// Judges the policy, and looks for a fix if it is unsafe. If `stop` is raised, the result is incomplete.
@@ -140,8 +127,7 @@ impl SpecAdvice {
         Some(self.smallest_failure()?.spec().edited(|parts| parts.base_scenario.name = name))
     }
 
-    /// The smallest failing run, if the policy is not safe.
-    /// Each call rebuilds that run from the results of the search.
+    /// Simulates the search's smallest failing run again. `None` if the policy is safe.
     pub fn smallest_failure(&self) -> Option<Failure> {
         sweep::rebuild_failure(&self.searched_spec(), &self.bounds(), &self.results.now)
     }
@@ -153,8 +139,8 @@ impl SpecAdvice {
 
         // A policy can fail the safety check without doing harm, if the service rejects all its requests. The search
         // does not record that case as a failure.
-        let shown_failure = self.smallest_failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
-        extra_runs.judge_assumptions(&with_stated_fault(&self.spec), forbidden, shown_failure.as_ref())
+        let example_failure = self.smallest_failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
+        extra_runs.judge_assumptions(&with_stated_fault(&self.spec), forbidden, example_failure.as_ref())
     }
 
     /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
@@ -166,9 +152,8 @@ impl SpecAdvice {
         self.counterexample().unwrap_or(faultless)
     }
 
-    /// The spec into which the safety check has injected its faults.
     pub(super) fn searched_spec(&self) -> RunSpec {
-        ready_for_fault_injection(&self.spec)
+        searched_spec(&self.spec)
     }
 
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
@@ -193,7 +178,7 @@ impl SpecAdvice {
         if survives_fault { with_fault } else { policy }
     }
 
-    /// The `Scenario` that comes closest to [`Self::recommended`], without that run's fault.
+    /// The `Scenario` that comes closest to [`Self::recommended_spec`], without that run's fault.
     pub fn recommended_scenario(&self) -> Scenario {
         let recommended = without_fault_or_expectations(&self.recommended_spec());
         // A fixed client relies on a record, which a `Scenario` lacks. `closest_scenario` imitates the record by giving
@@ -231,9 +216,9 @@ fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec)
     if file_plan.is_empty() {
         return;
     }
-    let client_can_prevent_shown_failure =
+    let client_can_prevent_example =
         results.example_failure().is_some_and(|(plan, _)| !needs_service_change(file_run.settings(), plan));
-    if client_can_prevent_shown_failure {
+    if client_can_prevent_example {
         return;
     }
 
@@ -246,11 +231,11 @@ fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec)
         return;
     }
 
-    // Count this plan only if it is certainly new. A search without failures cannot have tried it, but a search with
-    // failures may have counted it already.
+    // The file's plan fails. If the search found no failure, it cannot have tried this plan, so count the plan now.
+    // Otherwise the search may have counted it already.
     if results.example_failure().is_none() {
         results.plans += 1;
         results.count_failing_plan();
     }
-    results.set_shown_failure(file_plan, outcome);
+    results.set_example_failure(file_plan, outcome);
 }

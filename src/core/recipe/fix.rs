@@ -1,17 +1,15 @@
 //! Finds the fix for one run that went wrong.
 //!
-//! [`Changes::for_stated_fault`] takes the run with the fault that its scenario file states. It recommends every part
-//! of the recipe that the client lacks, and improvements to the service. Each item is a `FixChange`.
-//!
-//! One run seldom needs every item. This module simulates the run again to learn which items *correct* it, which means
-//! that the outcome becomes right, or an honest unknown.
+//! [`Changes`] recommends every part of the recipe that the client lacks, and improvements to the service. One run
+//! seldom needs them all, so [`find`] simulates the run again to learn which changes *correct* it. A run is corrected
+//! if its outcome becomes right, or an honest unknown.
 //!
 //! For example, a client retries after a lost response, and its service ignores keys. The client also has a cache that
-//! mistakes equal arguments for the same operation. The [`RunFix`] sorts the recommendation into three lists:
+//! mistakes equal arguments for the same operation.
 //!
-//! - Needed for this run: the client sends once.
-//! - Further, against other faults: the client drops its cache.
-//! - Postponed: the service honours keys, and after that the client may resend.
+//! 1. The client's changes are applied: it sends once, and drops its cache.
+//! 2. That corrects the run, so the service's change (to honour keys) is postponed. Otherwise it would be applied too.
+//! 3. The applied changes are divided. Sending once is needed for this run. Dropping the cache is only a precaution.
 
 mod changes;
 pub(crate) mod client;
@@ -37,7 +35,7 @@ pub const STORED_ERROR: &str = "The service stores errors under the key, so ever
 /// Changes after which a run is right, or ends in an honest unknown.
 #[derive(Clone, Debug)]
 pub struct RunFix {
-    /// The same task, faults and circumstances, with only `needed_changes` and `further` applied.
+    /// The same task, faults and circumstances, with only `needed_changes` and `precautionary_changes` applied.
     pub spec: RunSpec,
     /// The changes that correct this run, as sentences. It is empty only if nothing has to change.
     pub needed_changes: Vec<String>,
@@ -56,30 +54,26 @@ pub struct RunFix {
 /// Prefers a fix that the client can make alone. `None` if no fix could be confirmed by simulation.
 pub fn find(run: &RunSpec) -> Option<RunFix> {
     let recommended = Changes::for_stated_fault(run);
-    // The client can make the immediate changes today. The later changes are up to the service. They may end with one
-    // more change to the client, which lets it resend to the improved service.
-    let mut applied: Vec<FixChange> = recommended.immediate_changes().collect();
+    let mut applied: Vec<FixChange> = recommended.client_steps().collect();
     let mut postponed = Vec::new();
     let client_is_enough = is_corrected_by(run, &applied);
     if client_is_enough {
-        postponed.extend(recommended.later_changes());
+        postponed.extend(recommended.service_steps());
     } else {
-        applied.extend(recommended.later_changes());
+        applied.extend(recommended.service_steps());
         if !is_corrected_by(run, &applied) {
             return None;
         }
     }
 
-    let (needed, further) = split_by_need(run, &applied);
+    let (needed, precautionary) = split_by_need(run, &applied);
+    let closing_remark =
+        if client_is_enough { describe_key_support(&recommended) } else { describe_stopgap(run, &recommended) };
     let sentences = |changes: Vec<FixChange>| changes.into_iter().map(|change| change.sentence(run)).collect();
     Some(RunFix {
         needed_changes: sentences(needed),
-        precautionary_changes: sentences(further),
-        closing_remark: if client_is_enough {
-            describe_key_support(&recommended)
-        } else {
-            describe_stopgap(run, &recommended)
-        },
+        precautionary_changes: sentences(precautionary),
+        closing_remark,
         postponed_changes: sentences(postponed),
         changes_service: !client_is_enough,
         spec: with_fix(run, &applied),
@@ -113,15 +107,15 @@ pub fn fails_because_of_stored_error(trace: &Trace) -> bool {
 
 /// Separates the changes without which the run stays wrong from the others.
 fn split_by_need(run: &RunSpec, changes: &[FixChange]) -> (Vec<FixChange>, Vec<FixChange>) {
-    let (mut needed, mut further): (Vec<FixChange>, Vec<FixChange>) =
+    let (mut needed, mut precautionary): (Vec<FixChange>, Vec<FixChange>) =
         changes.iter().partition(|change| !is_corrected_by(run, &without(changes, **change)));
     // The run went wrong, so it needs at least one change. But if two changes each correct it alone, the test above
     // finds neither of them necessary. Pick one in that case.
-    if needed.is_empty() && !further.is_empty() {
-        let index = best_single_change(run, &further).unwrap_or(0);
-        needed.push(further.remove(index));
+    if needed.is_empty() && !precautionary.is_empty() {
+        let index = best_single_change(run, &precautionary).unwrap_or(0);
+        needed.push(precautionary.remove(index));
     }
-    (needed, further)
+    (needed, precautionary)
 }
 
 /// The index of a change that corrects the run on its own.

@@ -4,8 +4,8 @@
 //! harmless, or safe only under an [`Assumption`]. For example, a service that locks a key for 60 s needs the
 //! assumption "the service's work never outlasts its 60 s lock".
 //!
-//! A *witness* is a run in which an assumption is false: here, the work outlasts the lock, and a copy of the request
-//! arrives meanwhile. If that causes a duplicate, the verdict depends on how plausible the run is:
+//! In the witness for that assumption, the work outlasts the lock, and a copy of the request arrives meanwhile. If that
+//! causes a duplicate, the verdict depends on how plausible the run is:
 //!
 //! - If the contract says that work takes longer than the lock, such a run is to be expected, and the check fails.
 //! - If it says that work takes 5 s, the check passes, and its verdict names the assumption: "Safe, if …".
@@ -16,7 +16,7 @@
 //! | [`table`] | Says which values need which assumption. |
 //! | [`witnesses`] | Lists the witnesses of each assumption. |
 //! | [`witness`] | Builds and runs one witness. |
-//! | [`cause`] | Finds the assumptions that a wrong run contradicts. |
+//! | [`cause`] | Finds the assumptions to blame for a duplicate or a false report. |
 
 pub(super) mod cause;
 mod profile;
@@ -74,8 +74,8 @@ pub enum AssumptionKind {
     PersonWaits,
     /// No request is so slow that its key expires on the way.
     ///
-    /// This is for a client that stops resending its pinned key in time. If it resends for 23 h and the service keeps
-    /// keys for 24 h, a request may take 1 h.
+    /// This is for a client that stops resending its pinned key before the service forgets it. If it resends for 23 h
+    /// and the service keeps keys for 24 h, a request may take 1 h.
     RequestTime,
     /// Every retry arrives while the service still has its key.
     ///

@@ -1,8 +1,8 @@
 //! Search bounds: fault kinds, the number of calls and faults, and delays.
 //!
 //! A search simulates every *plan*, or choice of faults, within its [`Bounds`]. By default, a plan puts up to 3 faults
-//! on the first 4 calls, such as "call 1 loses its response, and call 2 is late". A *call* is a request for the effect,
-//! and a *lookup* only reads the ledger. [`Forbid`] says which outcomes make a plan a counterexample.
+//! on the first 4 calls, such as "call 1 loses its response, and call 2 is late".
+//! [`Forbid`] says which outcomes make a plan a counterexample.
 
 #![expect(missing_docs, reason = "strum generates an undocumented `FaultKind::into_str`")]
 
@@ -66,7 +66,6 @@ pub enum FaultKind {
 
 impl FaultKind {
     /// Every kind, in display order.
-    // `first_chunk` turns the slice into an array.
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
     /// The five common kinds that are searched by default.
     pub const USUAL: [Self; 5] =
@@ -155,14 +154,10 @@ pub enum Delays {
     Listed(Vec<SimDuration>),
 }
 
-/// A fixed limit on delays, for a run in which a person decides an unknown outcome. `None` for any other run.
+/// If a person decides unknown outcomes, a request arrives at most one horizon after it was sent. `None` for any other
+/// run, in which a request may arrive until one horizon after the last report.
 ///
-/// Normally, a late request may arrive until the run ends. The scenario's `horizon` says how long the run continues
-/// after the last report.
-///
-/// That rule would be unfair if a person decides, because the run then includes the person's wait. However long the
-/// person waits, a request could arrive after they have checked the ledger, and cause a duplicate. No policy would
-/// pass. So in a run with a person, a request arrives at most `horizon` after it was sent.
+/// A person's wait postpones the last report. If the limit moved with that report, no wait could ever be long enough.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }

@@ -34,7 +34,7 @@ pub enum Lateness {
     },
 }
 
-/// Rounding tolerance for a sum of probabilities.
+/// How far a sum of probabilities may be from 1.
 pub(super) const ROUNDING_TOLERANCE: f64 = 1e-9;
 
 // Calls and lookups have separate probabilities. `Chances::sum` and `Chances::likely` take a Boolean that selects

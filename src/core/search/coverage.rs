@@ -1,4 +1,4 @@
-//! The wording of what a safety check did and did not try.
+//! The wording of what a safety check did and did not test.
 //!
 //! A check searches all faults within its bounds. It then adds several groups of *extra runs*, and a [`Trigger`]
 //! identifies each group. For example, one group crashes the agent. Another tries a fixed list of everyday faults, such
@@ -7,8 +7,10 @@
 //! There are two main texts:
 //!
 //! - [`describe_tested`] writes "up to 3 faults in 4 calls (…); an agent crash".
-//! - [`untested`] writes "more faults, other crashes, …". It goes on to name each kind of fault and each circumstance
-//!   that no run contained.
+//! - [`describe_untested`] writes "more faults, other crashes, …". It goes on to name each kind of fault and each
+//!   circumstance that no run contained.
+//!
+//! A [`Hazard`] is any kind of fault that can be simulated. A [`FaultKind`] is one that a user can select for a search.
 
 use strum::VariantArray as _;
 
@@ -53,18 +55,12 @@ pub const fn describe_trigger(trigger: Trigger) -> &'static str {
 
 /// The result of each group that has at least one run.
 pub fn extra_run_outcomes(extra: &ExtraRuns) -> Vec<ExtraRunOutcome> {
-    extra
-        .worst_outcome_by_trigger()
-        .into_iter()
-        .map(|(trigger, worst_outcome)| ExtraRunOutcome {
-            trigger,
-            trigger_text: describe_trigger(trigger),
-            worst_outcome,
-        })
-        .collect()
+    let describe =
+        |(trigger, worst_outcome)| ExtraRunOutcome { trigger, trigger_text: describe_trigger(trigger), worst_outcome };
+    extra.worst_outcome_by_trigger().into_iter().map(describe).collect()
 }
 
-/// What a check with these extra runs has tried, as a phrase.
+/// What a check with these extra runs has tested, as a phrase.
 pub fn describe_tested(bounds: &Bounds, extra: &ExtraRuns) -> String {
     std::iter::once(describe_search(bounds)).chain(describe_extra_runs(extra)).collect::<Vec<_>>().join("; ")
 }
@@ -118,22 +114,22 @@ pub fn without_copies(mut bounds: Bounds) -> Bounds {
 
 /// Everything that a check with these extra runs leaves out, as a comma-separated list.
 pub fn describe_untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
-    untested_given_file_fault(FileFault::NotTested, spec, bounds, extra)
+    untested_given_file_fault(FileFault::NotCovered, spec, bounds, extra)
 }
 
-/// Whether the caller has also run the fault that the user's scenario file states. The safety check itself replaces
-/// that fault with its own.
+/// Whether the caller's verdict also covers the fault that the user's scenario file states. The safety check itself
+/// replaces that fault with its own.
 ///
 /// For example, suppose that the file states an outage, and the check tries no outages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FileFault {
-    /// The file's outage was run. The list of untested things says "outages beyond the file's own".
-    Tested,
-    /// No outage was run. The list says "outages", and names the command that would run the file's outage.
-    NotTested,
+    /// The list of untested things says "outages beyond the file's own".
+    Covered,
+    /// The list says "outages", and names the command that would run the file's outage.
+    NotCovered,
 }
 
-/// Like [`untested`], for a caller that may also have run the fault in the scenario file.
+/// Like [`describe_untested`], for a caller that may also have run the fault in the scenario file.
 pub(crate) fn untested_given_file_fault(
     file_fault: FileFault,
     spec: &RunSpec,
@@ -162,7 +158,7 @@ pub(crate) fn untested_given_file_fault(
     names.join(", ")
 }
 
-/// Names an untested kind of fault. If the scenario file states such a fault, the name says whether that one was run.
+/// Names an untested kind of fault. If the scenario file states such a fault, the name mentions that one too.
 fn name_of_fault(hazard: Hazard, spec: &RunSpec, file_fault: FileFault) -> String {
     let name = hazard.name();
     let is_in_file = Hazard::all_in(&spec.base_scenario().fault.plan).any(|stated| stated == hazard);
@@ -170,12 +166,12 @@ fn name_of_fault(hazard: Hazard, spec: &RunSpec, file_fault: FileFault) -> Strin
         return name.to_owned();
     }
     match file_fault {
-        FileFault::Tested => format!("{name} beyond the file's own"),
-        FileFault::NotTested => format!("{name} (`retryscope check` runs the file's own)"),
+        FileFault::Covered => format!("{name} beyond the file's own"),
+        FileFault::NotCovered => format!("{name} (`retryscope check` runs the file's own)"),
     }
 }
 
-/// A short form of [`untested`], for an exercise.
+/// A short form of [`describe_untested`], for an exercise.
 pub(crate) fn untested_in_brief(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
     let mut names = main_gaps(spec, bounds, extra);
     if bounds.outages.is_empty() {
@@ -189,26 +185,25 @@ fn main_gaps(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> Vec<&'static
     let strategy = &spec.settings().strategy;
     let groups = extra_run_outcomes(extra);
 
-    let tried_crash = groups.iter().any(|outcome| matches!(outcome.trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
-        || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
-        || bounds.kinds.contains(&FaultKind::Crash);
+    let tested_crash =
+        groups.iter().any(|outcome| matches!(outcome.trigger, Trigger::Crash(_) | Trigger::ServiceCrash))
+            || spec.settings().all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some())
+            || bounds.kinds.contains(&FaultKind::Crash);
     let strategy_changes_arguments = strategy.drift.as_ref().is_some_and(|changes| !changes.args.is_empty());
-    let tried_rewording = strategy_changes_arguments
+    let tested_rewording = strategy_changes_arguments
         || spec.rewording().is_some()
         || groups.iter().any(|outcome| outcome.trigger == Trigger::Rewording);
 
     let faults = if bounds.faults == 0 { "any injected fault" } else { "more faults" };
-    let crashes = if tried_crash { "other crashes" } else { "crashes" };
+    let crashes = if tested_crash { "other crashes" } else { "crashes" };
     let mut names = vec![faults, crashes];
-    if !tried_rewording {
+    if !tested_rewording {
         names.push("reworded retries");
     }
     names
 }
 
 /// The kinds of fault that neither the search nor an ordinary event has injected.
-///
-/// A [`Hazard`] is any kind of fault that can be simulated. A [`FaultKind`] is one that a user can select for a search.
 fn untested_faults(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> impl Iterator<Item = Hazard> {
     let mut tested = extra.ordinary_coverage.hazards.clone();
     for kind in &bounds.kinds {
@@ -267,7 +262,7 @@ fn untested_circumstance(kind: CircumstanceKind, spec: &RunSpec, extra: &ExtraRu
 
 fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
     match bounds.delays {
-        // The search chose the delays itself, up to the `horizon`: the time for which a run waits for late messages.
+        // The search chose the delays itself, up to the horizon.
         Delays::Critical => format!("delays over {}", spec.settings().horizon.human()),
         // The search tried only the delays that the user listed.
         Delays::Listed(_) => "other delays".to_owned(),
@@ -276,7 +271,7 @@ fn untested_delays(spec: &RunSpec, bounds: &Bounds) -> String {
 
 // Released forms of the two main texts, for a caller that has not simulated the extra runs.
 impl Bounds {
-    /// Like [`describe_tested`], but names the usual extra runs, even if a given [safety check](super::safety) makes fewer.
+    /// Like [`describe_tested`], but names the usual extra runs, even if a given safety check makes fewer.
     pub fn tested(&self) -> String {
         let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing; ordinary events" } else { "" };
         format!("{}{extra}", describe_search(self))

@@ -75,9 +75,11 @@ impl CulpritSetting {
                 let stated_agents = 1 + without_circumstances.others.len();
                 one.max(other).index() >= stated_agents
             }
-            // Take the timeout that the run really used. If a response would normally arrive within that time, a
-            // circumstance must have slowed the response.
-            Self::TimeoutTooShort(agent) => round_trip(without_circumstances) <= timeout_of(spec.settings(), agent),
+            Self::TimeoutTooShort(agent) => {
+                // If the response would normally arrive in time, a circumstance must have slowed it.
+                let actual_timeout = timeout_of(spec.settings(), agent);
+                round_trip(without_circumstances) <= actual_timeout
+            }
         }
     }
 
@@ -140,7 +142,7 @@ fn without_leases(spec: &RunSpec) -> RunSpec {
 /// The run with this agent's policy, and no other agent.
 fn without_other_agents(spec: &RunSpec, agent: AgentId) -> RunSpec {
     let (_task, strategy, _start) = spec.settings().agent_settings(agent.index());
-    // Flattening writes the circumstances into the scenario, so that an agent which they add is removed too.
+    // Inline the circumstances, so that an agent which they add is removed too.
     spec.with_circumstances_inlined().edited(|parts| {
         parts.base_scenario.others.clear();
         parts.base_scenario.strategy = strategy.clone();

@@ -241,7 +241,7 @@ impl Policies {
         let scenario = self.at(key, verify, contract);
         let findings = scenario.check().is_ok().then(|| {
             let mut search = Exploration::new(&scenario, self.bounds.clone(), self.forbid.clone());
-            // `Exploration::advance` adds this to the number of finished chunks, so leave room for that sum.
+            // `usize::MAX` itself could overflow a sum in `Exploration::advance`.
             let all_chunks = usize::MAX / 2;
             search.advance(all_chunks, || stop.load(Ordering::Relaxed));
             search.findings().clone()

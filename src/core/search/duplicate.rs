@@ -86,8 +86,9 @@ pub(super) fn all_in(run: &Trace) -> Vec<Duplicate> {
     duplicates
 }
 
-/// Why one agent sent both requests: it started again between them, or else it retried. Either can be the earlier one.
+/// Why one agent sent both requests: it started again between them, or else it retried.
 fn origin_between(one: &Message, other: &Message, new_starts: &[NewStart]) -> DuplicateOrigin {
+    // A late request can take effect after its own retry, so either may have been sent first.
     let earlier = one.sent_at.min(other.sent_at);
     let later = one.sent_at.max(other.sent_at);
     let between = new_starts.iter().find(|start| start.agent == one.agent && earlier < start.at && start.at <= later);

@@ -36,7 +36,7 @@ pub enum Trigger {
     SecondOperation,
     /// A witness: the service crashes between storing the key and the effect.
     ServiceCrash,
-    /// A witness: this agent restarts after the service has forgotten its key, but still considers the key valid.
+    /// A witness: this agent restarts after the service has forgotten its key. The agent still trusts the key.
     LateRestart(AgentId),
     /// A witness: every request is late, and may arrive after a person has decided to run the operation again. The
     /// policy assumes that the person waits long enough.

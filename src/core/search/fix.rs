@@ -1,8 +1,8 @@
 //! Finds the smallest change that fixes a retry policy.
 //!
-//! A *plan* says which calls get which faults. A *sweep* runs one policy under every plan within *bounds*, such as at
-//! most 3 faults in 4 calls. The policy *passes* if it works without faults, and no plan has a forbidden outcome. The
-//! caller says which outcomes are forbidden, such as a duplicate, with the function `is_forbidden`.
+//! A *sweep* runs one policy under every plan within the bounds, such as at most 3 faults in 4 calls. The policy
+//! *passes* if it works without faults, and no plan has a forbidden outcome. The caller says which outcomes are
+//! forbidden, such as a duplicate, with the function `is_forbidden`.
 //!
 //! [`smallest_fix`] sweeps many *candidates*: variants of the policy with another key, lookup, number of attempts or
 //! final report. For example, a candidate that only adds a key beats one that also adds a lookup, if both pass.
@@ -37,12 +37,11 @@ pub struct SweepResult {
     pub false_failures: u64,
     /// The most calls in any plan, including transport retries.
     pub calls: u32,
-    /// The number of plans with too many events to simulate, plus the circumstances with too many agents. If there are
-    /// any, the result is inconclusive.
+    /// How many runs were too large to simulate. If there are any, the result is inconclusive.
     pub too_long: u64,
 
-    // These two fields describe the *baseline*: what the policy does without any fault.
-    /// The baseline's outcome, if an agent gives up: it reports "failed" or unknown instead of "completed".
+    /// The outcome of an agent that reports "failed" or unknown even in the *baseline*, the run without any fault.
+    /// Despite this field's name, the operation may have taken effect.
     pub never_works: Option<OutcomeKind>,
     /// Whether the baseline leaves some task without an effect in the ledger.
     pub does_nothing: bool,
@@ -65,17 +64,18 @@ enum Baseline {
 impl SweepResult {
     /// A sort key that puts the best baseline first, and then the fewest plans with a forbidden outcome.
     fn harm(&self) -> (Baseline, u64) {
-        let Self { never_works: gave_up_with, does_nothing: lacks_effect, wrongs: forbidden_plans, .. } = *self;
-        let is_baseline_forbidden = self.example_failure().is_some_and(|(plan, _)| plan.is_empty());
-        if is_baseline_forbidden {
-            return (Baseline::DoesHarmOrNothing, forbidden_plans);
+        (self.baseline(), self.wrongs)
+    }
+
+    fn baseline(&self) -> Baseline {
+        let does_harm_without_faults = self.example_failure().is_some_and(|(plan, _)| plan.is_empty());
+        if does_harm_without_faults {
+            return Baseline::DoesHarmOrNothing;
         }
-        let baseline = match gave_up_with {
-            None => Baseline::Works,
-            Some(OutcomeKind::HonestUnknown) if !lacks_effect => Baseline::Escalates,
-            Some(_) => Baseline::DoesHarmOrNothing,
-        };
-        (baseline, forbidden_plans)
+        let Some(gave_up_with) = self.never_works else { return Baseline::Works };
+        let asks_person = gave_up_with == OutcomeKind::HonestUnknown;
+        let takes_effect = !self.does_nothing;
+        if asks_person && takes_effect { Baseline::Escalates } else { Baseline::DoesHarmOrNothing }
     }
 
     /// A sentence for the user, if an agent gives up in the baseline.
@@ -97,7 +97,7 @@ impl SweepResult {
         self.wrong.as_ref()
     }
 
-    pub(crate) fn set_shown_failure(&mut self, plan: &FaultPlan, outcome: OutcomeKind) {
+    pub(crate) fn set_example_failure(&mut self, plan: &FaultPlan, outcome: OutcomeKind) {
         self.wrong = Some((plan.clone(), outcome));
     }
 
@@ -131,7 +131,7 @@ pub const fn is_wrong(kind: OutcomeKind) -> bool {
     !kind.is_honest()
 }
 
-/// The number of escalating plans as a phrase.
+/// A phrase such as "escalates in 12", which means that 12 plans end by asking a person.
 pub fn describe_escalations(escalations: u64) -> String {
     match escalations {
         0 => "never escalates".to_owned(),
@@ -154,7 +154,6 @@ pub static NEVER: AtomicBool = AtomicBool::new(false);
 /// How far a sweep goes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SweepUntil {
-    /// Runs every plan.
     LastPlan,
     /// Stops at the first plan with a forbidden outcome.
     FirstFailure,
@@ -196,7 +195,6 @@ pub(super) fn run_ranked_plans<R: Ord>(
     should_stop: impl Fn() -> bool,
     rank: impl Fn(&FaultPlan, OutcomeKind) -> R,
 ) -> SweepResult {
-    // The agents of the run, with their settings.
     let participants = spec.participants();
     let mut swept = SweepResult::default();
     let mut completes_without_faults = false;
@@ -225,7 +223,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
 
         let sort_key = |plan: &FaultPlan, kind| (rank(plan, kind), plan.len(), plan.describe().len());
         if swept.example_failure().is_none_or(|(shown, kind)| sort_key(plan, outcome) < sort_key(shown, *kind)) {
-            swept.set_shown_failure(plan, outcome);
+            swept.set_example_failure(plan, outcome);
         }
         if until == SweepUntil::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });

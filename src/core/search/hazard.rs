@@ -23,9 +23,7 @@ pub(super) enum Hazard {
     LostResponse,
     ResetResponse,
     LateResponse,
-    /// A 500 before the effect.
     ErrorBeforeEffect,
-    /// A 500 after the effect.
     ErrorAfterEffect,
     Unavailable,
     RateLimit,

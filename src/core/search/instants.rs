@@ -18,10 +18,6 @@
 //!
 //! The times include deadlines that never become events, such as that timeout or the expiry of a key.
 //!
-//! That finds every critical delay of one late message. With several, the search takes them in arrival order, and tries
-//! each at both ends of every range between two crossings. This covers every arrival order, but not every combination
-//! of milliseconds.
-//!
 //! The same method finds the critical lengths of a *pause*, which is a backoff with jitter. `x` is then its end.
 
 mod deadlines;
@@ -168,9 +164,9 @@ impl Sweep {
 
 /// Marks the end of a pause with a dummy event of an arbitrary kind.
 ///
-/// The sweep can find a crossing only if some time moves with the pause. Normally, the retry does. But if the service
-/// sent a `Retry-After` of 20 s, the retry is fixed at 20 s for every shorter pause. With no moving time, the sweep
-/// would skip all other lengths, even those above 20 s. The dummy event always moves, so it crosses the retry at 20 s.
+/// The sweep can find a crossing only if some time moves with the pause. Normally, the retry does. But after a
+/// `Retry-After` of 20 s, the agent waits for the pause or for 20 s, whichever is longer. A short pause then moves
+/// nothing, so the sweep would skip all other lengths, even those above 20 s. The dummy event always moves.
 pub(super) fn add_end_of_pause(events: &mut Vec<Event>, at: Time) {
     events.push(Event { at, agent: AgentId(0), what: EventKind::Ended { never_landed: 0 } });
 }

@@ -126,7 +126,6 @@ pub const PARAMETERS: [Parameter; 14] = [
     ),
     duration_field!("processing", "processing time", contract.processing),
     duration_field!("read-lag", "read lag", contract.reads.lag),
-    // How long a run waits for late messages after the last report.
     duration_field!("horizon", "horizon", horizon),
     Parameter::count(
         "seed",
@@ -244,6 +243,7 @@ impl Map {
         let end = (first + cells).min(columns * self.y.values.len());
         let mut simulator = Simulator::default();
         let mut varied = spec.clone();
+        // A large backoff in one cell also raises the backoff's cap, so each cell starts again from the row's backoff.
         let mut row_backoff = spec.base_scenario().strategy.backoff;
         for index in first..end {
             let row = index / columns;
@@ -254,7 +254,6 @@ impl Map {
                 row_backoff = varied.base_scenario().strategy.backoff;
             }
             varied.change_scenario(|scenario| {
-                // Reset the backoff, because a large value in the previous cell has also raised its cap.
                 scenario.strategy.backoff = row_backoff;
                 self.x.parameter.set(scenario, self.x.values[column]);
             });

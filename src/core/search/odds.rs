@@ -15,13 +15,8 @@
 //! 60 s may share one branch. It is simulated once, at its mean length, and weighted by the probability of its range.
 //! A later fault adds events, such as a timeout at 50 s, so a range may be split again further down the tree.
 //!
-//! Three shortcuts keep the tree small. [`Odds::error`] is the total weight of the leaves that they affect.
-//!
-//! 1. A branch that is less likely than the threshold `cut` is *pruned*: it counts as a leaf.
-//! 2. A pause is split into ranges only if it is the run's first random delay. For any later pause, the simulator
-//!    draws one length.
-//! 3. Only one random delay is split at a time. If request 2 is late as well, the delay of request 1 is *frozen* at the
-//!    mean of its range.
+//! A few approximations keep the tree small. For example, a branch that is less likely than the threshold `cut` is
+//! *pruned*: it counts as a leaf. [`Odds::error`] is the total weight of the approximated leaves.
 
 mod delay;
 
@@ -139,13 +134,13 @@ enum Enumeration {
 }
 
 fn enumerate_runs(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool) -> Enumeration {
-    // A run waits for late messages only up to its *horizon*, which must cover the longest delay.
+    // Let each run last until even the slowest message can arrive.
     let spec = spec.with_horizon_for(chances.lateness.longest());
     let participants = spec.participants();
     let mut tree = Tree {
         participants: &participants,
         chances,
-        cut,
+        prune_below: cut,
         simulator: Simulator::default(),
         sweep: Sweep::default(),
         sums: Odds::default(),
@@ -178,7 +173,7 @@ struct Branch {
     /// The product of the probabilities of all choices so far, except the range of `delay`, which may still shrink.
     /// If 10 % of requests are late and the range covers half of those, this is 0.1, and [`Self::probability`] is 0.05.
     probability_of_fixed_choices: f64,
-    /// False once a shortcut was taken. All leaves below then add to [`Odds::error`].
+    /// False once an approximation was made. All leaves below then add to [`Odds::error`].
     is_exact: bool,
 }
 
@@ -190,14 +185,6 @@ impl Branch {
 
     fn probability(self, chances: &Chances) -> f64 {
         self.probability_of_fixed_choices * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
-    }
-
-    /// This branch after a further random delay.
-    fn with_new_delay(self, new: RandomDelay, plan: &mut FaultPlan, chances: &Chances) -> Self {
-        let Some(earlier) = self.delay else { return Self { delay: Some(new), ..self } };
-        // Shortcut 3: freeze the earlier delay at its mean. Its range becomes a fixed choice.
-        earlier.write_mean_into(plan);
-        Self { delay: Some(new), probability_of_fixed_choices: self.probability(chances), is_exact: false, ..self }
     }
 
     const fn has_decided(self, target: Target) -> bool {
@@ -220,17 +207,16 @@ enum Choice {
 ///
 /// ```text
 /// visit                        splits the branch's random delay into ranges, and for each range calls:
-/// └─ simulate_and_descend      writes that delay into the plan, runs the plan, and finds the next random choice
+/// └─ simulate_and_descend      sets that delay's length, runs the plan, and finds the next random choice
 ///    ├─ visit_each_option      calls `visit` with a pause as the random delay, or with each fault of a message
 ///    └─ add_leaf               if the branch is pruned, or no choice is left
 /// ```
 ///
-/// To avoid copies, all levels edit one plan. The level that chooses a pause or a fault removes it again afterwards.
-/// Besides the faults, the plan holds the length of at most one pause (shortcut 2).
+/// To avoid copies, all levels edit one plan. The level that chooses a pause or a fault adds it, and later removes it.
 struct Tree<'a> {
     participants: &'a Participants<'a>,
     chances: &'a Chances,
-    cut: f64,
+    prune_below: f64,
     simulator: Simulator,
     /// Splits the lengths of a delay into ranges with one order of events each.
     sweep: Sweep,
@@ -247,7 +233,7 @@ impl Tree<'_> {
             return;
         }
         let Some(delay) = branch.delay else { return self.simulate_and_descend(plan, branch) };
-        if branch.probability(self.chances) < self.cut {
+        if branch.probability(self.chances) < self.prune_below {
             // This branch will be pruned, so splitting it is wasted work.
             return self.simulate_and_descend(plan, Branch { is_exact: false, ..branch });
         }
@@ -260,7 +246,6 @@ impl Tree<'_> {
 
     fn simulate_and_descend(&mut self, plan: &mut FaultPlan, branch: Branch) {
         if let Some(delay) = branch.delay {
-            // This adds the pause or the late message to the plan, or updates its length if it is there already.
             delay.write_mean_into(plan);
         }
         self.last_run.clear();
@@ -272,11 +257,11 @@ impl Tree<'_> {
 
         let probability = branch.probability(self.chances);
         match self.next_choice(branch) {
-            Some(choice) if probability >= self.cut => self.visit_each_option(plan, branch, choice),
-            // Shortcut 1: choices remain, but the branch is too unlikely to follow, so prune it.
+            Some(choice) if probability >= self.prune_below => self.visit_each_option(plan, branch, choice),
+            // Choices remain, but the branch is too unlikely to follow, so prune it.
             Some(_) => self.add_leaf(Branch { is_exact: false, ..branch }, probability),
             None => {
-                // Shortcut 2: the simulator has drawn a length for every pause that the plan does not list.
+                // A pause that the plan does not list was tried at only one random length, so the leaf is not exact.
                 let has_drawn_pause = self.simulator.jittered_pauses().len() > plan.pauses.len();
                 self.add_leaf(Branch { is_exact: branch.is_exact && !has_drawn_pause, ..branch }, probability);
             }
@@ -288,8 +273,9 @@ impl Tree<'_> {
             Choice::LengthOf(pause) => {
                 let source = DelaySource::FirstPause { pause, starts_at: self.last_run[pause.event_index as usize].at };
                 let delay = RandomDelay::new(source, pause.shortest, pause.longest);
+                // Add the pause with any length for now. `visit` tries the others.
+                source.set_length(plan, pause.shortest);
                 self.visit(plan, Branch { delay: Some(delay), ..branch });
-                // In that visit, `simulate_and_descend` added the pause to the plan. Other branches must not see it.
                 plan.pauses.clear();
             }
             Choice::FaultOf(target) => self.visit_each_fault(plan, branch, target),
@@ -306,7 +292,8 @@ impl Tree<'_> {
 
     /// The earliest choice in the last run that `branch` has not made yet.
     fn next_choice(&self, branch: Branch) -> Option<Choice> {
-        // Shortcut 2: if the branch already has a random delay, a pause is no choice. The simulator draws its length.
+        // To keep the tree small, a pause is a choice only if it is the run's first random delay. For any later pause,
+        // the simulator draws one length.
         let pause = if branch.delay.is_none() { self.simulator.jittered_pauses().first().copied() } else { None };
 
         // Choices are made in time order, so an undecided message comes first only if it is sent before the pause.
@@ -363,12 +350,22 @@ impl Tree<'_> {
             }
             // The delay can have any length between these limits, such as 40 s and 2 h.
             Lateness::Tail { from, to } => {
+                // Add the fault with any length for now. `visit` tries the others.
+                target.set_fault(plan, kind, *from);
                 let delay = RandomDelay::new(DelaySource::LateMessage(target, kind), *from, *to);
-                let branch = branch.with_new_delay(delay, plan, chances);
-                // `simulate_and_descend` adds this fault to the plan, once a range is chosen.
-                self.visit(plan, branch);
+                let branch = self.freeze_earlier_delay(plan, branch);
+                self.visit(plan, Branch { delay: Some(delay), ..branch });
             }
         }
+    }
+
+    /// Only one random delay is split at a time. If request 2 is late as well as request 1, the delay of request 1
+    /// stays at the mean of its range from then on. That is an approximation.
+    fn freeze_earlier_delay(&self, plan: &mut FaultPlan, branch: Branch) -> Branch {
+        let Some(earlier) = branch.delay else { return branch };
+        earlier.write_mean_into(plan);
+        let probability_of_fixed_choices = branch.probability(self.chances);
+        Branch { delay: None, probability_of_fixed_choices, is_exact: false, ..branch }
     }
 
     /// Splits a delay into ranges with the same order of events.

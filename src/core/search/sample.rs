@@ -136,7 +136,7 @@ fn draw_plan(plan: &mut FaultPlan, chances: &Chances, max_faulty_calls: u32, see
         for (target, stream) in
             [(Target::Call(number), Stream::CallFault), (Target::Lookup(number), Stream::LookupFault)]
         {
-            // A random number from 0 to 1 picks the fault, if any. What is left of that roll picks the delay.
+            // A random number from 0 to 1 picks the fault, if any. Picking also yields a roll for the delay.
             let random_bits = draw::bits(seed, stream, u64::from(number));
             let roll = draw::share(random_bits);
             let weighted_faults = chances.likely(target.is_lookup());
@@ -145,8 +145,9 @@ fn draw_plan(plan: &mut FaultPlan, chances: &Chances, max_faulty_calls: u32, see
             let late_delivery = match &chances.lateness {
                 Lateness::Listed(delays) => {
                     // Rounding can leave the total weight just below the roll. The last delay is then used.
-                    let picked = pick_weighted(delays.iter().copied(), delay_roll).or(delays.last().copied());
-                    MessageDelivery::Delayed(picked.map_or(SimDuration::ZERO, |(delay, _)| delay))
+                    let picked = pick_weighted(delays.iter().copied(), delay_roll).map(|(delay, _next_roll)| delay);
+                    let last = delays.last().map_or(SimDuration::ZERO, |(delay, _weight)| *delay);
+                    MessageDelivery::Delayed(picked.unwrap_or(last))
                 }
                 // The simulator draws the delay.
                 Lateness::Tail { from, to } => MessageDelivery::Drawn { from: *from, to: *to },

@@ -26,8 +26,7 @@ impl RunSpec {
         self.exploration(bounds, forbid).without_copies()
     }
 
-    /// Besides its search, `explore` makes extra runs, such as an agent crash. This method makes only the extra runs
-    /// with everyday faults, such as a 503. Reports call those faults "ordinary events".
+    /// Simulates a fixed list of everyday faults, such as a 503. Reports call those faults "ordinary events".
     pub fn run_ordinary_events(&self, bounds: &Bounds) -> ExtraRuns {
         ExtraRuns::default().with_ordinary_events(self, bounds)
     }

@@ -1,4 +1,4 @@
-//! Depth-first enumeration of the fault plans within bounds. A *plan* says which calls get which faults.
+//! Depth-first enumeration of the fault plans within bounds.
 //!
 //! The plans form a tree, in which each child adds one *decision* to its parent:
 //!
@@ -46,7 +46,7 @@ use crate::trace::{Event, Recorder, Tally};
 /// The placeholder for an undecided delay: about 1,100 years, which is longer than any run.
 const UNDECIDED: SimDuration = SimDuration::ms(1 << 45);
 
-/// Visits every distinct plan until `visit` breaks. Returns the number of plans skipped for too many events.
+/// Visits every distinct plan until `visit` breaks. Returns the number of plans skipped as `OverLimit`.
 pub(super) fn every_plan_while(
     participants: &Participants<'_>,
     bounds: &Bounds,
@@ -55,7 +55,7 @@ pub(super) fn every_plan_while(
     let never_cancelled = || false;
     let mut walk = PlanWalk::new(participants, bounds, &never_cancelled);
     let mut stack = vec![PlanNode::default()];
-    let mut too_long = 0;
+    let mut skipped_plans = 0;
     while let Some((node, result)) = walk.visit_top_of(&mut stack) {
         match result {
             NodeResult::Distinct(tally) => {
@@ -64,11 +64,11 @@ pub(super) fn every_plan_while(
                     break;
                 }
             }
-            NodeResult::OverLimit => too_long += 1,
+            NodeResult::OverLimit => skipped_plans += 1,
             NodeResult::Undecided | NodeResult::Redundant => {}
         }
     }
-    too_long
+    skipped_plans
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -155,14 +155,14 @@ impl<'a> PlanWalk<'a> {
             self.branch_on_faults(node, end_index, children);
             self.branch_on_outage_start(node, pause, children);
         }
-        let arrivals = self.branch_on_late_arrivals(node, pause, children);
+        let arrivals_result = self.branch_on_late_arrivals(node, pause, children);
         self.branch_on_outage_end(node, pause, children);
-        let pause_lengths = match pause {
+        let pause_result = match pause {
             Some(pause) => self.branch_on_pause(node, pause, children),
             None => Ok(()),
         };
 
-        match arrivals.and(pause_lengths) {
+        match arrivals_result.and(pause_result) {
             Ok(()) => result,
             Err(TooManyDelays) => NodeResult::OverLimit,
         }

@@ -71,8 +71,8 @@ pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fi
     // Give the service's work a duration, so that the search can find a race between two requests with one key.
     let mut scenario = with_time_for_requests_to_overlap(scenario);
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
-    // The search may not have tested what the policy reports after its last attempt fails, because two faults cannot
-    // use up three attempts. Choose the only truthful report, which is "unknown" (`Escalate`).
+    // The search injects at most two faults, which cannot use up three attempts. So the report after the last attempt
+    // may be untested. Choose the only truthful report, which is "unknown" (`Escalate`).
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
     let results = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
     Some(with_strategy_name(Fix { strategy: scenario.strategy, swept: results }))

@@ -50,8 +50,8 @@ pub fn prevent(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     // require only that the fix works without faults and passes the rerun.
     if !is_affordable(scenario) {
         let no_faults = Bounds { faults: 0, ..bounds(scenario) };
-        let fixes = passing_candidates(&searched, &no_faults, is_forbidden, stop);
-        return smallest_that_passes_rerun(scenario, fixes);
+        let fixes_that_work_without_faults = passing_candidates(&searched, &no_faults, is_forbidden, stop);
+        return smallest_that_passes_rerun(scenario, fixes_that_work_without_faults);
     }
 
     // Start with the small fixes that pass the search, such as another key, lookup or number of attempts.

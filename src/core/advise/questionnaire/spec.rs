@@ -4,7 +4,7 @@
 //! `Scenario` with two additions, and each needs special care here:
 //!
 //! - A pinned or hashed key is not in the base scenario, so its answer is looked up separately.
-//! - A circumstance overrides fields. So the spec is first *flattened*: `key-expires` becomes a `retention` of 20 s.
+//! - A circumstance overrides fields. So it is first *inlined*: `key-expires` becomes a `retention` of 20 s.
 
 use serde_json::{Value, json};
 
@@ -65,9 +65,9 @@ fn pinned_or_hashed_answer(question: &Question, run: &RunSpec) -> Option<usize> 
 
 /// Applies all answers. Fails if they contradict each other or the run.
 pub fn spec_with_answers(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, json::Errors> {
-    // Without flattening, a circumstance such as `keys-ignored` would override the answer.
-    let flat = run.with_circumstances_inlined();
-    let mut document = flat.to_expanded_json();
+    // Unless it is inlined, a circumstance such as `keys-ignored` would override the answer.
+    let inlined = run.with_circumstances_inlined();
+    let mut document = inlined.to_expanded_json();
     for answer in answers {
         if let Some(key) = answer.client_key() {
             remove_previous_key_settings(&mut document, key);
@@ -77,7 +77,7 @@ pub fn spec_with_answers(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, 
 
     // The document is generated, so its line numbers would not help.
     let mut changed = RunSpec::from_json(&document.to_string()).map_err(json::Errors::without_lines)?;
-    if answers.is_empty() || is_same_spec(&changed, &flat) {
+    if answers.is_empty() || is_same_spec(&changed, &inlined) {
         return Ok(run.clone());
     }
 
@@ -86,7 +86,7 @@ pub fn spec_with_answers(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, 
         // The patch says only `"key": "pinned"`. Fill in the key's options as the recipe would.
         changed = changed.with_pinned_key();
     }
-    Ok(with_updated_names(&changed, &flat))
+    Ok(with_updated_names(&changed, &inlined))
 }
 
 /// A strategy or a contract that has changed must not keep the name of its old preset.
@@ -108,13 +108,12 @@ fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
     })
 }
 
-/// Removes the settings that came with the previous key. The answer `hashed` adds a `drift`, which rewords the retry,
-/// and only the key `pinned` has the options `keyLifetime` and `material`.
 fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
-    // Any other drift is the user's own, and stays.
-    if document["strategy"]["drift"] == json!(rewording::rewording_drift()) {
+    // The answer `hashed` adds a drift. Any other drift is the user's own, and stays.
+    if document["strategy"]["drift"] == json!(rewording::drift_of_hashed_answer()) {
         merge(document, &json!({ "strategy": { "drift": null } }));
     }
+    // Only a pinned key has these options.
     if new_key != "pinned" {
         merge(document, &json!({ "strategy": { "keyLifetime": null, "material": null } }));
     }

@@ -39,13 +39,13 @@ impl SpecAdvice {
         let Some(changes) = self.changes() else { return vec![FixLine::Remark("No changes are needed.".to_owned())] };
 
         let mut lines = changes.client_lines();
-        let list_of_material_arguments = changes.material_arguments_line();
-        lines.extend(list_of_material_arguments);
+        lines.extend(changes.material_arguments_line());
 
         lines.extend(self.describe_fixed_client(&changes).into_iter().map(FixLine::Remark));
 
         lines.extend(changes.service_lines());
         if self.results().found_no_remedy() {
+            // The safety check does not pass, even with all the changes above.
             let warning = if changes.service_changes().is_empty() {
                 // "That" is the remaining harm from part 2.
                 "No change to the service's handling of keys helps with that."
@@ -81,13 +81,13 @@ impl SpecAdvice {
         let bounds = bounds(fixed_client.settings());
         let extra_runs = ExtraRuns::of_spec(fixed_client, &bounds);
 
-        // The user's scenario file can state a fault that the check skips, such as an outage. Simulate that fault now.
+        // The user's scenario file can state a fault that the check skips, such as an outage.
         let file_fault = if changes.fixed_client_survives(self.spec()) {
-            // The fix works for this outage, so list only other outages as untested.
-            FileFault::Tested
+            // "Not tested: outages beyond the file's own"
+            FileFault::Covered
         } else {
-            // The list must not suggest that the fix covers this outage, so list all outages.
-            FileFault::NotTested
+            // "Not tested: outages (`retryscope check` runs the file's own)"
+            FileFault::NotCovered
         };
 
         let client_with_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
@@ -109,7 +109,6 @@ impl SpecAdvice {
 fn describe_safe_fix(fixed_client: &RunSpec, outcomes: &SweepResult) -> String {
     let runs = thousands(outcomes.plans);
     let also_tried = if fixed_client.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
-    // This is empty, or starts with its own comma: ", if …".
     let if_clauses = if_clause_suffix(&assumption::of(fixed_client));
     let caveats = general_caveats(fixed_client.settings(), outcomes);
     format!("With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{caveats}")

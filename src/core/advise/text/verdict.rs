@@ -10,7 +10,7 @@
 //! *extra runs*, such as an agent crash.
 
 use super::general_caveats;
-use crate::advise::spec::SpecAdvice;
+use crate::advise::spec::{SpecAdvice, with_stated_fault};
 use crate::model::kind::words;
 use crate::model::spec::HasSpec as _;
 use crate::search::assumption::if_clause_suffix;
@@ -27,8 +27,7 @@ impl SpecAdvice {
         let assumptions = self.assumptions();
         let if_clauses = if_clause_suffix(&assumptions.relied_on);
         let mut lines = vec![format!("Safe{if_clauses}."), self.meaning_of_safe()];
-        let advice_to_pin_key = assumptions.pinned_key_recommendation();
-        lines.extend(advice_to_pin_key);
+        lines.extend(assumptions.pinned_key_recommendation());
         lines.extend([self.untested_sentence(), self.describe_bounds_briefly()]);
         lines
     }
@@ -60,7 +59,7 @@ impl SpecAdvice {
             // No run went wrong, yet the policy did not pass. So the check must be incomplete.
             return "Unknown: some runs have too many events to simulate.".to_owned();
         };
-        // `failure()` simulates the failing run again, because a whole run shows the harm better than its outcome does.
+        // The results hold only the outcome. `smallest_failure` simulates the run again, which shows the harm better.
         let harm = match self.smallest_failure() {
             Some(failure) => describe_harm(&failure),
             // The run could not be reproduced.
@@ -79,11 +78,11 @@ impl SpecAdvice {
 
     /// A sentence that names what the check has left out.
     pub fn untested_sentence(&self) -> String {
-        // The user's scenario file can state a fault of its own, such as an outage. The search leaves that fault out,
-        // but `SpecAdvice::judge` simulates it separately, so it counts as tested.
-        let fault_in_file = self.spec().base_scenario().fault.clone();
-        let run = self.searched_spec().with_fault(fault_in_file);
-        let untested = coverage::untested_given_file_fault(FileFault::Tested, &run, &self.bounds(), self.extra_runs());
+        // `SpecAdvice::judge` has also simulated the fault in the user's scenario file. If that fault is an outage, the
+        // sentence lists only "outages beyond the file's own".
+        let file_run = with_stated_fault(self.spec());
+        let untested =
+            coverage::untested_given_file_fault(FileFault::Covered, &file_run, &self.bounds(), self.extra_runs());
         format!("Not tested: {untested}.")
     }
 

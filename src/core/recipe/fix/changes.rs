@@ -3,7 +3,8 @@
 //! The changes come in the order in which they can be made:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change might fix
-//!    only the file's own fault: a retry without a key corrects a lost request, but duplicates after a lost response.
+//!    only the file's own fault. Adding a keyless retry would fix a lost request, but charge twice after a lost
+//!    response.
 //! 2. The service fixes each weakness through which that client could still cause a duplicate or a false report.
 //! 3. If the client had to send once, it may then resend.
 //!
@@ -117,7 +118,7 @@ impl Changes {
 
     /// The file with the client's changes, against today's service.
     pub fn spec_with_client_changes(&self) -> RunSpec {
-        with_fix(&self.run, &self.immediate_changes().collect::<Vec<_>>())
+        with_fix(&self.run, &self.client_steps().collect::<Vec<_>>())
     }
 
     /// The file with all changes.
@@ -127,7 +128,7 @@ impl Changes {
 
     /// Whether the client's changes are enough for a run of the file, which may have another fault or a crash.
     pub fn fixed_client_survives(&self, failing: &RunSpec) -> bool {
-        is_corrected_by(failing, &self.immediate_changes().collect::<Vec<_>>())
+        is_corrected_by(failing, &self.client_steps().collect::<Vec<_>>())
     }
 
     /// A heading, and what the client can change today.
@@ -136,14 +137,14 @@ impl Changes {
             return vec![FixLine::Remark("Your client already follows the recipe.".to_owned())];
         }
         if let [ClientChange::LetPersonWait(_)] = self.client[..] {
-            return self.lines("A person decides too early".to_owned(), self.immediate_changes());
+            return self.lines("A person decides too early".to_owned(), self.client_steps());
         }
         let heading = match self.reason_to_send_once() {
             Some(SendOnceReason::NoKeys) => "Your service takes no keys, so send once".to_owned(),
             Some(SendOnceReason::ShortRetention) => "Keys expire too soon for a safe retry, so send once".to_owned(),
             None => format!("Your client needs {}", counted(self.client.len(), "change")),
         };
-        self.lines(heading, self.immediate_changes())
+        self.lines(heading, self.client_steps())
     }
 
     /// A heading, and the service's changes, after which the client may resend. Empty if the service needs none.
@@ -151,7 +152,7 @@ impl Changes {
         if self.service.is_empty() {
             return Vec::new();
         }
-        self.lines("Only the service can remove the remaining risk".to_owned(), self.later_changes())
+        self.lines("Only the service can remove the remaining risk".to_owned(), self.service_steps())
     }
 
     fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<FixLine> {
@@ -180,12 +181,12 @@ impl Changes {
     }
 
     /// The changes that the client can make today, without waiting for the service.
-    pub(super) fn immediate_changes(&self) -> impl Iterator<Item = FixChange> {
+    pub(super) fn client_steps(&self) -> impl Iterator<Item = FixChange> {
         self.client.iter().copied().map(FixChange::Client)
     }
 
     /// The changes to the service, and then the change that lets a client resend after them.
-    pub(super) fn later_changes(&self) -> impl Iterator<Item = FixChange> {
+    pub(super) fn service_steps(&self) -> impl Iterator<Item = FixChange> {
         let service = self.service.iter().copied().map(FixChange::Service);
         service.chain(self.resend_after_service_changes())
     }
@@ -199,8 +200,7 @@ impl Changes {
         }
 
         let service = self.service.iter().copied().map(FixChange::Service);
-        let changed = with_fix(&self.run, &self.immediate_changes().chain(service).collect::<Vec<_>>());
-        // Resend for as long as is safe, but at most for the default period, `DEFAULT_KEY_LIFETIME`.
+        let changed = with_fix(&self.run, &self.client_steps().chain(service).collect::<Vec<_>>());
         let resend_period = match lifetime::longest_safe_resend_period(&changed) {
             Some(SimDuration::ZERO) => return None,
             Some(safe_period) => safe_period.min(PinOptions::DEFAULT_KEY_LIFETIME),
@@ -211,7 +211,7 @@ impl Changes {
     }
 
     fn all(&self) -> impl Iterator<Item = FixChange> {
-        self.immediate_changes().chain(self.later_changes())
+        self.client_steps().chain(self.service_steps())
     }
 }
 

@@ -3,11 +3,12 @@
 //! Every part is a candidate, and [`without_no_ops`] discards the candidates that would change no setting. So "Drop the
 //! lookup" is advised for `verify-then-retry`, but not for `naive-retry`, which has no lookup.
 //!
-//! The candidates depend on the key's *lifetime*: how long the harness may resend it. With a timeout of 30 s:
+//! The candidates depend on the key's *lifetime*: how long the harness may resend it. Resends must end at least one
+//! timeout before the service forgets the key. With a timeout of 30 s:
 //!
 //! | The service keeps keys | Lifetime | The client |
 //! |---|---|---|
-//! | for 5 min | 270 s | resends the key, and reports unknown after the lifetime |
+//! | for 5 min | 5 min - 30 s | resends the key, and reports unknown after the lifetime |
 //! | for 20 s, or not at all | 0 s | sends once, because a resend could take effect again |
 //!
 //! To *escalate* is to report unknown and ask a person.
@@ -30,13 +31,12 @@ const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 /// The changes to advise for this one run: each part of the recipe that an agent lacks.
 pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
     let timeout_change = needed_timeout(spec).map(ClientChange::RaiseTimeout);
-    // Compute the lifetime with the raised timeout, because resends must end at least one timeout before the service
-    // forgets the key.
+    // The lifetime depends on the timeout, so raise the timeout first.
     let with_timeout = with_changes(spec, timeout_change.as_slice());
 
     let mut changes = match lifetime::longest_safe_resend_period(&with_timeout) {
         Some(SimDuration::ZERO) => recipe_for_sending_once(&with_timeout),
-        longest => recipe_for_resending(&with_timeout, longest),
+        lifetime => recipe_for_resending(&with_timeout, lifetime),
     };
     changes.extend(timeout_change);
 
@@ -54,8 +54,8 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
 pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe_for_this_run(spec);
 
-    // A retry must keep its material arguments, even with a pinned key. Suppose that a call for $49 cannot connect, and
-    // the retry asks for $99. Nothing was charged, so the record accepts the new amount, and the customer pays $99.
+    // A record normally blocks a change to a material argument, but not if every earlier call certainly failed. If a
+    // call for $49 cannot connect, a retry for $99 is sent. So the client itself has to keep its arguments.
     changes.extend(without_no_ops(spec, vec![ClientChange::KeepArguments]));
 
     // So far, the person's wait covers the delays of this run. It has to cover the delays that `explore` tries.
@@ -115,16 +115,21 @@ fn recipe_for_resending(spec: &RunSpec, lifetime: Option<SimDuration>) -> Vec<Cl
 /// The recipe for a service that takes no keys, or forgets them too soon.
 pub(super) fn recipe_for_sending_once(spec: &RunSpec) -> Vec<ClientChange> {
     use ClientChange::{DropLookupByKey, EscalateAfterLastAttempt, SendOnce, TurnOffSdkRetries};
-    // `SendOnce` restrains only the harness. An SDK would still resend, and a lookup cannot rely on stored keys.
-    let mut candidates = vec![SendOnce, TurnOffSdkRetries, DropLookupByKey];
-    // `SendOnce` also pins the key, with a lifetime of zero.
+    let mut candidates = vec![
+        // This pins the key with a lifetime of zero, so the harness does not resend.
+        SendOnce,
+        // An SDK would still resend on its own.
+        TurnOffSdkRetries,
+        // The service may not have the key, so a lookup by key can miss the effect.
+        DropLookupByKey,
+    ];
     let pinned_spec = with_changes(spec, &[SendOnce]);
     candidates.extend(changes_for_honest_reports(&pinned_spec));
     candidates.push(EscalateAfterLastAttempt);
     without_no_ops(spec, candidates)
 }
 
-/// The changes that prevent false reports. The report after the last attempt has its own change, `EscalateAfterLastAttempt`.
+/// The changes that prevent false reports, apart from the report after the last attempt.
 fn changes_for_honest_reports(pinned_spec: &RunSpec) -> Vec<ClientChange> {
     // A cache or a lookup that compares arguments mistakes a second, equal order for the first. The client then reports
     // "completed" for an order that never took effect.

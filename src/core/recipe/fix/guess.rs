@@ -119,24 +119,28 @@ impl UnclearEvent {
 pub(crate) struct GuessedReportFix {
     guess: Reaction,
     replacement: Reaction,
-    /// The right reaction to each event, in the order of [`UnclearEvent::ALL`].
-    honest_reactions: [Reaction; 5],
+    /// For each event in [`UnclearEvent::ALL`], whether `replacement` is the honest reaction to it.
+    suits_event: [bool; 5],
 }
 
 impl GuessedReportFix {
     /// One fix for each pair of a guess and a replacement. `without_no_ops` later drops the fixes that change nothing.
     pub(super) fn all_for(pinned_run: &RunSpec) -> [Self; 4] {
         let honest_reactions = UnclearEvent::ALL.map(|event| event.honest_reaction(pinned_run));
+        let fix = |guess, replacement| {
+            let suits_event = honest_reactions.map(|honest| honest == replacement);
+            Self { guess, replacement, suits_event }
+        };
         [
-            Self { guess: Reaction::Completed, replacement: Reaction::Retry, honest_reactions },
-            Self { guess: Reaction::Completed, replacement: Reaction::Escalate, honest_reactions },
-            Self { guess: Reaction::Fail, replacement: Reaction::Retry, honest_reactions },
-            Self { guess: Reaction::Fail, replacement: Reaction::Escalate, honest_reactions },
+            fix(Reaction::Completed, Reaction::Retry),
+            fix(Reaction::Completed, Reaction::Escalate),
+            fix(Reaction::Fail, Reaction::Retry),
+            fix(Reaction::Fail, Reaction::Escalate),
         ]
     }
 
     fn applies_to(self, event: UnclearEvent, strategy: &Strategy) -> bool {
-        event.reaction(strategy) == self.guess && self.honest_reactions[event as usize] == self.replacement
+        event.reaction(strategy) == self.guess && self.suits_event[event as usize]
     }
 
     pub(super) fn apply(self, strategy: &mut Strategy) {

@@ -42,11 +42,9 @@ fn request_transit_time(trace: &Trace, message: &Message) -> Option<SimDuration>
 /// person already waits that long, or if no person decides.
 pub(super) fn wait_for_all_faults(run: &RunSpec) -> Option<SimDuration> {
     let settings = run.settings();
-    // The slowest request that `explore` tries is one of these two:
-    //
-    // - A request that is delayed by the `horizon`, which is the longest delay that `explore` tries.
-    // - A late request to a slow service. The delay usually lasts 3 timeouts, and the work lasts 1.5 timeouts.
+    // The longest delay that `explore` tries is the horizon.
     let most_delayed = settings.horizon + settings.contract.processing;
+    // It also combines a delay (usually 3 timeouts) with slow work (1.5 timeouts), which can take longer.
     let late_request_to_slow_service = late_message_delay(settings) + slow_processing_time(settings);
     let longest = most_delayed.max(late_request_to_slow_service).min(SimDuration::MAX);
     (longest > run.person_wait_time()?).then_some(longest)

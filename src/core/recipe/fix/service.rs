@@ -1,8 +1,8 @@
 //! The changes that make a service deduplicate reliably. Each sets one field of the service's contract, and has a
 //! sentence of advice for the user.
 //!
-//! Not every missing guarantee is worth advice. For example, a service that forgets keys after 24 h lacks `KeepKeysForever`.
-//! But if every request arrives within minutes, that change removes no risk, so it is left out of the fix.
+//! Not every missing guarantee is worth advice. For example, a service may forget keys after 24 h. If every request
+//! arrives within minutes, `KeepKeysForever` removes no risk, so it is left out of the fix.
 
 use super::client::ClientChange;
 use crate::model::circumstance::Circumstance;
@@ -19,7 +19,6 @@ pub(crate) const UNLOCKED_PROCESSING_MIN: SimDuration = SimDuration::secs(2);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ServiceChange {
     HonourKeys,
-    /// Keys never expire.
     KeepKeysForever,
     /// A request locks its key, so that a second request with that key cannot run at the same time.
     LockKey,
@@ -73,7 +72,6 @@ impl ServiceChange {
         }
     }
 
-    /// The field of a contract that it sets.
     pub(crate) const fn contract_field(self) -> &'static str {
         match self {
             Self::HonourKeys => "keys",
@@ -140,27 +138,31 @@ impl ServiceChange {
 
 /// Whether a slow request can still be running when the lock on its key expires.
 ///
-/// This matters even if the service has no lock yet. `LockKey` then adds one, which expires as `contract.lock` says.
+/// A contract has two separate settings: `in_progress` says whether the service locks keys, and `lock` says how long a
+/// lock would last.
 fn can_outlast_lock(run: &RunSpec) -> bool {
     let contract = &run.settings().contract;
     let Some(lock_duration) = contract.lock.limit() else { return false };
 
     let slow_work = slow_processing_time(run.settings());
-    // The safety check gives a service without a lock some time to work, so the new lock must cover that time too.
-    let has_no_lock_yet = contract.in_progress == InProgress::BothRun;
-    let longest_work = if has_no_lock_yet { slow_work.max(UNLOCKED_PROCESSING_MIN) } else { slow_work };
+    let longest_work = if contract.in_progress == InProgress::BothRun {
+        // This service does not lock keys yet. The lock that `LockKey` adds must also cover the assumed minimum.
+        slow_work.max(UNLOCKED_PROCESSING_MIN)
+    } else {
+        slow_work
+    };
     longest_work >= lock_duration
 }
 
 /// Whether a delayed request can arrive after the service has forgotten its key.
 ///
-/// A scenario's `horizon` says how long after the agent's report a request can still arrive. If the agent reports after
-/// 90 s and the horizon is 10 min, a request can arrive after 11.5 min. That outlasts a retention of 5 min.
+/// If the agent reports after 90 s and the horizon is 10 min, a request can arrive after 11.5 min. That outlasts a
+/// retention of 5 min.
 fn can_outlast_retention(run_with_fixed_client: &RunSpec, retention: SimDuration) -> bool {
     // No run lasts longer than the one in which every attempt waits in vain.
-    let longest = without_faults(run_with_fixed_client).edited(|parts| {
-        // The fixed client may send only once, as a stopgap for a short retention. The goal is a client that resends,
-        // so measure the retention that a resending client would need.
+    let longest_run = without_faults(run_with_fixed_client).edited(|parts| {
+        // A short retention may have forced the fixed client to send only once. The goal is a client that resends, so
+        // let it resend for the default period.
         ClientChange::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME).apply(parts);
         parts.add_circumstance(Circumstance::NoResponses);
         for strategy in parts.base_scenario.strategies_mut() {
@@ -170,7 +172,7 @@ fn can_outlast_retention(run_with_fixed_client: &RunSpec, retention: SimDuration
         }
     });
     // A run with too many events to simulate counts as outlasting the retention.
-    let Ok(trace) = longest.simulate() else { return true };
+    let Ok(trace) = longest_run.simulate() else { return true };
     let last_arrival = trace.end().since(Time::ZERO) + run_with_fixed_client.settings().horizon;
     last_arrival >= retention
 }

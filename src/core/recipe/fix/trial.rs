@@ -36,7 +36,7 @@ pub(super) fn is_corrected_by(run: &RunSpec, changes: &[FixChange]) -> bool {
     ends_no_worse_than(&with_fix(run, changes), limit)
 }
 
-/// The worst outcome that still counts as fixed in this circumstance.
+/// The match lists every circumstance, so that whoever adds one has to decide.
 const fn worst_acceptable_outcome(circumstance: &Circumstance) -> OutcomeKind {
     match circumstance {
         // No client can complete an operation that the service rejects.

@@ -31,28 +31,33 @@ pub(in crate::search) struct Cause {
 /// The `assumptions` that a run with the outcome `harm` contradicts, beginning with the cause of its first harm.
 pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumptions: &[Assumption]) -> Vec<Cause> {
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
-    // Flattening writes the circumstances into the scenario, so that a trial can edit their settings.
+    // Inline the circumstances, so that a trial can edit their settings.
     let by_trial = Trial { run: run.spec().with_circumstances_inlined(), harm, assumptions }.causes();
     let blamed = blamed_in_order(&duplicates, by_trial, assumptions);
 
-    let mut causes = Vec::new();
-    for (index, assumption) in assumptions.iter().enumerate() {
-        if !blamed.contains(&assumption.kind) {
+    let mut causes: Vec<Cause> = Vec::new();
+    for kind in blamed {
+        let is_already_listed = causes.iter().any(|cause| cause.assumption.kind == kind);
+        if is_already_listed {
             continue;
         }
-        let mut assumption = assumption.clone();
-        // The text (`clause`) of `NoCopies` blames the network for a copied request. But a queue also makes a copy, if
-        // no response comes within a time called its *lease*. The text should then blame the lease.
-        if assumption.kind == AssumptionKind::NoCopies
-            && let Some(lease) = lease_of_first_copy(&duplicates)
-        {
-            assumption.clause = disproved_lease_clause(lease, run.spec().settings().contract.processing);
-            assumption.time_limit = Some(lease);
+        for (index, assumption) in assumptions.iter().enumerate().filter(|(_, assumption)| assumption.kind == kind) {
+            causes.push(Cause { index, assumption: worded_for_run(assumption.clone(), run, &duplicates) });
         }
-        causes.push(Cause { index, assumption });
     }
-    causes.sort_by_key(|cause| blamed.iter().position(|kind| *kind == cause.assumption.kind));
     causes
+}
+
+/// The text of `NoCopies` blames the network for a copied request. But a queue also makes a copy, if no response comes
+/// within a time called its *lease*. The text should then blame the lease.
+fn worded_for_run(mut assumption: Assumption, run: &Trace, duplicates: &[Duplicate]) -> Assumption {
+    if assumption.kind == AssumptionKind::NoCopies
+        && let Some(lease) = lease_of_first_copy(duplicates)
+    {
+        assumption.clause = disproved_lease_clause(lease, run.spec().settings().contract.processing);
+        assumption.time_limit = Some(lease);
+    }
+    assumption
 }
 
 /// The assumptions to blame, in the order of the duplicates that they explain. If duplicate 1 has an expired key and
@@ -172,29 +177,6 @@ impl Trial<'_> {
 }
 
 impl AssumptionKind {
-    /// Whether the failure of this assumption can cause the outcome. For example, a copied request can cause a
-    /// duplicate, but is never to blame for a false report.
-    pub(in crate::search) const fn can_cause(self, kind: OutcomeKind) -> bool {
-        match self {
-            Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::NoOverlap | Self::LockHolds => {
-                is_duplicate(kind)
-            }
-            Self::ChangeIntended | Self::UniqueArguments | Self::CompletedIsTrue => {
-                matches!(kind, OutcomeKind::FalseSuccess)
-            }
-            Self::FailedIsTrue | Self::FailedIsFinal => matches!(kind, OutcomeKind::FalseFailure),
-            // "The service accepts this client's requests." A rejected request has no effect, and does no harm.
-            Self::RequestsAccepted => false,
-            Self::SameArguments
-            | Self::ResendsConnect
-            | Self::OneKeySource
-            | Self::PersonWaits
-            | Self::RequestTime
-            | Self::KeyRetention
-            | Self::NoServiceCrash => is_duplicate_or_false_report(kind),
-        }
-    }
-
     /// Changes a run so that the assumption holds, or so that the client no longer depends on it. The comments quote
     /// what is assumed.
     fn enforce(self, parts: &mut SpecParts) {
@@ -204,14 +186,13 @@ impl AssumptionKind {
             Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::RequestsAccepted => {}
             // `SameArguments`: "A retry has the first call's arguments."
             // `ChangeIntended`: "If a retry asks for $99 instead of $49, the user really wants $99."
-            // Both hold if no retry changes an argument. So remove the model's rewording, and the strategy's own
-            // changes to a retry (its `drift`).
+            // Both hold if no retry changes an argument.
             Self::SameArguments | Self::ChangeIntended => {
                 remove_circumstance(parts, CircumstanceKind::Rewording);
                 change_strategies(parts, |strategy| strategy.drift = None);
             }
             // "No other operation has the same arguments." Remove everything that could mistake such an operation for a
-            // retry: the lookup, the cache of successes (`memo`), and a key that hashes only the arguments.
+            // retry: the lookup, the cache of successes, and a key that hashes only the arguments.
             Self::UniqueArguments => parts.change_policies(|strategy, key| {
                 strategy.verify = Verify::None;
                 strategy.memo = SuccessCache::None;
@@ -260,6 +241,29 @@ impl AssumptionKind {
             Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
         }
     }
+
+    /// Whether the failure of this assumption can cause the outcome. For example, a copied request can cause a
+    /// duplicate, but is never to blame for a false report.
+    pub(in crate::search) const fn can_cause(self, outcome: OutcomeKind) -> bool {
+        match self {
+            Self::NoHiddenEffect | Self::StartedOnce | Self::NoCopies | Self::NoOverlap | Self::LockHolds => {
+                is_duplicate(outcome)
+            }
+            Self::ChangeIntended | Self::UniqueArguments | Self::CompletedIsTrue => {
+                matches!(outcome, OutcomeKind::FalseSuccess)
+            }
+            Self::FailedIsTrue | Self::FailedIsFinal => matches!(outcome, OutcomeKind::FalseFailure),
+            // "The service accepts this client's requests." A rejected request has no effect, and does no harm.
+            Self::RequestsAccepted => false,
+            Self::SameArguments
+            | Self::ResendsConnect
+            | Self::OneKeySource
+            | Self::PersonWaits
+            | Self::RequestTime
+            | Self::KeyRetention
+            | Self::NoServiceCrash => is_duplicate_or_false_report(outcome),
+        }
+    }
 }
 
 fn change_strategies(parts: &mut SpecParts, change: impl Fn(&mut Strategy)) {
@@ -276,8 +280,8 @@ fn remove_workers(parts: &mut SpecParts) {
     let agent_count = 1 + scenario.others.len();
     let agents_share_task = scenario.tasks().len() < agent_count;
     if agents_share_task {
-        // Remove even the agents with other tasks. Keys are stored by agent index, so an agent that moved up in the
-        // list would get the wrong key.
+        // Remove even the agents with other tasks. Removing only some agents would shift the indices of the others,
+        // and each agent's key is stored under its index.
         scenario.others.clear();
     }
 }

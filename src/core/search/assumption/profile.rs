@@ -1,11 +1,7 @@
 //! Reduces the settings of one agent and its service to the facts that matter for safety.
 //!
 //! For example, an agent is `Keyless` if it sends no key, or if the service ignores keys. From that fact, `table.rs`
-//! derives the *assumption* "the network never delivers a request twice". A *witness* is a run in which that assumption
-//! is false.
-//!
-//! A scenario file can change a retry's arguments in two ways. A *drift* is a setting of one strategy, and applies from
-//! a given attempt on. A *rewording* is a circumstance of the whole run. Either can change any argument.
+//! derives the *assumption* "the network never delivers a request twice".
 //!
 //! No pattern here has `..`, and no `match` has a catch-all arm. A new field or value therefore does not compile until
 //! it is classified: it either becomes a fact that `table.rs` reads, or it is listed here as harmless, with the reason.
@@ -28,7 +24,6 @@ use crate::search::extra::crash;
 /// One agent of a scenario file.
 #[derive(Debug)]
 pub(super) struct AgentProfile {
-    /// The whole scenario, with all its agents.
     pub(super) spec_with_all_agents: RunSpec,
     /// The run from which witnesses are built: this agent alone, without crashes or circumstances.
     ///
@@ -58,7 +53,7 @@ pub(super) enum KeyScope {
     AfterFirstAttempt,
     /// The requests of one attempt.
     Attempt,
-    /// The requests of one run of one agent.
+    /// The requests of all attempts of one worker.
     Worker,
     /// All requests of the operation.
     Operation,
@@ -102,7 +97,6 @@ pub(super) struct ServiceProfile {
     pub(super) is_hurt_by_crash: bool,
     pub(super) processing: SimDuration,
     pub(super) lookups_work: bool,
-    /// How long an effect stays invisible to lookups.
     pub(super) read_lag: SimDuration,
 }
 
@@ -120,10 +114,9 @@ impl AgentProfile {
     pub(super) fn all_in(spec: &RunSpec) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
         for profile in spec.agent_ids().map(|agent| Self::of(spec, agent)) {
-            if !all
-                .iter()
-                .any(|known| known.spec_of_agent_alone == profile.spec_of_agent_alone && known.crash == profile.crash)
-            {
+            let is_same =
+                |known: &Self| known.spec_of_agent_alone == profile.spec_of_agent_alone && known.crash == profile.crash;
+            if !all.iter().any(is_same) {
                 all.push(profile);
             }
         }
@@ -154,6 +147,10 @@ impl AgentProfile {
         }
     }
 
+    fn task(&self) -> &Task {
+        &self.spec_of_agent_alone.settings().task
+    }
+
     pub(super) fn key_source(&self) -> &KeySource {
         self.spec_of_agent_alone.key_source()
     }
@@ -177,8 +174,8 @@ impl AgentProfile {
 
     /// Whether changed arguments get another key.
     pub(super) fn key_follows_arguments(&self) -> bool {
-        // `AfterFirst` sends no key in attempt 1, and the operation's key from then on. That key changes with the
-        // arguments only if the drift sets `key_follows`.
+        // `AfterFirst` says only when a key is sent (from attempt 2 on), so its drift has to say whether the key is
+        // hashed. Every other source says that itself.
         if *self.key_source() == KeySource::AfterFirst {
             return self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
         }
@@ -187,39 +184,30 @@ impl AgentProfile {
 
     /// The file's own rewording, or else one that is generated from the task.
     pub(super) fn rewording_or_default(&self) -> Rewording {
-        self.stated_rewording
-            .clone()
-            .unwrap_or_else(|| Rewording::default_for(&self.spec_of_agent_alone.settings().task))
+        self.stated_rewording.clone().unwrap_or_else(|| Rewording::default_for(self.task()))
     }
 
-    /// Whether a retry changes an argument that the user has declared material in `pin`. The user may declare any
-    /// argument material, even a description.
-    pub(super) fn changes_material_argument(&self, pin: &PinOptions) -> bool {
-        let changed = self.changed_arguments_where(|task, sent| *sent != task.args);
-        changed.into_iter().any(|name| pin.is_material(name))
-    }
-
-    /// The arguments whose change in a retry really alters the effect. A new amount does. A new description does not,
-    /// even if the user has declared it material.
-    pub(super) fn changes_beyond_wording(&self) -> BTreeSet<&String> {
-        self.changed_arguments_where(is_beyond_rewording)
-    }
-
-    /// The names of the arguments whose change in a retry `matters`. Each change is judged alone: `matters` gets the
-    /// task, and the task's arguments with that one change.
-    fn changed_arguments_where(&self, matters: fn(&Task, &Args) -> bool) -> BTreeSet<&String> {
-        let task = &self.spec_of_agent_alone.settings().task;
+    /// Each argument that a retry sets, together with the task's arguments after that one change. The changes come from
+    /// the strategy's drift, and from the model's rewording.
+    fn retry_changes(&self) -> impl Iterator<Item = (&String, Args)> {
         let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);
         let reworded = self.stated_rewording.iter().flat_map(Rewording::retry_arguments);
-
-        let mut names = BTreeSet::new();
-        for (name, value) in drifted.chain(reworded) {
+        drifted.chain(reworded).filter_map(|(name, value)| {
             let patch = serde_json::Map::from_iter([(name.clone(), value.clone())]);
-            if task.args.patched(&patch).is_ok_and(|sent| matters(task, &sent)) {
-                names.insert(name);
-            }
-        }
-        names
+            Some((name, self.task().args.patched(&patch).ok()?))
+        })
+    }
+
+    /// Whether a retry changes an argument that the user has declared material.
+    pub(super) fn changes_material_argument(&self, pin: &PinOptions) -> bool {
+        self.retry_changes().any(|(name, retry_args)| retry_args != self.task().args && pin.is_material(name))
+    }
+
+    /// The arguments whose change in a retry alters the effect, whatever the user has declared. A new amount alters the
+    /// effect, and a new description does not.
+    pub(super) fn arguments_changed_beyond_wording(&self) -> BTreeSet<&String> {
+        let changes = self.retry_changes().filter(|(_, retry_args)| is_beyond_rewording(self.task(), retry_args));
+        changes.map(|(name, _)| name).collect()
     }
 }
 

@@ -1,8 +1,7 @@
 //! Lists the assumptions under which an agent is safe. `docs/reference/explore.md` shows the same rules as a table.
 //!
-//! A [`AgentProfile`] holds the settings of one agent and its service. Each rule reads the profile, and returns a row if
-//! that agent is safe only under a condition. For example, an agent without keys needs "the network never delivers a
-//! request twice".
+//! Each rule reads the settings of one agent and its service, and returns a row if that agent is safe only under a
+//! condition. For example, an agent without keys needs "the network never delivers a request twice".
 //!
 //! The rules about time and about the service are in this file. Each other subject has a module.
 
@@ -29,7 +28,7 @@ impl AssumptionRow {
         Self { kind, clause: clause.into(), time_limit: None }
     }
 
-    fn with_limit(kind: AssumptionKind, limit: SimDuration, clause: String) -> Self {
+    fn with_time_limit(kind: AssumptionKind, limit: SimDuration, clause: String) -> Self {
         Self { kind, clause, time_limit: Some(limit) }
     }
 }
@@ -56,10 +55,8 @@ const RULES: [fn(&AgentProfile) -> Option<AssumptionRow>; 15] = [
 pub(super) fn rows(agent: &AgentProfile) -> Vec<AssumptionRow> {
     // If the service requires a key and the client sends none, nothing takes effect, so no other assumption matters.
     if has_no_effect_without_faults(agent) {
-        return vec![AssumptionRow::new(
-            AssumptionKind::RequestsAccepted,
-            "the service accepts this client's requests",
-        )];
+        let clause = "the service accepts this client's requests";
+        return vec![AssumptionRow::new(AssumptionKind::RequestsAccepted, clause)];
     }
     RULES.iter().filter_map(|rule| rule(agent)).collect()
 }
@@ -68,9 +65,10 @@ pub(super) fn rows(agent: &AgentProfile) -> Vec<AssumptionRow> {
 fn person_waits_long_enough(agent: &AgentProfile) -> Option<AssumptionRow> {
     let wait = agent.person_wait_time?;
     let clause = format!("every request arrives and ends within the {} that a person waits", wait.human());
-    Some(AssumptionRow::with_limit(AssumptionKind::PersonWaits, wait, clause))
+    Some(AssumptionRow::with_time_limit(AssumptionKind::PersonWaits, wait, clause))
 }
 
+/// If the agent stops resending before its key expires, only a slow request can do harm. Otherwise any late retry can.
 fn key_retention(agent: &AgentProfile) -> Option<AssumptionRow> {
     if !agent.uses_keys() {
         return None;
@@ -79,10 +77,10 @@ fn key_retention(agent: &AgentProfile) -> Option<AssumptionRow> {
     let kept = retention.human();
     let Some(margin) = time_from_last_resend_to_expiry(agent, retention) else {
         let clause = format!("every retry arrives within the {kept} for which keys are kept");
-        return Some(AssumptionRow::with_limit(AssumptionKind::KeyRetention, retention, clause));
+        return Some(AssumptionRow::with_time_limit(AssumptionKind::KeyRetention, retention, clause));
     };
     let clause = format!("no request takes more than {} to arrive and end, because keys last {kept}", margin.human());
-    Some(AssumptionRow::with_limit(AssumptionKind::RequestTime, margin, clause))
+    Some(AssumptionRow::with_time_limit(AssumptionKind::RequestTime, margin, clause))
 }
 
 /// The time from the last resend of a pinned key until the service forgets the key. With a `key_lifetime` of 23 h and a
@@ -110,7 +108,7 @@ fn locking(agent: &AgentProfile) -> Option<AssumptionRow> {
         }
         KeyLocking::For(lock) => {
             let clause = format!("the service's work never outlasts its {} lock", lock.human());
-            Some(AssumptionRow::with_limit(AssumptionKind::LockHolds, lock, clause))
+            Some(AssumptionRow::with_time_limit(AssumptionKind::LockHolds, lock, clause))
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Builds and simulates a *witness*: a run in which one of a policy's assumptions does not hold.
 //!
 //! For example, a policy may assume that a request without a response had no effect. A witness against that is
-//! `Witness::of(profile).on_call(1, LostResponse)`, which loses the response to call 1.
+//! `Witness::of_profile(profile).with_fault_on_call(1, LostResponse)`, which loses the response to call 1.
 //!
 //! The *check* is the safety check of `explore` and `advise`. A duplicate or a false report in a witness makes its
 //! verdict "Not safe".
@@ -55,7 +55,8 @@ impl InjectedFault {
                 fault.request = RequestDelivery::Once(MessageDelivery::Delayed(capped_to_max_duration(delay)));
             }
             Self::CopyAfter(apart) => {
-                fault.request = RequestDelivery::Copied { copies: Copies::new(2), apart: capped_to_max_duration(apart) }
+                let apart = capped_to_max_duration(apart);
+                fault.request = RequestDelivery::Copied { copies: Copies::new(2), apart };
             }
             Self::ErrorBeforeEffect => fault.service = ServiceOutcome::ErrorBefore,
             Self::ErrorAfterEffect => fault.service = ServiceOutcome::ErrorAfter,
@@ -99,25 +100,20 @@ impl Witness {
         self.spec.settings()
     }
 
-    /// Adds a fault to one call.
-    pub(super) fn with_fault_on_call(self, call: u32, injection: InjectedFault) -> Self {
-        self.with_fault_on_calls([call], injection)
+    pub(super) fn with_fault_on_call(self, call: u32, fault: InjectedFault) -> Self {
+        self.with_fault_on_calls([call], fault)
     }
 
-    pub(super) fn with_fault_on_calls(
-        mut self,
-        calls: impl IntoIterator<Item = u32>,
-        injection: InjectedFault,
-    ) -> Self {
+    pub(super) fn with_fault_on_calls(mut self, calls: impl IntoIterator<Item = u32>, fault: InjectedFault) -> Self {
         for call in calls.into_iter().take_while(|call| *call <= LAST_CALL) {
-            injection.apply(self.plan.call_mut(Call::new(call)));
+            fault.apply(self.plan.call_mut(Call::new(call)));
         }
         self
     }
 
     /// Adds a fault to this call and all later ones.
-    pub(super) fn on_calls_from(self, first: u32, injection: InjectedFault) -> Self {
-        self.with_fault_on_calls(first..=LAST_CALL, injection)
+    pub(super) fn with_fault_from_call(self, first: u32, fault: InjectedFault) -> Self {
+        self.with_fault_on_calls(first..=LAST_CALL, fault)
     }
 
     /// Loses the first `LOOKUPS_MAX` lookups, so that they cannot tell the client what has happened.
@@ -127,7 +123,7 @@ impl Witness {
         self
     }
 
-    pub(super) fn edited(self, circumstance: Circumstance) -> Self {
+    pub(super) fn with_circumstance(self, circumstance: Circumstance) -> Self {
         Self { spec: self.spec.edited(|parts| parts.add_circumstance(circumstance)), ..self }
     }
 
@@ -152,7 +148,7 @@ impl Witness {
         self.affects_verdict_if(false)
     }
 
-    pub(super) fn with_trigger(self, trigger: Trigger) -> Self {
+    pub(super) fn reported_as(self, trigger: Trigger) -> Self {
         Self { trigger, ..self }
     }
 

@@ -1,11 +1,8 @@
 //! Lists the runs that test each assumption of a policy.
 //!
-//! An *assumption* is a condition for safety, such as "a request without a clear response had no effect". A *witness*
-//! is a run in which that condition is false.
-//!
-//! Witnesses are built from a [`AgentProfile`], which holds the settings of one agent and its service. For example, in
-//! `Witness::of(profile).on_call(1, LostResponse)`, that agent runs alone, and the response to its first request is
-//! lost.
+//! For example, a policy may assume that a request without a clear response had no effect. In the witness
+//! `Witness::of_profile(profile).with_fault_on_call(1, LostResponse)`, the agent runs alone, and the response to its
+//! first request is lost.
 //!
 //! A witness can fail to expose a weakness, for example if the timeout is shorter than a round trip. So most
 //! assumptions have several, with the simplest first. The modules build them from the pieces at the end of this file.
@@ -62,9 +59,7 @@ pub(super) fn for_assumption(kind: AssumptionKind, profile: &AgentProfile) -> Ve
         AssumptionKind::CompletedIsTrue => reports::runs_without_effect(profile),
         // Assumed: if the agent reports "failed", nothing has taken effect.
         AssumptionKind::FailedIsTrue => reports::runs_without_confirmation(profile),
-        // Assumed: if an SDK resends a request on its own, the resend can connect. An SDK passes on only its last
-        // error. After "connection refused", the harness would believe that nothing was sent, although the first
-        // request may have charged.
+        // Assumed: if an SDK resends a request on its own, the resend can connect.
         AssumptionKind::ResendsConnect => refusals::refused_resends(profile),
         // Assumed: no other worker runs the operation after a report of "failed".
         AssumptionKind::FailedIsFinal => refusals::second_workers_after_failure(profile),
@@ -76,7 +71,9 @@ pub(super) fn for_assumption(kind: AssumptionKind, profile: &AgentProfile) -> Ve
         AssumptionKind::RequestTime | AssumptionKind::KeyRetention => service::expired_keys(profile),
         // Assumed: the service never processes two requests with one key at the same time.
         AssumptionKind::NoOverlap => vec![slow_service(profile, TWO_SECONDS).with_fault_on_call(1, CopyAfter(ONE_MS))],
+        // Assumed: the service's work never outlasts its lock on the key.
         AssumptionKind::LockHolds => service::expired_locks(profile),
+        // Assumed: the service never crashes between storing the key and the effect.
         AssumptionKind::NoServiceCrash => service::service_crashes(profile),
     }
 }
@@ -89,7 +86,7 @@ fn with_restart(run: Witness, profile: &AgentProfile) -> Witness {
 
 fn with_restart_after_downtime(run: Witness, profile: &AgentProfile, downtime: SimDuration) -> Witness {
     // A crash can lose only a `PerRun` key, which is random and held in memory. A pinned key is in a database, and a
-    // hashed key is computed again.
+    // hashed key is computed again, so those survive whatever the profile says.
     let key_survival = if *profile.key_source() == KeySource::PerRun { profile.crash.key } else { Survival::Kept };
     let run = run.with_crash(Crash {
         at: time_until_agent_crash(profile),
@@ -109,11 +106,11 @@ fn time_until_agent_crash(profile: &AgentProfile) -> SimDuration {
 /// Adds a second worker on the same operation. Not every system has a second worker, so the run only illustrates a
 /// risk to the user. It cannot make the verdict "Not safe".
 fn with_second_worker_at(run: Witness, starts_at: SimDuration) -> Witness {
-    run.edited(Circumstance::SecondWorker(capped_to_max_duration(starts_at))).for_illustration_only()
+    run.with_circumstance(Circumstance::SecondWorker(capped_to_max_duration(starts_at))).for_illustration_only()
 }
 
 fn slow_service(profile: &AgentProfile, processing: SimDuration) -> Witness {
-    Witness::of_profile(profile).edited(Circumstance::SlowService(capped_to_max_duration(processing)))
+    Witness::of_profile(profile).with_circumstance(Circumstance::SlowService(capped_to_max_duration(processing)))
 }
 
 /// The processing time of a slow service. It is longer than the client's timeout, unless the service's contract

@@ -29,7 +29,7 @@ impl Bounds {
         // An outage lasts from one arrival to the same or a later one. Assume that each message may arrive twice.
         let arrivals = 2 * u64::from(calls.saturating_add(lookups));
         let outage_periods = arrivals * (arrivals + 1) / 2;
-        let outages = outage_periods.saturating_mul(self.outages.len() as u64);
+        let possible_outages = outage_periods.saturating_mul(self.outages.len() as u64);
 
         // Split each number of faults between calls and lookups. Choose the messages that fail, and how each fails.
         let mut total: u64 = 0;
@@ -43,7 +43,7 @@ impl Bounds {
                 total = total.saturating_add(plans);
                 // An outage counts as one more fault.
                 if faults < self.faults {
-                    total = total.saturating_add(plans.saturating_mul(outages));
+                    total = total.saturating_add(plans.saturating_mul(possible_outages));
                 }
             }
         }

@@ -126,11 +126,11 @@ impl<'de> Deserialize<'de> for Lateness {
 
 impl From<OddsFile> for Chances {
     fn from(file: OddsFile) -> Self {
-        let defaults = Self::new(file.calls.0.into_iter().chain(file.lookups.0));
+        let with_default_delays = Self::new(file.calls.0.into_iter().chain(file.lookups.0));
         Self {
-            lateness: file.lateness.unwrap_or(defaults.lateness),
-            copies_apart: file.copies_apart.unwrap_or(defaults.copies_apart),
-            ..defaults
+            lateness: file.lateness.unwrap_or(with_default_delays.lateness),
+            copies_apart: file.copies_apart.unwrap_or(with_default_delays.copies_apart),
+            ..with_default_delays
         }
     }
 }

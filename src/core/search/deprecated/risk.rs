@@ -70,9 +70,9 @@ impl Risk {
                 break;
             }
             let Some((_, result)) = walk.visit_top_of(&mut self.stack) else { return false };
-            // A plan is distinct if each of its faults changes the run.
+            // Count a plan if each of its faults matters (`Distinct`), and if it differs from the run itself, which is
+            // already counted.
             if let NodeResult::Distinct(tally) = result
-                // No difference means the run itself, which is already counted.
                 && let Some(diverges_at) =
                     first_difference(self.observable.iter().copied(), all_observable(&walk.node_events))
             {

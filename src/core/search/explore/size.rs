@@ -56,10 +56,10 @@ fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     rough.max(estimate_from_first_call(participants, bounds)).max(estimate_after_one_fault(participants, bounds))
 }
 
-/// Estimates the number of plans from one run. That run normally has no fault. If the search includes outages, the
-/// service is down throughout the run.
+/// Estimates the number of plans from one run, which normally has no fault.
 fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     let mut plan = FaultPlan::default();
+    // An outage makes the agent retry. So if the search includes outages, measure a run in which one never ends.
     if let Some(&response) = bounds.outages.first() {
         plan.outages.push(Outage { from: SimDuration::ZERO, until: SimDuration::MAX, sees: response });
     }
@@ -117,19 +117,25 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
 
     let mut highest: u64 = 0;
     every_plan_while(participants, &first_fault, |_, _, events| {
-        let event_count = events.len() as u64;
-        // No later estimate corrects this guess, so it is higher than the rule of thumb: one delay for every event.
-        let critical_delays = event_count;
-        // This run has its first fault on call 1, but the real search can put that fault on any call. The real search
-        // also varies more pauses than the first. Multiply by both.
-        let plans = plans_at_most(participants, &other_faults, critical_delays)
-            .saturating_mul(bounds.calls.into())
-            .saturating_mul(factor_for_later_pauses(participants.scenario, count_pauses(events).min(bounds.pauses)));
-        let weighted_by_run_length = plans.saturating_mul(event_count) / EVENTS_PER_TYPICAL_RUN;
-        highest = highest.max(weighted_by_run_length);
+        highest = highest.max(weighted_plans_after(events, participants, &other_faults));
         ControlFlow::Continue(())
     });
     highest
+}
+
+/// The plans that `other_faults` add to a run which has a fault on call 1, weighted by the length of that run.
+fn weighted_plans_after(run: &[Event], participants: &Participants<'_>, other_faults: &Bounds) -> u64 {
+    // To be safe, assume one critical delay for each event.
+    let event_count = run.len() as u64;
+    let plans = plans_at_most(participants, other_faults, event_count);
+
+    // The real search can put the first fault on any call, and also varies the later pauses.
+    let places_for_first_fault = u64::from(other_faults.calls);
+    let searched_pauses = count_pauses(run).min(other_faults.pauses);
+    let pause_factor = factor_for_later_pauses(participants.scenario, searched_pauses);
+    let all_plans = plans.saturating_mul(places_for_first_fault).saturating_mul(pause_factor);
+
+    all_plans.saturating_mul(event_count) / EVENTS_PER_TYPICAL_RUN
 }
 
 /// The rule of thumb for jitter: after the first pause, each pause that the search varies doubles the plans.

@@ -36,8 +36,8 @@ enum CrashScope {
 
 /// One run for each of the [`crash_cases`]. An agent that causes no effect has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<(AgentId, Result<Trace, TooManyEvents>)> {
-    // A circumstance such as `second-worker` may add an agent, which has to crash too. `with_circumstances_inlined` writes that agent
-    // into the scenario, as if the file had listed it, so that its strategy can be edited.
+    // A circumstance such as `second-worker` may add an agent, which has to crash too. Inlining makes its
+    // strategy editable.
     let spec = &spec.with_circumstances_inlined();
 
     let mut runs = Vec::new();
@@ -74,24 +74,18 @@ fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     // Each agent crashes alone.
     let mut cases: Vec<_> = spec.agent_ids().map(|agent| (agent, CrashScope::OneAgent)).collect();
 
-    // Agents that restart together must also crash together. The circumstance `agent-restarts` can restart all agents
-    // that share a strategy, and an agent with its own copy misses that restart.
-    //
-    // Suppose that two workers restart at 60 s, and that worker 2 charges at 1 s:
-    //
-    //   Scope            Worker 2 has          Worker 2 goes down at
-    //   OneAgent         its own copy          1 s
-    //   SharedStrategy   the shared strategy   1 s and 60 s
-    let restarted_agents: Vec<AgentId> =
-        spec.agent_ids().filter(|agent| has_additional_restart(spec, *agent)).collect();
-    let restart_is_shared = restarted_agents.len() > 1;
-    if restart_is_shared {
-        cases.extend(restarted_agents.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
+    // The circumstance `agent-restarts` can add a second crash, say at 60 s. It hits only the first agent and those
+    // that inherit its strategy. `OneAgent` ends that inheritance, and so spares an agent its second crash. To test
+    // both crashes together, also crash these agents through their shared strategy.
+    let crashing_twice: Vec<AgentId> = spec.agent_ids().filter(|agent| has_second_crash(spec, *agent)).collect();
+    let second_crash_is_shared = crashing_twice.len() > 1;
+    if second_crash_is_shared {
+        cases.extend(crashing_twice.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
     }
     cases
 }
 
-fn has_additional_restart(spec: &RunSpec, agent: AgentId) -> bool {
+fn has_second_crash(spec: &RunSpec, agent: AgentId) -> bool {
     let mut circumstances = spec.circumstances().iter();
     circumstances.any(|circumstance| circumstance.additional_restart_of(agent.index(), spec.settings()).is_some())
 }
@@ -161,11 +155,9 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
         (_, _, Survival::Lost) => "starts over",
         (_, _, Survival::Kept) => "resumes",
     };
-    // `substitute_nouns` replaces "charge" if the task has another kind of effect.
-    scenario
-        .task
-        .effect()
-        .substitute_nouns(&format!("{} crashes after the charge, and {restart}", agent_name(scenario, agent)))
+    let clause = format!("{} crashes after the charge, and {restart}", agent_name(scenario, agent));
+    // If the task is not a payment, replace the word "charge".
+    scenario.task.effect().substitute_nouns(&clause)
 }
 
 /// Describes the crash of an agent that restarts after the service has forgotten its key, as a clause.

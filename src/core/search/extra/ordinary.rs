@@ -2,13 +2,13 @@
 //! "ordinary events".
 //!
 //! [`Hazard`] lists every kind of fault that can be simulated. [`FaultKind`] lists only the kinds that the user can
-//! select for a search. 12 hazards are ordinary for a call, and 2 for a lookup. A *plan* lists the faults of one run.
+//! select for a search. 12 hazards are ordinary for a call, and 2 for a lookup.
 //!
 //! | Plans | Number |
 //! |---|---|
 //! | no fault | 1 |
-//! | each fault on call 1, and each on call 2 | 24 |
-//! | a lost request or response, and then each fault on call 2 or lookup 1 | 28 |
+//! | each fault on call 1, and each on call 2 | 2 × 12 |
+//! | a lost request or response, and then each fault on call 2 or lookup 1 | 2 × (12 + 2) |
 //!
 //! Each plan runs in three *variants*: as it is, with a slow service, and with a second operation. That makes 159 runs.
 
@@ -134,6 +134,7 @@ fn single_faults(hazards: &[Hazard], target: Call, spec: &RunSpec, bounds: &Boun
             // The other faults ignore the delay.
             _ => vec![SimDuration::ZERO],
         };
+        // A hazard that is not ordinary, such as an outage, gives no plan.
         plans.extend(delays.into_iter().filter_map(|delay| hazard.ordinary_plan(target, delay)));
     }
     plans
@@ -148,10 +149,18 @@ fn delays_to_try(usual: SimDuration, spec: &RunSpec, bounds: &Bounds) -> Vec<Sim
     }
 }
 
-/// The time that a late message takes: three timeouts. It is capped at the `horizon`, which is how long a run waits for
-/// late messages. It is never less than the normal latency.
+/// Three timeouts, capped at the horizon. It is never less than the normal latency.
 pub(crate) fn late_message_delay(settings: &Scenario) -> SimDuration {
     settings.strategy.timeout.scaled_and_rounded(3, 1).min(settings.horizon).max(settings.network.latency)
+}
+
+/// The duration of the service's lock on a key, if the contract states a processing time below it. With a 60 s lock and
+/// 5 s of work, the check trusts that even slow work ends within 60 s.
+pub(in crate::search) fn trusted_lock_duration(settings: &Scenario) -> Option<SimDuration> {
+    let processing = settings.contract.processing;
+    let lock = settings.contract.lock.limit()?;
+    let states_processing_time = !processing.is_zero();
+    if states_processing_time && processing < lock { Some(lock) } else { None }
 }
 
 /// The time that the slow service takes: one and a half timeouts, but less than a [`trusted_lock_duration`].
@@ -163,13 +172,4 @@ pub(crate) fn slow_processing_time(settings: &Scenario) -> SimDuration {
     };
     // A service that is slower anyway keeps its own time.
     slow.max(settings.contract.processing)
-}
-
-/// The duration of the service's lock on a key, if the contract states a processing time below it. With a 60 s lock and
-/// 5 s of work, the check trusts that even slow work ends within 60 s.
-pub(in crate::search) fn trusted_lock_duration(settings: &Scenario) -> Option<SimDuration> {
-    let processing = settings.contract.processing;
-    let lock = settings.contract.lock.limit()?;
-    let states_processing_time = !processing.is_zero();
-    if states_processing_time && processing < lock { Some(lock) } else { None }
 }

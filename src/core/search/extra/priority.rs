@@ -8,7 +8,7 @@ use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
 use crate::search::fix::is_unsafe;
 use crate::trace::OutcomeKind;
 
-/// The rank of a failing run. The lowest is shown: the fields are compared in order, and `false` comes first.
+/// The failure with the lowest value is shown: the fields are compared in order, and `false` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::search) struct FailurePriority {
     needs_service_change: bool,

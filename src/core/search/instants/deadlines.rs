@@ -15,8 +15,8 @@ use crate::trace::{Event, EventKind, Payload};
 /// That includes deadlines that never become events: a lookup sent at 2 s with a timeout of 5 s adds 2 s and 7 s, even
 /// if it is answered in time.
 ///
-/// `Sweep` collects the times of two runs, in which one message arrives 1 ms apart. It compares the lists entry by
-/// entry, to see which times move with that message. So the same events must always add their times in the same order.
+/// The same events must always add their times in the same order, because the caller compares the lists of two runs
+/// entry by entry.
 ///
 /// A needless time only costs a few more runs. A missing time can make the search skip an order of events.
 pub(super) fn collect_times(
@@ -133,9 +133,8 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
 
 /// The harness's three deadlines for a pinned key. Other keys have none.
 ///
-/// 1. The harness stops waiting for the result of an earlier attempt.
-/// 2. After that wait, the harness has had time to resend the request.
-/// 3. The key's lifetime ends, so the harness must stop resending it.
+/// Suppose that an agent restarts, and its record says that attempt 1 is still in flight. The harness briefly waits for
+/// that attempt's result before it resends. It skips the wait if the key's lifetime would end before the resend.
 ///
 /// `start` is a time at which an agent starts, restarts or makes an attempt. Not every such time sets every deadline,
 /// but a needless time is harmless.
@@ -145,7 +144,7 @@ fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, start: 
     pin.into_iter().flat_map(move |pin| {
         let end_of_wait = start + wait_before_resend(timeout);
         let end_of_resend = end_of_wait + SENDING_MARGIN;
-        let key_expiry = start + pin.key_lifetime;
-        [end_of_wait, end_of_resend, key_expiry]
+        let end_of_key_lifetime = start + pin.key_lifetime;
+        [end_of_wait, end_of_resend, end_of_key_lifetime]
     })
 }

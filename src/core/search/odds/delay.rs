@@ -51,7 +51,7 @@ impl RandomDelay {
     }
 
     /// The probability that the delay is in its range.
-    #[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
+    #[expect(clippy::cast_precision_loss, reason = "durations are below 2^53 ms")]
     pub(super) fn probability(self, lateness: &Lateness) -> f64 {
         let TimeRange { first, last } = self.range;
         match (self.source, lateness) {
@@ -76,7 +76,7 @@ impl RandomDelay {
         clippy::cast_precision_loss,
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
-        reason = "spans are below 2^53 ms, and the mean lies between them"
+        reason = "durations are below 2^53 ms, and the mean lies between them"
     )]
     pub(super) fn write_mean_into(self, plan: &mut FaultPlan) {
         let first = self.range.first.as_ms();
@@ -94,7 +94,7 @@ impl RandomDelay {
 }
 
 /// P(delay < `limit_ms`) for a delay that is log-uniform between `from` and `to`.
-#[expect(clippy::cast_precision_loss, reason = "spans are below 2^53 ms")]
+#[expect(clippy::cast_precision_loss, reason = "durations are below 2^53 ms")]
 fn log_uniform_cdf(from: SimDuration, to: SimDuration, limit_ms: u64) -> f64 {
     let low = from.as_ms().max(1);
     let high = to.as_ms();

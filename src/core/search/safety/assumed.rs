@@ -1,15 +1,11 @@
 //! `explore` has checked a retry policy. Which of the policy's assumptions should the report blame?
 //!
-//! An *assumption* is a condition for the policy's safety. A *witness* is a run that makes one assumption false. The
-//! check runs the witnesses, except for far-fetched ones, and each assumption ends up in one of two groups:
+//! The check runs each assumption's witnesses, except for far-fetched ones. That puts it in one of two groups:
 //!
 //! | Assumption | Its witness | Group | The report says |
 //! |---|---|---|---|
 //! | A hashed key never changes. | A reworded retry charges twice. | *Blamed* | "It wrongly assumes that …" |
 //! | Every retry arrives within 24 h. | Far-fetched, so not run | *Relied on* | "Safe, if …" |
-//!
-//! One assumption is special. `RequestsAccepted` is listed only if it is already known to be false: the service rejects
-//! every request, as when a required key is missing. Such a client does no harm, but it never works.
 //!
 //! [`ExtraRuns`] holds the list of assumptions and their simulated witnesses. Each `index` here refers to that list.
 //! `forbid` lists the outcomes that fail the check, such as a duplicate. A [`Failure`] is a run that fails the check.
@@ -73,12 +69,17 @@ impl Assumptions {
         self.relied_on.iter().any(Assumption::is_fixed_by_pinned_key).then(|| PINNED_KEY_RECOMMENDATION.to_owned())
     }
 
-    /// Whether the service rejects every request, even without a fault.
+    /// Whether the service rejects every request even without a fault, as when a required key is missing.
     pub fn is_always_rejected(&self) -> bool {
-        // Search both groups, because a check that forbids only duplicates does not blame this assumption.
         let mut all = self.failed.iter().map(|failed| &failed.assumption).chain(&self.relied_on);
-        all.any(|assumption| assumption.kind == AssumptionKind::RequestsAccepted)
+        all.any(marks_rejected_client)
     }
+}
+
+/// Only a client whose requests are all rejected has the entry `RequestsAccepted`, which lets its report say "It
+/// wrongly assumes that the service accepts this client's requests".
+fn marks_rejected_client(assumption: &Assumption) -> bool {
+    assumption.kind == AssumptionKind::RequestsAccepted
 }
 
 impl ExtraRuns {
@@ -145,7 +146,7 @@ impl ExtraRuns {
     }
 
     /// A witness that fails for the same reason as the user's file does with the fault that it names.
-    pub(in crate::search) fn witness_for_stated_fault(
+    pub(in crate::search) fn witness_that_fails_like_file(
         &self,
         file_spec: &RunSpec,
         forbid: &[Forbid],
@@ -154,16 +155,15 @@ impl ExtraRuns {
         causes.into_iter().find_map(|cause| self.failing_witness(cause.index, forbid))
     }
 
-    /// A failure if the service rejects every request of this client.
-    ///
-    /// The client fails only the full check, which forbids both duplicates and false successes. A user who forbids less
-    /// is asking about specific outcomes, and not whether the client works.
+    /// A failure if the service rejects every request of this client. Such a client does no harm, but it never works.
     pub(crate) fn failure_if_always_rejected(&self, forbid: &[Forbid]) -> Option<Failure> {
+        // Report this only if the check forbids both duplicates and false successes, as it does by default. A user who
+        // forbids less is asking about specific outcomes, and not whether the client works.
         let is_full_check = Forbid::USUAL.iter().all(|usual| forbid.contains(usual));
         if !is_full_check {
             return None;
         }
-        let assumption = self.assumptions.iter().find(|one| one.kind == AssumptionKind::RequestsAccepted)?;
+        let assumption = self.assumptions.iter().find(|assumption| marks_rejected_client(assumption))?;
         let witness = assumption.breaking_run()?.simulate().ok()?;
         let counterexample = Counterexample::of_run(&witness, Forbid::Missing, witness.worst());
         Some(Failure::new(Trigger::Witness, counterexample, witness.spec()))
@@ -171,15 +171,15 @@ impl ExtraRuns {
 
     /// The first witness of the assumption with this index that fails the check.
     fn failing_witness(&self, index: usize, forbid: &[Forbid]) -> Option<Failure> {
-        let kind = self.assumptions[index].kind;
+        let assumption = &self.assumptions[index];
         // Rejected requests need their own test, because `failure_of` finds only duplicates and false reports.
-        if kind == AssumptionKind::RequestsAccepted {
+        if marks_rejected_client(assumption) {
             return self.failure_if_always_rejected(forbid);
         }
         let witnesses = self.runs.iter().filter(|extra| extra.assumption_index == Some(index));
         let mut failures = witnesses.filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid));
         // A witness can also go wrong for an unrelated reason, which says nothing about this assumption.
-        failures.find(|failure| kind.can_cause(failure.counterexample.kind))
+        failures.find(|failure| assumption.kind.can_cause(failure.counterexample.kind))
     }
 }
 

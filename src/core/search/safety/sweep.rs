@@ -30,23 +30,18 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
     // Of several failures, the user is shown the one with the lowest rank. The ranking prefers a failure that the
     // client can prevent, and then the more harmful failure.
     let rank_failure = |plan: &FaultPlan, outcome| FailurePriority::of(spec.settings(), plan, outcome);
-    let continue_after_failures = fix::SweepUntil::LastPlan;
 
     let mut result = fix::run_ranked_plans(
         spec,
         bounds,
         is_duplicate_or_false_report,
-        continue_after_failures,
+        fix::SweepUntil::LastPlan,
         count_plan_and_poll_stop,
         rank_failure,
     );
     if !stop.load(Ordering::Relaxed) {
-        ExtraRuns::of_spec(spec, bounds).merge_outcomes_into(
-            &mut result,
-            spec.settings(),
-            bounds,
-            is_duplicate_or_false_report,
-        );
+        let extra_runs = ExtraRuns::of_spec(spec, bounds);
+        extra_runs.merge_outcomes_into(&mut result, spec.settings(), bounds, is_duplicate_or_false_report);
     }
     result
 }
@@ -102,7 +97,7 @@ impl ExtraRuns {
                 && shown_rank.is_none_or(|shown| rank < shown)
             {
                 shown_rank = Some(rank);
-                result.set_shown_failure(plan, kind);
+                result.set_example_failure(plan, kind);
             }
 
             // An `Exhaustion` run is a plan like those of the search, such as "lose every request". Add it to the

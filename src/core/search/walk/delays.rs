@@ -2,9 +2,10 @@
 //!
 //! Suppose that request 1 is late, and the client times out at 30 s. An arrival at 10 s gives the same order of events
 //! as one at 20 s, but an arrival at 40 s does not. So the possible times are split into *stretches* with one order of
-//! events each, and only the two ends of each stretch are tried.
+//! events each, and only the two ends of each stretch are tried. With several late messages, that covers every order of
+//! arrival, but not every combination of milliseconds.
 //!
-//! The search ([`PlanWalk`]) visits a tree. A [`PlanNode`] is a partly decided plan, and each child adds one decision, such as
+//! The search visits a tree. A [`PlanNode`] is a partly decided plan, and each child adds one decision, such as
 //! "request 1 arrives at 40 s". In the node's own run, a message with an undecided delay never arrives.
 
 use super::frontier::{Frontier, PauseStart};
@@ -32,7 +33,7 @@ impl PlanWalk<'_> {
         let scenario = participants.scenario;
         let latency = scenario.network.latency;
 
-        let mut is_complete = true;
+        let mut found_all_stretches = true;
         for (index, &(target, kind)) in node.undecided_delays.iter().enumerate() {
             let Some(delay_start) = start_of_delay(events, target, kind, latency) else { continue };
             let Some(latest) = self.latest_arrival(delay_start, next_pause) else { continue };
@@ -56,9 +57,9 @@ impl PlanWalk<'_> {
                     self.simulator.run_under(participants, &trial_plan, scenario.seed, trial_events).ok();
                 }
             };
-            let (stretches, found_all) =
+            let (stretches, is_complete) =
                 self.sweep.stretches(participants, &node.plan, (earliest, latest), simulate_arrival);
-            is_complete &= found_all;
+            found_all_stretches &= is_complete;
 
             for at in stretches.iter().flat_map(TimeRange::endpoints) {
                 let mut child = node.child(node.frontier.after_arrival(target, at, events));
@@ -67,12 +68,11 @@ impl PlanWalk<'_> {
                 children.push(child);
             }
         }
-        if is_complete { Ok(()) } else { Err(TooManyDelays) }
+        if found_all_stretches { Ok(()) } else { Err(TooManyDelays) }
     }
 
     /// The last arrival time to try. `None` if no agent ever reports a status.
     fn latest_arrival(&self, start_of_delay: Time, next_pause: Option<JitteredPause>) -> Option<Time> {
-        // The horizon says how long a run waits for late messages after the last report, say 1 h.
         let horizon = self.participants.scenario.horizon;
         let last_report = self.node_events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_)))?;
         let latest = match next_pause {
@@ -81,10 +81,8 @@ impl PlanWalk<'_> {
             None => last_report.at + horizon,
         };
 
-        // If a person takes part, a message is at most one horizon late, counted from the start of its delay.
-        //
-        // The last report is no fair limit then. After an "unknown", the person may wait 2 h and have the operation run
-        // again, which moves the last report by 2 h too. However long the person waited, a request could arrive later.
+        // A person waits for late requests before deciding, which postpones the last report. If the limit moved with
+        // that report, no wait could ever be long enough. So also count the horizon from the start of the delay.
         if self.participants.can_person_decide() {
             return Some(latest.min(start_of_delay + horizon));
         }
@@ -108,8 +106,7 @@ impl PlanWalk<'_> {
                 let plan = node.plan_with_pause(end - start.at);
                 self.simulator.run_under(participants, &plan, participants.scenario.seed, trial_events).ok();
             }
-            // The sweep needs an event that moves with the end of the pause. Normally that is the retry, but a longer
-            // `Retry-After` can hold the retry back. So add a marker event.
+            // Stretches are found by comparing the times of events, so the end of the pause must be an event too.
             add_end_of_pause(trial_events, end);
         };
         let (stretches, is_complete) = self.sweep.stretches(participants, &node.plan, possible_ends, simulate_pause);

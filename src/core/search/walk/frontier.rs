@@ -1,15 +1,15 @@
 //! Keeps a search from reaching the same combination of faults twice.
 //!
-//! The search builds a combination one decision at a time. "Response 1 is lost" and "request 2 is lost" could be
-//! decided in either order, so only the order of simulated time is allowed. Within one millisecond, the order is:
+//! The search builds a combination one decision at a time. There are four kinds of decision:
 //!
-//! 1. The faults of the *targets* (calls and lookups) that the client sends, in sending order.
-//! 2. The arrivals of late messages, in the order of their targets: request 1 before request 2.
+//! 1. The fault of a *target*, which is a call or a lookup: "request 1 is late".
+//! 2. The arrival time of a late message, which is chosen separately: "request 1 arrives at 40 s".
 //! 3. The start or the end of an outage.
 //! 4. The length of a *pause*, which is a backoff with jitter.
 //!
-//! There is one exception. A decision can itself make the client send a target in that millisecond, as when a late
-//! error arrives and the client retries at once. The retry's fault is then decided after the arrival.
+//! Two decisions could be made in either order, so only the order of simulated time is allowed. Within one millisecond,
+//! the order is that of the list above. The search never goes back: once it has decided something at 40 s, a call that
+//! was sent at 31 s without a fault can no longer get one.
 
 use super::Target;
 use crate::model::{SimDuration, Time};
@@ -32,8 +32,7 @@ pub(super) struct PauseStart {
 
 /// A decision about a fault, an arrival or an outage.
 ///
-/// `sent_anyway` lists the targets that the client sends at time `at` even without this decision. Their faults are
-/// already decided. Any other target sent at that time is caused by this decision, and may still get a fault.
+/// `sent_anyway` lists the targets that the client sends at time `at` even without this decision.
 #[derive(Clone, Debug)]
 enum Decision {
     Fault(Target),
@@ -65,20 +64,19 @@ impl Frontier {
     /// The targets that are sent after the last decision, and so may still get a fault.
     pub(super) fn later_targets(&self, events: &[Event]) -> impl Iterator<Item = Target> {
         let start_index = self.last_pause.map_or(0, |pause| pause.event_index);
-        let mut remaining = &events[start_index..];
-        if let Some(Decision::Fault(faulty)) = self.last_decision {
-            remaining = match remaining.iter().position(|event| Target::sent_in(event) == Some(faulty)) {
-                Some(faulty_index) => &remaining[faulty_index + 1..],
-                None => &[],
-            };
-        }
-
-        remaining.iter().filter_map(|event| {
+        let mut has_passed_last_fault = false;
+        events[start_index..].iter().filter_map(move |event| {
             let target = Target::sent_in(event)?;
             let is_later = match &self.last_decision {
-                // Any earlier targets were already skipped above.
-                None | Some(Decision::Fault(_)) => true,
+                None => true,
+                Some(Decision::Fault(faulty)) => {
+                    let follows_last_fault = has_passed_last_fault;
+                    has_passed_last_fault |= target == *faulty;
+                    follows_last_fault
+                }
                 Some(Decision::Arrival { at, sent_anyway, .. } | Decision::OutageChange { at, sent_anyway }) => {
+                    // A target in the decision's own millisecond has normally had its turn. But if a late error arrives
+                    // at 40 s and the client retries at once, that retry is new, and may still get a fault.
                     let is_caused_by_decision = event.at == *at && !sent_anyway.contains(&target);
                     event.at > *at || is_caused_by_decision
                 }
@@ -91,6 +89,7 @@ impl Frontier {
     pub(super) fn earliest_arrival(&self, target: Target, events: &[Event]) -> Time {
         let may_share_millisecond = match self.last_decision {
             None | Some(Decision::Fault(_)) => true,
+            // Of two arrivals in one millisecond, request 1 is decided before request 2.
             Some(Decision::Arrival { target: decided, .. }) => decided < target,
             Some(Decision::OutageChange { .. }) => false,
         };

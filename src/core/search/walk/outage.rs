@@ -2,8 +2,8 @@
 //! down.
 //!
 //! All that matters is which messages the outage hits. So it starts just as one reaches the service, and ends 1 ms
-//! after the same or a later one. The search is a tree in which each child [`PlanNode`] adds one decision to its parent's
-//! plan, and the start and the end are two decisions:
+//! after the same or a later one. The search is a tree in which each child [`PlanNode`] adds one decision to its
+//! parent's plan, and the start and the end are two decisions:
 //!
 //! ```text
 //! no fault                         request 1 arrives at 2 s
@@ -81,14 +81,14 @@ impl PlanWalk<'_> {
 
     /// The distinct times at which a message reaches the service, or the service resumes a request that had to wait.
     fn arrivals_at_service(&self, period: &RangeInclusive<Time>) -> Vec<Time> {
-        // For each message ID, this says which call or lookup it is, such as call 2. A response has `None`.
-        // IDs count up in the order of sending, so `push` puts each message at the index of its ID.
-        let mut targets: Vec<Option<Target>> = Vec::new();
+        // IDs count up in the order of sending, so `push` puts each message at the index of its ID. A response has no
+        // target.
+        let mut target_by_message_id: Vec<Option<Target>> = Vec::new();
         let mut arrivals = Vec::new();
         for event in &self.node_events {
             let (message, arrival) = match event.what {
                 EventKind::Sent(message) => {
-                    targets.push(Target::of_message(&message));
+                    target_by_message_id.push(Target::of_message(&message));
                     (message.id, message.arrives_at())
                 }
                 EventKind::Held { request, until: resumes_at } => (request, resumes_at),
@@ -96,7 +96,7 @@ impl PlanWalk<'_> {
             };
             // The search injects faults only into the first `bounds.calls` calls and lookups.
             if let Some(at) = arrival
-                && let Some(target) = targets[message.index()]
+                && let Some(target) = target_by_message_id[message.index()]
                 && target.number() <= self.bounds.calls
                 && period.contains(&at)
             {

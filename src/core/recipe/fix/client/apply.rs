@@ -1,6 +1,4 @@
 //! Makes a [`ClientChange`] in the editable [`SpecParts`] of a run, so that the advice can be simulated.
-//!
-//! A [`PinOptions`] holds the options of a pinned key, such as the *lifetime* for which the key may be resent.
 
 use super::ClientChange;
 use super::material::{keep_arguments, treat_rewording_as_retry};
@@ -33,7 +31,6 @@ impl ClientChange {
     /// Makes a change that concerns only the fields of a strategy.
     fn apply_to_strategy(self, strategy: &mut Strategy) {
         match self {
-            // `transport` is an SDK that resends on its own.
             Self::RepeatKeyInSdk => {
                 if let Some(sdk) = &mut strategy.transport {
                     sdk.repeats_key = true;
@@ -77,13 +74,13 @@ fn pin_keys(parts: &mut SpecParts) {
     });
 }
 
+/// Does exactly what the advice says. A client without a pinned key is told to send once and then ask a person. A
+/// client with a pinned key is told only to change the key's lifetime.
 fn send_once(parts: &mut SpecParts) {
     let recommended_pin = PinOptions::recommended_for(parts);
     parts.change_policies(|strategy, key| {
         if key.pin_options().is_none() {
             pin_key(strategy, key, &recommended_pin);
-            // The edit has to match the advice that the user reads. A client without a pinned key is told to send once
-            // and then ask a person. A client with a pinned key is told only to change the lifetime.
             strategy.on_exhausted = OnExhausted::Escalate;
         }
         if let KeySource::Pinned(pin) = key {
@@ -99,8 +96,7 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &PinOptions) {
     // `KeyPolicy` has no variant for a pinned key, and `PerIntent` is the closest.
     strategy.key = KeyPolicy::PerIntent;
 
-    // A `drift` says how a retry differs from the first call: `args` has the changed arguments, and `key_follows` says
-    // whether the key changes with them. A pinned key never changes.
+    // A pinned key does not follow the arguments when they drift.
     if let Some(drift) = &mut strategy.drift {
         drift.key_follows = false;
         let retry_equals_first_call = drift.args.is_empty();
@@ -115,7 +111,6 @@ fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &PinOptions) {
     }
 }
 
-/// Edits the options of every key that is already pinned.
 pub(super) fn change_pin_options(parts: &mut SpecParts, change: impl Fn(&mut PinOptions)) {
     parts.change_policies(|_strategy, key| {
         if let KeySource::Pinned(pin) = key {

@@ -24,7 +24,7 @@ pub(crate) enum ClientChange {
     /// Stops a retry from changing a material argument, such as the amount from $49 to $99.
     ///
     /// A pinned key does not always stop such a retry. If the first call cannot connect, the record knows that nothing
-    /// was charged, and accepts new arguments. The customer is then charged the wrong amount.
+    /// was charged, and accepts new arguments. The retry then charges $99 in place of the $49.
     KeepArguments,
     /// Stops treating free text, such as a description, as material.
     TreatRewordingAsRetry,
@@ -70,8 +70,7 @@ impl ClientChange {
             Self::ShortenKeyLifetime(lifetime) => {
                 format!("State the key lifetime: after {}, the harness asks a person instead.", lifetime.human())
             }
-            // "That" is the previous step, in which the service starts to keep keys. `DEFAULT_KEY_LIFETIME` is the default, and
-            // needs no mention.
+            // "That" is the previous step, in which the service starts to keep keys.
             Self::AllowResendsFor(PinOptions::DEFAULT_KEY_LIFETIME) => "Only after that, resend the pinned key.".into(),
             Self::AllowResendsFor(lifetime) => {
                 format!("Only after that, resend the pinned key for up to {}.", lifetime.human())

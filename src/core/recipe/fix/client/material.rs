@@ -16,9 +16,9 @@ use crate::model::Task;
 use crate::model::circumstance::Rewording;
 use crate::model::spec::{PinOptions, SpecParts};
 
-/// Edits each [`PinOptions`] (the options of a pinned key), so that a call in other words counts as a retry.
+/// Stops each pinned key from treating wording as material.
 pub(super) fn treat_rewording_as_retry(parts: &mut SpecParts) {
-    // These are the options that retryscope recommends. They treat the amount as material, but not the description.
+    // These options treat the amount as material, but not the description.
     let recommended_pin = PinOptions::recommended_for(parts);
 
     let mut wording_arguments: Vec<String> = Vec::new();
@@ -26,12 +26,14 @@ pub(super) fn treat_rewording_as_retry(parts: &mut SpecParts) {
         wording_arguments.extend(rewording.retry_arguments().keys().cloned());
     }
 
-    // A client whose SDK resends requests needs this fix even if the scenario states no rewording. The harness gives a
-    // material change a new key if it believes that nothing was charged, and the SDK can mislead it:
+    // A material change normally goes to a person. The recipe has one exception: if every attempt certainly failed, the
+    // changed call is sent under a new key. An SDK that retries can trigger this exception by mistake:
     //
     // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
     // 2. The harness sees only "cannot connect", and concludes that nothing was charged.
     // 3. The model rewords a material description. The call gets a new key, and charges again.
+    //
+    // So a client with such an SDK needs this fix even if the scenario states no rewording.
     let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
     if has_sdk {
         wording_arguments.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
@@ -58,12 +60,10 @@ pub(super) fn keep_arguments(parts: &mut SpecParts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
-        if drift.args.is_empty() {
-            // A fix is proposed whenever it edits the spec. This drift changes no argument, so leave it in place.
-            continue;
-        }
+        let had_arguments = !drift.args.is_empty();
         drift.args.retain(|name, new_value| !tasks.iter().any(|task| changes_operation(task, name, new_value)));
-        if drift.args.is_empty() {
+        // Remove the drift only if this fix has emptied it. Any edit makes retryscope propose the fix to the user.
+        if had_arguments && drift.args.is_empty() {
             strategy.drift = None;
         }
     }

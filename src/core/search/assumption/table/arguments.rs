@@ -1,9 +1,7 @@
 //! What a client has to assume about the arguments of its calls, such as that no retry changes them.
 //!
 //! The verdict of `explore` names the conditions under which the user's client is safe: "Safe, if …". Each rule here
-//! returns one such condition as a [`AssumptionRow`], if this client needs it.
-//!
-//! A [`AgentProfile`] holds the settings of one client and its service. `profile.pin()` is `None` unless the key is pinned.
+//! returns one such condition as an [`AssumptionRow`], if this client needs it.
 
 use super::AssumptionRow;
 use crate::model::Text;
@@ -47,12 +45,13 @@ fn reports_changed_retry_as_failed(profile: &AgentProfile) -> bool {
 /// The assumption that a changed retry is what the user wants. If request 1 is lost and the retry has another amount,
 /// the only charge has that other amount.
 pub(super) fn change_intended(profile: &AgentProfile) -> Option<AssumptionRow> {
-    let changed = profile.changes_beyond_wording();
+    // The user's scenario says which arguments its retries change.
+    let changed = profile.arguments_changed_beyond_wording();
     if changed.is_empty() {
         return None;
     }
-    // A client with a pinned key can send a material change, if it knows that no earlier request had an effect. But it
-    // never sends a change to other arguments alone, because the harness resends the saved values.
+    // If no material argument changes, a pinned key resends the saved arguments, so the change is never sent.
+    // A material change normally goes to a person, but it is sent if every earlier request certainly failed.
     if profile.pin_options().is_some_and(|pin| !profile.changes_material_argument(pin)) {
         return None;
     }

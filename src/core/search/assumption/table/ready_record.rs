@@ -1,12 +1,12 @@
 //! What an agent with a pinned key has to assume about requests that cannot connect. `explore` states such an
-//! assumption in its verdict: "Safe, if …". Each assumption is returned as a [`AssumptionRow`], if the agent needs it.
+//! assumption in its verdict: "Safe, if …". Each assumption is returned as an [`AssumptionRow`], if the agent needs it.
 //!
 //! A request that cannot connect has had no effect. The harness then marks the key's record as *ready*, which means
 //! that any worker may send the operation as if it were new. After a timeout or an error response, the record is
 //! normally not ready.
 //!
-//! There is one exception. An agent that *sends once* knows that its service takes no keys, and retries only if its
-//! record is ready. So that it can retry after a rate limit, it also marks the record as ready after a 429.
+//! If the service takes no keys, the agent *sends once*: it never repeats a request that may have had an effect. Such
+//! an agent also marks its record as ready after a 429, because otherwise every rate limit would need a person.
 
 use super::AssumptionRow;
 use super::reports::{ReportOccasion, occasions_for};
@@ -33,10 +33,12 @@ pub(super) fn resends_connect(agent: &AgentProfile) -> Option<AssumptionRow> {
     let pin = agent.pin_options()?;
     let sdk = agent.client.sdk?;
     let is_needed = sdk.may_resend_after_effect && is_harmed_if_wrongly_ready(agent, pin);
+    if !is_needed {
+        return None;
+    }
 
     let errors = if agent.sends_once() { "a refused connection or a 429" } else { "a refused connection" };
-    is_needed
-        .then(|| AssumptionRow::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {errors}")))
+    Some(AssumptionRow::new(AssumptionKind::ResendsConnect, format!("no resend by the SDK meets {errors}")))
 }
 
 /// Whether a record that is ready despite a charge can lead to a duplicate or a false report.
@@ -45,8 +47,8 @@ fn is_harmed_if_wrongly_ready(agent: &AgentProfile, pin: &PinOptions) -> bool {
     if agent.changes_material_argument(pin) || is_wording_material(agent, pin) {
         return true;
     }
-    // The service may forget a key after its `retention` time, so the harness never resends an old key. But a ready
-    // record treats its key as new. The harness may then resend a forgotten key, which charges again.
+    // If the arguments stay the same, a ready record keeps its key, but counts the key's age from zero again. The
+    // harness may then resend the key after the service has forgotten it, which charges again.
     if agent.uses_keys() && agent.service.retention.is_some() {
         return true;
     }
@@ -64,8 +66,7 @@ fn reports_failed_while_ready(agent: &AgentProfile) -> bool {
     if agent.pin_options().is_none() {
         return false;
     }
-    // A strategy says on which *occasions* the agent reports "failed": after a certain kind of bad result (a
-    // `Setback`), or when no attempts are left. Can the record be ready on any of those occasions?
+    // Can the record be ready on any of the occasions on which the strategy reports "failed"?
     #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
     occasions_for(agent, Reaction::Fail).any(|occasion| match occasion {
         // The request may have failed to connect.
@@ -74,7 +75,7 @@ fn reports_failed_while_ready(agent: &AgentProfile) -> bool {
         ReportOccasion::After(Setback::InconclusiveLookup) => true,
         // Every attempt may have failed to connect.
         ReportOccasion::OutOfAttempts => true,
-        // The response may be a 429.
+        // This is a 503 or a 429. A 429 makes the record ready, but only if the agent sends once.
         ReportOccasion::After(Setback::Unavailable) => agent.sends_once(),
         // A timeout or any other error response does not make the record ready.
         ReportOccasion::After(Setback::Timeout | Setback::ServerError | Setback::Conflict | Setback::Rejection) => {

@@ -1,7 +1,7 @@
 //! What an agent has to assume if the service cannot recognise every repeat of its request.
 //!
 //! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
-//! returns one such condition as a [`AssumptionRow`], if this agent needs it.
+//! returns one such condition as an [`AssumptionRow`], if this agent needs it.
 //! That depends on the agent's `key_scope`, which says which requests share a key:
 //!
 //! | Scope | One key for | Covers copies of a request | Covers all attempts | Covers a second worker |
@@ -29,8 +29,8 @@ pub(super) fn no_hidden_effect(agent: &AgentProfile) -> Option<AssumptionRow> {
         agent.client.sdk.is_some_and(|sdk| !sdk.repeats_key || !agent.key_scope.covers_copies());
 
     let is_needed = has_unrecognised_retry || has_unrecognised_resend;
-    is_needed
-        .then(|| AssumptionRow::new(AssumptionKind::NoHiddenEffect, "a request without a clear response had no effect"))
+    let clause = "a request without a clear response had no effect";
+    is_needed.then(|| AssumptionRow::new(AssumptionKind::NoHiddenEffect, clause))
 }
 
 pub(super) fn started_once(agent: &AgentProfile) -> Option<AssumptionRow> {

@@ -2,7 +2,7 @@
 //! that "nothing has taken effect after a timeout".
 //!
 //! The verdict of `explore` names the conditions under which the user's agent is safe: "Safe, if …". Each rule here
-//! returns one such condition as a [`AssumptionRow`], if this agent needs it.
+//! returns one such condition as an [`AssumptionRow`], if this agent needs it.
 
 use super::AssumptionRow;
 use crate::model::strategy::Reaction;
@@ -12,10 +12,8 @@ use crate::search::assumption::profile::AgentProfile;
 
 pub(super) fn assumption_for_completed(agent: &AgentProfile) -> Option<AssumptionRow> {
     let occasions = describe_if_any(occasions_for(agent, Reaction::Completed))?;
-    Some(AssumptionRow::new(
-        AssumptionKind::CompletedIsTrue,
-        format!("the operation has taken effect after {occasions}"),
-    ))
+    let clause = format!("the operation has taken effect after {occasions}");
+    Some(AssumptionRow::new(AssumptionKind::CompletedIsTrue, clause))
 }
 
 pub(super) fn assumption_for_failed(agent: &AgentProfile) -> Option<AssumptionRow> {

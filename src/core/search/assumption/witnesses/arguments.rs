@@ -3,12 +3,8 @@
 //! For example, a hashed key assumes that the arguments never change. If "March invoice" is charged, the response is
 //! lost, and the model retries with "Invoice for March", the retry gets a new key and charges again.
 //!
-//! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
-//! request, even a resend by an SDK, and calls count from 1.
-//!
-//! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
-//! offered to the user as illustrations, and do not affect the verdict.
+//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
+//! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
 
 use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, with_restart};
 use crate::model::circumstance::Circumstance;
@@ -24,13 +20,10 @@ use crate::search::extra::ordinary::late_message_delay;
 /// The runs in which the first arguments take effect unnoticed, and a retry then sends other arguments.
 pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
     let mut all = Vec::new();
-    // A `drift` is a change that the strategy itself makes in a later attempt, such as a new timestamp.
     if profile.client.drift.is_some() {
         for failing_call_count in call_counts_before_change(profile) {
-            all.extend(
-                FAULTS_THAT_HIDE_AN_EFFECT
-                    .map(|fault| Witness::of_profile(profile).with_fault_on_calls(1..=failing_call_count, fault)),
-            );
+            let run_with = |fault| Witness::of_profile(profile).with_fault_on_calls(1..=failing_call_count, fault);
+            all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(run_with));
         }
     }
 
@@ -41,9 +34,10 @@ pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
     } else if profile.key_source().is_hashed() {
         // Any model may reword, and a hashed key then changes. The user has not asked for these runs, so the report
         // says that the check has added a rewording.
-        all.extend(reworded.map(|run| run.with_trigger(Trigger::Rewording)));
+        all.extend(reworded.map(|run| run.reported_as(Trigger::Rewording)));
     } else if profile.key_follows_arguments() {
-        // The key is not hashed, but the strategy's drift says that changed arguments get a new key.
+        // The key is not hashed, but the strategy's drift says that changed arguments get a new key. The report for
+        // `Trigger::Rewording` is only for hashed keys.
         all.extend(reworded);
     } else {
         // The user expects no rewording, and the key does not depend on the arguments.
@@ -62,7 +56,7 @@ pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
 /// The runs in which the model has a reason to repeat its call, and does so in other words.
 fn reworded_retries(profile: &AgentProfile, faultless_run: Witness) -> impl Iterator<Item = Witness> {
     let delay = late_message_delay(faultless_run.settings());
-    let run = faultless_run.edited(Circumstance::Rewording(profile.rewording_or_default()));
+    let run = faultless_run.with_circumstance(Circumstance::Rewording(profile.rewording_or_default()));
 
     // The first attempt seems to fail, because its effect is hidden or its request is still on the way.
     let first_attempt = 1..=profile.client.requests_per_attempt();
@@ -73,7 +67,7 @@ fn reworded_retries(profile: &AgentProfile, faultless_run: Witness) -> impl Iter
     all.push(with_restart(run.clone(), profile));
 
     // Every attempt seems to fail, and a lookup cannot prevent the retry by finding the effect.
-    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run.clone().on_calls_from(1, fault).with_lost_lookups()));
+    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run.clone().with_fault_from_call(1, fault).with_lost_lookups()));
     all.into_iter()
 }
 
@@ -82,7 +76,7 @@ fn reworded_retries(profile: &AgentProfile, faultless_run: Witness) -> impl Iter
 pub(super) fn only_changed_retry_takes_effect(profile: &AgentProfile) -> Vec<Witness> {
     let mut run = Witness::of_profile(profile);
     if let Some(rewording) = &profile.stated_rewording {
-        run = run.edited(Circumstance::Rewording(rewording.clone()));
+        run = run.with_circumstance(Circumstance::Rewording(rewording.clone()));
     }
 
     let mut all = Vec::new();

@@ -6,18 +6,12 @@
 //! - With the same material arguments, the attempt reuses the saved key, however old that key is.
 //! - If a material argument has changed, the attempt gets a new key.
 //!
-//! This is safe under two assumptions:
+//! This file builds the witnesses for two dangers. Calls count from 1.
 //!
-//! 1. If the agent reports "failed", no *second worker* (another agent with the same operation and record) carries
-//!    the operation out later, which would make that report false.
-//! 2. The refused request was not an SDK's resend of a request that had already charged.
+//! - [`second_workers_after_failure`]: the agent reports "failed", and another worker then carries out the operation.
+//! - [`refused_resends`]: a request charges, and only the SDK's resend of it is refused.
 //!
-//! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
-//! request, even a resend by an SDK, and calls count from 1.
-//!
-//! A duplicate or a false report in a witness makes the verdict "Not safe". But not every system has a second worker,
-//! so a run with one is only shown as an illustration. Assumption 1 therefore never changes the verdict.
+//! Not every system has a second worker, so a run with one never changes the verdict of `explore`.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, ONE_MS, ONE_SECOND, longest_run_duration, processing_within_timeout, slow_service,
@@ -28,7 +22,8 @@ use crate::search::assumption::profile::AgentProfile;
 use crate::search::assumption::witness::InjectedFault::{self, CopyAfter, RateLimit, RefusedConnection};
 use crate::search::assumption::witness::Witness;
 
-/// Breaks assumption 1: the agent is refused until it reports "failed", and a second worker then succeeds.
+/// The agent is refused until it reports "failed". A second worker then finds the record ready and succeeds, which
+/// makes that report false.
 pub(super) fn second_workers_after_failure(profile: &AgentProfile) -> Vec<Witness> {
     // Calls are numbered across both workers. All of the agent's calls must be refused, and the second worker's call
     // must succeed. The number of the agent's calls is not known in advance, so try each possibility. With up to
@@ -48,8 +43,8 @@ pub(super) fn second_workers_after_failure(profile: &AgentProfile) -> Vec<Witnes
     all
 }
 
-/// Breaks assumption 2: call 1 takes effect unnoticed, and the SDK's resend is refused. The SDK passes on only that
-/// refusal, so the record is ready despite the charge. That can do harm in three ways, one for each `then_` function.
+/// Call 1 takes effect unnoticed, and the SDK's resend is refused. The SDK passes on only that refusal, so the record
+/// is ready despite the charge. That can do harm in three ways, one for each `then_` function.
 pub(super) fn refused_resends(profile: &AgentProfile) -> Vec<Witness> {
     let mut unnoticed_effects =
         Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of_profile(profile).with_fault_on_call(1, fault)));
@@ -58,13 +53,11 @@ pub(super) fn refused_resends(profile: &AgentProfile) -> Vec<Witness> {
     unnoticed_effects
         .push(slow_service(profile, processing_within_timeout(profile)).with_fault_on_call(1, CopyAfter(ONE_MS)));
 
-    let rewording = Circumstance::Rewording(profile.rewording_or_default());
-
     let mut all = Vec::new();
     for run in &unnoticed_effects {
         for &refusal in trusted_refusals(profile) {
             all.push(then_false_failure(run, refusal));
-            all.extend(then_new_key(run, refusal, &rewording, profile));
+            all.extend(then_new_key(run, refusal, profile));
             all.extend(then_expired_key(run, refusal, profile));
         }
     }
@@ -73,25 +66,23 @@ pub(super) fn refused_resends(profile: &AgentProfile) -> Vec<Witness> {
 
 /// Every later call is refused, and no lookup reveals the charge, so the agent may report "failed".
 fn then_false_failure(run: &Witness, refusal: InjectedFault) -> Witness {
-    run.clone().on_calls_from(2, refusal).with_lost_lookups()
+    run.clone().with_fault_from_call(2, refusal).with_lost_lookups()
 }
 
 /// The rest of attempt 1 is refused. If the next attempt changes a material argument, it gets a new key, and charges
 /// again.
-fn then_new_key(
-    run: &Witness,
-    refusal: InjectedFault,
-    rewording: &Circumstance,
-    profile: &AgentProfile,
-) -> Vec<Witness> {
+fn then_new_key(run: &Witness, refusal: InjectedFault, profile: &AgentProfile) -> Vec<Witness> {
+    let rewording = Circumstance::Rewording(profile.rewording_or_default());
     let mut all = Vec::new();
     // Attempt 1 ends with call 2 if the SDK stops at a refusal. Otherwise, it ends with the SDK's last resend.
     for last_call in fewest_and_most(2, profile.client.requests_per_attempt()) {
-        // Some strategies change an argument themselves, such as a timestamp. That needs no further set-up.
         let refused = run.clone().with_fault_on_calls(2..=last_call, refusal);
-        // The model may reword its retry.
-        let reworded = refused.clone().edited(rewording.clone());
-        // Even if the agent never retries, a second worker may use other words. It starts once attempt 1 is over.
+
+        // Three things can change the argument:
+        // 1. The strategy's own drift, if it has one. `refused` already covers that.
+        // 2. The model, by rewording its retry.
+        let reworded = refused.clone().with_circumstance(rewording.clone());
+        // 3. A second worker that uses other words. It starts once attempt 1 is over.
         let reworded_by_worker = with_second_worker_at(reworded.clone(), profile.client.timeout + ONE_MS);
         all.extend([refused, reworded, reworded_by_worker]);
     }

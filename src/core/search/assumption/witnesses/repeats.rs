@@ -3,12 +3,8 @@
 //! For example, a naive retry assumes that a request without a response had no effect. If the first request charges and
 //! its response is lost, the retry charges again.
 //!
-//! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
-//! request, even a resend by an SDK, and calls count from 1.
-//!
-//! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
-//! offered to the user as illustrations, and do not affect the verdict.
+//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
+//! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, ONE_MS, ONE_SECOND, longest_plausible_processing,
@@ -35,7 +31,7 @@ pub(super) fn hidden_effects(profile: &AgentProfile) -> Vec<Witness> {
     all.push(slow_service(profile, longest_plausible_processing(profile)));
 
     // No call gets a clear response, and a lookup cannot prevent the retry by finding the effect.
-    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_calls_from(1, fault).with_lost_lookups()));
+    all.extend(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_from_call(1, fault).with_lost_lookups()));
 
     // Some SDKs leave the key out of their resends. These runs test that in two steps:
     //
@@ -43,10 +39,8 @@ pub(super) fn hidden_effects(profile: &AgentProfile) -> Vec<Witness> {
     // 2. Call 2 takes effect, and is repeated. For example, its response is lost, or the network copies the request.
     for first_fault in FAULTS_WITHOUT_EFFECT {
         let second_faults = FAULTS_THAT_HIDE_AN_EFFECT.into_iter().chain([CopyAfter(ONE_SECOND)]);
-        all.extend(
-            second_faults
-                .map(|second_fault| run().with_fault_on_call(1, first_fault).with_fault_on_call(2, second_fault)),
-        );
+        let after_first_fault = || run().with_fault_on_call(1, first_fault);
+        all.extend(second_faults.map(|fault| after_first_fault().with_fault_on_call(2, fault)));
     }
     all
 }
@@ -70,7 +64,9 @@ pub(super) fn workers_with_different_keys(profile: &AgentProfile) -> Vec<Witness
 pub(super) fn requests_after_person_decides(profile: &AgentProfile) -> Vec<Witness> {
     let Some(wait) = profile.person_wait_time else { return Vec::new() };
     let late_by = |delay| {
-        Witness::of_profile(profile).edited(Circumstance::PersonDecides(wait)).on_calls_from(1, LateRequest(delay))
+        Witness::of_profile(profile)
+            .with_circumstance(Circumstance::PersonDecides(wait))
+            .with_fault_from_call(1, LateRequest(delay))
     };
 
     // These requests are timed to arrive just after the person has decided, however long the person waits. No policy
@@ -79,6 +75,6 @@ pub(super) fn requests_after_person_decides(profile: &AgentProfile) -> Vec<Witne
 
     // This delay does not depend on the person's wait, so a policy can pass by waiting long enough. The output of
     // `explore` calls this run "every request being late".
-    let with_fixed_delay = late_by(LONGEST_SEARCHED_DELAY).with_trigger(Trigger::LateRequests);
+    let with_fixed_delay = late_by(LONGEST_SEARCHED_DELAY).reported_as(Trigger::LateRequests);
     vec![just_after_decision, with_fixed_delay]
 }

@@ -3,11 +3,8 @@
 //! For example, an agent that reports "failed" after its last timeout assumes that nothing has taken effect. If the
 //! requests arrived and only the responses were lost, that report is false.
 //!
-//! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
-//! request, even a resend by an SDK, and calls count from 1.
-//!
-//! A duplicate or a false report in a witness makes the verdict "Not safe".
+//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
+//! "Not safe". Calls count from 1.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, ONE_MS, longest_plausible_processing, processing_within_timeout,
@@ -22,22 +19,23 @@ use crate::search::assumption::witness::Witness;
 pub(super) fn runs_without_effect(profile: &AgentProfile) -> Vec<Witness> {
     // Every call fails, and the lookups get no answer.
     let mut all = Vec::from(
-        FAULTS_WITHOUT_EFFECT.map(|fault| Witness::of_profile(profile).on_calls_from(1, fault).with_lost_lookups()),
+        FAULTS_WITHOUT_EFFECT
+            .map(|fault| Witness::of_profile(profile).with_fault_from_call(1, fault).with_lost_lookups()),
     );
 
     // The service rejects the request.
-    all.push(Witness::of_profile(profile).edited(Circumstance::Rejected));
+    all.push(Witness::of_profile(profile).with_circumstance(Circumstance::Rejected));
 
     // A retry arrives while call 1 is being processed, and gets a 409. A client may take that for "already done", but
     // call 1 then fails.
-    all.push(slow_service(profile, longest_plausible_processing(profile)).on_calls_from(1, ErrorBeforeEffect));
+    all.push(slow_service(profile, longest_plausible_processing(profile)).with_fault_from_call(1, ErrorBeforeEffect));
 
     // The network copies call 1, and the copy gets the 409. Call 1 then fails, and every retry is lost.
     all.push(
         slow_service(profile, processing_within_timeout(profile))
             .with_fault_on_call(1, ErrorBeforeEffect)
             .with_fault_on_call(1, CopyAfter(ONE_MS))
-            .on_calls_from(2, LostRequest),
+            .with_fault_from_call(2, LostRequest),
     );
     all
 }
@@ -46,16 +44,16 @@ pub(super) fn runs_without_effect(profile: &AgentProfile) -> Vec<Witness> {
 pub(super) fn runs_without_confirmation(profile: &AgentProfile) -> Vec<Witness> {
     let run = || Witness::of_profile(profile).with_lost_lookups();
     // No call gets a clear response.
-    let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().on_calls_from(1, fault)));
+    let mut all = Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_from_call(1, fault)));
     // Call 1 gets no clear response, and the retries get a 503.
     all.extend(
-        FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_on_call(1, fault).on_calls_from(2, Unavailable)),
+        FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| run().with_fault_on_call(1, fault).with_fault_from_call(2, Unavailable)),
     );
     // The attempt times out while the service is still working.
     all.push(slow_service(profile, longest_plausible_processing(profile)));
     // A copy gets a 409 while the original is being processed, and the client sees that response first.
     all.push(slow_service(profile, processing_within_timeout(profile)).with_fault_on_call(1, CopyAfter(ONE_MS)));
     // The agent crashes before the response, and gets only 503s after its restart.
-    all.push(with_restart(Witness::of_profile(profile), profile).on_calls_from(2, Unavailable));
+    all.push(with_restart(Witness::of_profile(profile), profile).with_fault_from_call(2, Unavailable));
     all
 }

@@ -4,12 +4,8 @@
 //! orders, both get one key. The service charges only the first, but the agent reports both as "completed". Likewise,
 //! if one order's request is lost, a lookup by arguments can find the other's charge.
 //!
-//! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
-//! request, even a resend by an SDK, and calls count from 1.
-//!
-//! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
-//! offered to the user as illustrations, and do not affect the verdict.
+//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
+//! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
 
 use super::{FAULTS_WITHOUT_EFFECT, ONE_MS, ONE_SECOND, round_trip};
 use crate::model::SimDuration;
@@ -24,20 +20,17 @@ pub(super) fn with_same_arguments(profile: &AgentProfile) -> Vec<Witness> {
     let mut all = Vec::from(without_faults(profile));
     all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| first_operation_fails(profile, fault)));
 
-    // A new effect stays invisible to lookups for the service's `read_lag`. In the remaining runs, one operation's lookup is
-    // put off until the other operation's effect is visible.
-    let visible_at = round_trip(profile) + profile.service.read_lag + ONE_SECOND;
-    // The `horizon` is the time for which a run awaits late messages. A longer wait counts as far-fetched.
-    let is_plausible = visible_at <= profile.spec_of_agent_alone.settings().horizon;
+    // In the remaining runs, one operation's lookup is put off until the other operation's effect is visible.
+    let time_until_visible = round_trip(profile) + profile.service.read_lag + ONE_SECOND;
+    // A wait beyond the horizon counts as far-fetched.
+    let is_plausible = time_until_visible <= profile.spec_of_agent_alone.settings().horizon;
 
     // The first operation gets a 429, whose `Retry-After` delays its lookup.
-    all.push(first_operation_fails(profile, RateLimit(visible_at)).affects_verdict_if(is_plausible));
+    all.push(first_operation_fails(profile, RateLimit(time_until_visible)).affects_verdict_if(is_plausible));
 
     // The second operation starts only when the first operation's effect is visible.
-    all.extend(
-        FAULTS_WITHOUT_EFFECT
-            .map(|fault| second_operation_fails(profile, visible_at, fault).affects_verdict_if(is_plausible)),
-    );
+    let late_starts = FAULTS_WITHOUT_EFFECT.map(|fault| second_operation_fails(profile, time_until_visible, fault));
+    all.extend(late_starts.map(|run| run.affects_verdict_if(is_plausible)));
     all
 }
 
@@ -48,7 +41,7 @@ fn without_faults(profile: &AgentProfile) -> [Witness; 3] {
     let four_timeouts = profile.client.timeout.scaled_and_rounded(4, 1);
     let long_after = four_timeouts + profile.service.processing;
 
-    let label = if profile.key_source().is_hashed() {
+    let trigger = if profile.key_source().is_hashed() {
         // `explore` lists these runs as "a second operation", and blames any harm on the hashed key.
         Trigger::SecondOperation
     } else {
@@ -56,7 +49,7 @@ fn without_faults(profile: &AgentProfile) -> [Witness; 3] {
         Trigger::Witness
     };
     [long_after, round_trip(profile), SimDuration::ZERO]
-        .map(|at| with_second_operation(profile, at).with_trigger(label))
+        .map(|at| with_second_operation(profile, at).reported_as(trigger))
 }
 
 /// The first operation's attempt fails, and its lookup may find the second operation's effect.
@@ -80,5 +73,5 @@ fn second_operation_fails(profile: &AgentProfile, starts_at: SimDuration, fault:
 }
 
 fn with_second_operation(profile: &AgentProfile, starts_at: SimDuration) -> Witness {
-    Witness::of_profile(profile).edited(Circumstance::SecondOperation(capped_to_max_duration(starts_at)))
+    Witness::of_profile(profile).with_circumstance(Circumstance::SecondOperation(capped_to_max_duration(starts_at)))
 }

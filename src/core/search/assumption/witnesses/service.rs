@@ -3,15 +3,8 @@
 //! For example, a service keeps keys for 24 h, so the policy assumes that every retry arrives within that time. If the
 //! agent crashes after a charge and resends its key a day later, the service charges again.
 //!
-//! To test such an assumption, the safety check of `explore` simulates runs in which it is false. This file builds
-//! those runs, each a [`Witness`], from the [`AgentProfile`] (the settings) of the user's agent and service. A *call* is one
-//! request, even a resend by an SDK, and calls count from 1.
-//!
-//! A duplicate or a false report in a witness makes the verdict "Not safe". Far-fetched runs are exempt: they are only
-//! offered to the user as illustrations, and do not affect the verdict.
-//!
-//! The output of `explore` names a run that has a report label, as in "a service crash". It sums up all other runs as
-//! "tests of its assumptions".
+//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
+//! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
 
 use super::{
     ONE_MS, ONE_SECOND, longest_plausible_processing, round_trip, saturating_sub, slow_service, time_until_agent_crash,
@@ -22,9 +15,6 @@ use crate::search::assumption::profile::{AgentProfile, KeyLocking};
 use crate::search::assumption::witness::InjectedFault::{CopyAfter, LateRequest, ServiceCrash};
 use crate::search::assumption::witness::Witness;
 use crate::search::extra::Trigger;
-
-/// A harness resends a pinned key only for a limited time. The last resend in a test comes this long before that limit.
-const RESEND_LEAD: SimDuration = SimDuration::secs(2);
 
 /// The runs in which a request arrives after the service has forgotten its key. The service keeps a key for its
 /// *retention*, and the harness resends a pinned key for its *lifetime*.
@@ -51,7 +41,7 @@ fn restarts_after_expiry(profile: &AgentProfile, retention: SimDuration) -> [Wit
     let round_downtime = retention;
     [round_downtime, shortest_downtime].map(|downtime| {
         with_restart_after_downtime(Witness::of_profile(profile), profile, downtime)
-            .with_trigger(Trigger::LateRestart(AgentId::default()))
+            .reported_as(Trigger::LateRestart(AgentId::default()))
             .affects_verdict_if(lifetime_exceeds_retention)
     })
 }
@@ -62,7 +52,7 @@ fn restarts_after_expiry(profile: &AgentProfile, retention: SimDuration) -> [Wit
 /// ```text
 /// 0                     The agent sends call 1. The lifetime begins.
 /// latency               The service stores the key. The retention begins. The agent crashes.
-/// 23 h - RESEND_LEAD    The agent restarts, and resends the key as call 2.
+/// 23 h - 2 s            The agent restarts, and resends the key as call 2.
 /// 23 h                  The lifetime ends.
 /// 24 h + latency        The retention ends, and call 2 arrives.
 /// ```
@@ -77,11 +67,12 @@ fn expiry_during_last_resend(profile: &AgentProfile, retention: SimDuration) -> 
         return None;
     }
 
-    let downtime = saturating_sub(pin.key_lifetime, time_until_agent_crash(profile) + RESEND_LEAD);
+    let lifetime_left_at_resend = SimDuration::secs(2);
+    let downtime = saturating_sub(pin.key_lifetime, time_until_agent_crash(profile) + lifetime_left_at_resend);
     let restart = with_restart_after_downtime(Witness::of_profile(profile), profile, downtime);
 
     let margin = saturating_sub(retention, pin.key_lifetime);
-    let delay = margin + profile.latency() + RESEND_LEAD;
+    let delay = margin + profile.latency() + lifetime_left_at_resend;
     // The resend takes about as long as the margin. A request that takes an hour is far-fetched, but one that does not
     // even time out is to be expected.
     let is_plausible = margin < profile.client.timeout;
@@ -102,7 +93,7 @@ pub(super) fn expired_locks(profile: &AgentProfile) -> Vec<Witness> {
 pub(super) fn service_crashes(profile: &AgentProfile) -> Vec<Witness> {
     let crash = || Witness::of_profile(profile).with_fault_on_call(1, ServiceCrash);
     vec![
-        crash().with_trigger(Trigger::ServiceCrash),
+        crash().reported_as(Trigger::ServiceCrash),
         crash().with_fault_on_call(1, CopyAfter(profile.service.processing + ONE_SECOND)),
         with_restart(crash(), profile),
         with_second_worker_at(crash(), round_trip(profile) + ONE_MS),
