@@ -77,7 +77,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// The label on screen.
+    /// The label on screen, which differs from the name in a file.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Break => "break it",

@@ -5,9 +5,9 @@
 //!
 //! `docs/reference/lessons.md` has an example, and every field.
 //!
-//! [`Talk::from_json`] validates a file. A [`Talk`] is a [`Lesson`], which lists the [`ResolvedBeat`]s, plus the
-//! [`Staging`] of each page. [`warnings`] gives style advice, such as text that exceeds the [`limits`]; a warning never
-//! stops a lesson from opening. [`full_text`] retells the built-in lesson for a given task.
+//! [`Talk::from_json`] validates a file. [`Lesson`] is released and cannot gain fields, so a [`Talk`] wraps it, and
+//! adds the [`Staging`] of each page. [`warnings`] gives style advice, such as text that exceeds the [`limits`], which
+//! never stops a lesson from opening. [`full_text`] retells the built-in lesson for a given task.
 
 pub(crate) mod check;
 mod earlier;
@@ -79,9 +79,9 @@ pub enum View {
     Run,
     /// The outcome of every strategy under every fault.
     Summary,
-    /// The strategies under the fault of the run, at one clock.
+    /// The strategies under the fault of the run, played side by side.
     CompareStrategies,
-    /// The faults under the strategy of the run, at one clock.
+    /// The faults under the strategy of the run, played side by side.
     CompareFaults,
 }
 
@@ -102,12 +102,10 @@ pub struct Choice {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Pane {
-    /// The Agent pane.
     Agent,
     /// The In flight pane.
     #[serde(rename = "in-flight", alias = "wire")]
     Wire,
-    /// The Ledger pane.
     Ledger,
     /// The timeline.
     #[serde(rename = "timeline", alias = "ladder")]

@@ -7,8 +7,8 @@
 //! request's arrival for 00:02, and sets the agent's timer to its timeout at 00:30. The event loop handles the arrival
 //! next, because it is the earlier of the two.
 //!
-//! A `RunSpec` is a scenario plus any circumstances and pinned or hashed keys. The simulator follows extra *rules* for
-//! these additions, such as "lose every response". A spec without additions is a *bare scenario*, and has no rules.
+//! A run has *rules* if it has a circumstance, or a pinned or hashed key. They tell the simulator what no field of a
+//! `Scenario` can, such as "lose every response".
 //!
 //! - The client: `harness` sends and retries, `agent` holds its state, and `crashes` interrupts it.
 //! - A pinned key: `pinning` keeps a `record`, which a `person` resolves after a report of unknown.
@@ -294,7 +294,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         }
         if self.rules.is_some() {
             self.state.rules_state.reset(1 + self.participants.others().len());
-            self.schedule_additional_restarts();
+            self.schedule_additional_crashes();
         }
 
         let mut messages_past_horizon = 0;

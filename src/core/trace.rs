@@ -4,7 +4,7 @@
 //! Every view is a pure function of a trace and a time. A live trace can grow between views.
 //!
 //! A run is either simulated, or *observed*: recorded from a real client or imported from a log. An observed run may
-//! lack its ledger or its report. A *charge* is any effect in the ledger, even an e-mail.
+//! lack its ledger or its report.
 //!
 //! Events stay small by referring to keys, arguments and messages by id, and the trace resolves those ids. For example,
 //! [`Trace::key_text`] turns the [`Key`] of the first agent's second attempt into `task-42-retry2`.
@@ -70,7 +70,6 @@ use timeline::Timeline;
 /// if it does not belong to this trace.
 #[derive(Clone, Debug)]
 pub struct Trace {
-    /// The inputs of the run: its scenario, its circumstances and how each agent makes its key.
     spec: RunSpec,
     /// The text of each [`Key::Given`], indexed by [`KeyId`]. These are the keys that a real client has sent, or the
     /// hashed keys of a simulated run. The text of any other key is computed when needed.
@@ -144,8 +143,9 @@ impl Trace {
         self.spec.settings()
     }
 
-    /// All events, in time order. They count as [`work`], by which tests measure the cost of drawing a frame.
+    /// All events, in time order.
     pub fn events(&self) -> &[Event] {
+        // Tests read this counter, to measure the cost of drawing a frame.
         count_work(self.log.events.len());
         &self.log.events
     }

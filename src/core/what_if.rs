@@ -1,7 +1,7 @@
 //! The questions that an audience asks about a run, and the change that answers each.
 //!
 //! For example, "What if the agent restarts?" adds a restart to the run's circumstances, and the caller simulates that.
-//! If the agent restarts in this run anyway, the question has an [`NoRunReason`] instead.
+//! If the agent restarts in this run anyway, the question has a [`NoRunReason`] instead.
 
 use strum::VariantArray;
 
@@ -167,6 +167,7 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), NoRunRe
     if is_implied_by_scenario(circumstance, run, &changed) {
         return Err(NoRunReason::AlreadyTrue);
     }
+    // A circumstance is unsimulated only if it would exceed the limit on agents.
     if !changed.unsimulated_circumstances().is_empty() {
         return Err(NoRunReason::TooLarge);
     }
@@ -231,8 +232,9 @@ fn loses_every_response(run: &Trace) -> bool {
 
 /// How long the service must keep a key to recognise the first agent's retry. `None` unless two of its calls arrive.
 fn time_to_retry(run: &Trace) -> Option<SimDuration> {
+    let first_agent = AgentId::default();
     let is_first_agents_call = |message: &&Message| {
-        message.agent == AgentId::default() && matches!(message.payload, Payload::Request { copy_of: None, .. })
+        message.agent == first_agent && matches!(message.payload, Payload::Request { copy_of: None, .. })
     };
     let mut arrivals: Vec<Time> = run.messages().filter(is_first_agents_call).filter_map(Message::arrives_at).collect();
     arrivals.sort_unstable();

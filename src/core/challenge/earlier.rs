@@ -51,7 +51,6 @@ impl ChallengeSpec {
             "06-fix-without-keys" => {
                 rules.forbidden_faults = vec![Exclusion::Copies];
                 // For the top grade, a player's fix must do as well as a reference fix, which the program searches for.
-                // Here, the reference fix may not look for an earlier charge by its customer and amount.
                 rules.reference_fix_avoids_lookup_by_arguments = true;
             }
             _ => {}
@@ -61,7 +60,8 @@ impl ChallengeSpec {
         if challenge.kind == Kind::Mend {
             spec = spec.edited(|parts| parts.add_circumstance(rewording));
             // These files write `per-intent` for "one key for all attempts". Such a key could be pinned or hashed, and
-            // the difference matters once a retry is reworded. If the file leaves that open, pin the key.
+            // the difference matters once a retry is reworded. A strategy without a `drift` does not say which key a
+            // reworded retry has, so pin its key.
             if !spec.key_source().is_known_after_rewording(&challenge.scenario.strategy) {
                 spec = spec.edited(SpecParts::pin_key);
             }

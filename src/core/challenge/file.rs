@@ -100,9 +100,8 @@ impl ChallengeFile {
 
 /// Gives the agent a record (a saved key and arguments) from the start, if an `offered` circumstance would need one.
 ///
-/// The older strategy `pinned-intent-key` starts without a record. When a rewording is added to a spec, `RunSpec::edited`
-/// upgrades that strategy by giving it a record. If this happened in the middle of a game, it would change events that
-/// the player has already seen. So this function triggers the upgrade before the game starts.
+/// The older strategy `pinned-intent-key` has no record, until `RunSpec::edited` adds a rewording and upgrades it. In
+/// the middle of a game, that upgrade would change events that the player has already seen.
 fn with_record_if_needed_by(spec: &RunSpec, offered: &[Circumstance]) -> RunSpec {
     let upgraded = spec.edited(|parts| parts.circumstances.extend(offered.iter().cloned()));
     // The player has not chosen any circumstance yet, so restore the original list. This does not undo the upgrade.

@@ -1,18 +1,11 @@
 //! "You are the network": a run that stops wherever the player has a choice.
 //!
-//! A *stop* is such an instant, for example halfway along a message. A *move* is what the player does there, and a
-//! *trick* is a move that a healthy system would not make.
+//! A *stop* is such an instant, for example halfway along a message. A *move* is whatever the player does there: a
+//! trick, releasing a held message, or letting the run proceed.
 //!
-//! A challenge offers circumstances in one of two ways. If its file *lists its tricks*, the player adds a circumstance
-//! during the run, with a trick such as `crash`. Otherwise, the player *switches* circumstances on before the run.
-//!
-//! There is no second simulator. The moves so far become a [`RunSpec`], the simulator's input. Its run is simulated to
-//! the end and shown up to the stop. For example, request 1 is sent at 00:00 with a latency of 2 s. Holding it at 00:01
-//! delays it beyond the end of the run. If released at 00:36, it needs 1 s more, so the delay becomes 37 s. No move
-//! changes an event before its stop.
-//!
-//! `moves` lists and applies the moves, `slot` turns them into faults, and `stops` runs the clock to the next stop.
-//! `deadlines` lists the running timers for the screen, and `search` plays every possible game.
+//! After each move, the whole run is simulated again, and shown up to the next stop. For example, request 1 is sent at
+//! 00:00 with a latency of 2 s. Holding it at 00:01 delays it beyond the end of the run. If released at 00:36, it needs
+//! 1 s more, so the delay becomes 37 s. No move changes an event that the player has already seen.
 
 pub(crate) mod deadlines;
 mod moves;
@@ -44,8 +37,7 @@ pub struct Game {
     challenge: Arc<ChallengeSpec>,
     /// The run without any move.
     start: RunSpec,
-    /// The player's decision about each message so far. A slot names a message, so the slot `Response(1)` may have the
-    /// fate `Lost`.
+    /// The player's decision about each message so far. For example, `Response(1)` is `Lost`.
     fates: BTreeMap<PlanSlot, MessageFate>,
     /// The held messages.
     hands: [Option<PlanSlot>; HANDS],
@@ -62,11 +54,10 @@ pub struct Game {
     trace: Arc<Trace>,
 }
 
-/// The reason why the clock has stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StopReason {
-    /// Before the run, the player switches the offered circumstances on or off. The challenge's file decides when they
-    /// happen.
+    /// Before the run, the player switches circumstances on or off. A challenge that lists its tricks skips this stop,
+    /// because its player adds circumstances during the run, with tricks such as `crash`.
     Opening,
     /// This message is halfway.
     MessageInFlight(MessageId),
@@ -126,9 +117,8 @@ impl Game {
             stop_reason: StopReason::Opening,
         };
 
-        // If a challenge lists its tricks, the player adds circumstances through those instead of through switches.
-        let has_switches = !rules.lists_tricks() && !rules.offered_circumstances.is_empty();
-        if !has_switches {
+        let has_opening_stop = !rules.lists_tricks() && !rules.offered_circumstances.is_empty();
+        if !has_opening_stop {
             game.advance_to_next_choice()?;
         }
         Ok(game)
@@ -167,9 +157,9 @@ impl Game {
             .count()
     }
 
-    /// Whether the player has made this move. For a switch: whether it is on.
-    pub fn has_played(&self, made: Move) -> bool {
-        self.played_moves.iter().any(|played| played.player_move == made)
+    /// Whether the player has made this move. For `ToggleCircumstance`: whether the circumstance is on.
+    pub fn has_played(&self, player_move: Move) -> bool {
+        self.played_moves.iter().any(|played| played.player_move == player_move)
     }
 
     /// The message that a move was about.
@@ -177,7 +167,6 @@ impl Game {
         played.slot?.message_in(&self.trace)
     }
 
-    /// The message in the hand with this index.
     pub fn message_in_hand(&self, hand: usize) -> Option<&Message> {
         let slot = self.hands.get(hand).copied().flatten()?;
         slot.message_in(&self.trace)
@@ -194,12 +183,14 @@ impl Game {
         released.spec_with_moves()
     }
 
-    /// The run from which the screen generates its listing of the agent's code. If the challenge lists its tricks, this
-    /// run has every circumstance that a trick can add, so the listing stays true whatever the player does.
+    /// The run from which the screen generates its listing of the agent's code.
     pub fn run_for_code_listing(&self) -> RunSpec {
         if !self.challenge.rules().lists_tricks() {
+            // The circumstances are chosen before the run, so the current run already has them all.
             return self.trace.spec().clone();
         }
+        // A trick can add a circumstance later. Include them all now, so that the listing stays the same when the
+        // player crashes the agent, for example.
         let circumstances = self.challenge.possible_circumstances();
         self.start.edited(|parts| parts.circumstances = circumstances)
     }
@@ -240,7 +231,7 @@ impl Game {
     }
 }
 
-/// Renames the fault from "yours" to "none" while the player has not injected any.
+/// A challenge names the player's fault plan "yours". While that plan is empty, "none" is more accurate.
 fn rename_fault_if_empty(parts: &mut SpecParts) {
     if parts.base_scenario.fault.plan.is_empty() {
         parts.base_scenario.fault.name = Text::new("none");

@@ -32,9 +32,9 @@ pub struct ChallengeRules {
     pub par: Option<usize>,
     /// The circumstances that a move can add. If the file lists the trick `crash`, this includes `agent-restarts`.
     pub offered_circumstances: Vec<Circumstance>,
-    /// The file's `without`. A run that uses one is disqualified, and a fix is not tested with them.
+    /// The file's `without`. A run that uses one of these faults is no solution, and a fix is not tested with them.
     pub forbidden_faults: Vec<Exclusion>,
-    /// The file's `bestWithout`. A run that uses one can be a solution, but does not get the best grade.
+    /// The file's `bestWithout`. A run that uses one of these faults can be a solution, but not with the best grade.
     pub discouraged_faults: Vec<Exclusion>,
     /// The lifetimes that a fix can give its pinned key.
     pub key_lifetimes: Vec<SimDuration>,
@@ -56,7 +56,6 @@ pub enum Goal {
 }
 
 impl ChallengeRules {
-    /// Whether the challenge lists its tricks.
     pub const fn lists_tricks(&self) -> bool {
         !self.tricks.is_empty()
     }
@@ -80,8 +79,7 @@ impl ChallengeRules {
         run.base_scenario().fault.plan.len() + self.chosen_circumstances_in(run).count()
     }
 
-    /// The same run without the circumstances that the player can choose to add.
-    pub(super) fn without_optional_circumstances(&self, run: &RunSpec) -> RunSpec {
+    pub(super) fn without_offered_circumstances(&self, run: &RunSpec) -> RunSpec {
         run.edited(|parts| parts.circumstances.retain(|circumstance| !self.offers(circumstance)))
     }
 

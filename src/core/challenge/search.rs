@@ -153,6 +153,7 @@ impl ChallengeSpec {
         let mut bounds = Bounds { calls: FAULTY_CALLS + other_agents, faults, ..Bounds::default() };
 
         bounds.kinds.retain(|kind| !self.rules.forbidden_faults.iter().any(|forbidden| forbidden.covers(*kind)));
+        // A level allows only the faults that its listed tricks can cause.
         if self.rules.lists_tricks() {
             bounds.kinds.retain(|kind| self.rules.tricks.iter().any(|trick| trick.can_cause(*kind)));
         }

@@ -1,7 +1,5 @@
 //! A challenge, together with its rules and the spec of its run. [`Challenge`] is released and cannot gain fields, so
 //! [`ChallengeSpec`] wraps it.
-//!
-//! The *spec* is the simulator's whole input: the `Scenario`, the circumstances, and any pinned or hashed key.
 
 use std::sync::Arc;
 
@@ -64,7 +62,7 @@ impl ChallengeSpec {
 
     /// The run that the player starts with. It has none of the circumstances that the player can choose to add.
     pub fn initial_run(&self) -> RunSpec {
-        self.rules.without_optional_circumstances(&self.spec).edited(|parts| {
+        self.rules.without_offered_circumstances(&self.spec).edited(|parts| {
             let scenario = &mut parts.base_scenario;
             // A player who fixes a strategy first sees it under the file's fault. Other players inject their own.
             if self.challenge.kind != Kind::Mend {
@@ -78,8 +76,8 @@ impl ChallengeSpec {
 
     /// Every circumstance that a run can have: first those that always hold, then those that the player can add.
     pub fn possible_circumstances(&self) -> Vec<Circumstance> {
-        let given = self.rules.without_optional_circumstances(&self.spec);
-        [given.circumstances(), &self.rules.offered_circumstances].concat()
+        let fixed = self.rules.without_offered_circumstances(&self.spec);
+        [fixed.circumstances(), &self.rules.offered_circumstances].concat()
     }
 
     /// Whether the model can reword its retries in this challenge.

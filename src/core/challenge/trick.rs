@@ -1,4 +1,4 @@
-//! Tricks: the moves of a player that a healthy system would not make.
+//! Tricks: the moves of a player that a healthy system would not make. A challenge limits their number.
 
 use serde::Deserialize;
 
@@ -52,11 +52,11 @@ impl Trick {
         scenario: &Scenario,
         restart_after: Option<SimDuration>,
     ) -> Option<Circumstance> {
-        let mut usual = self.circumstance_kind()?.with_default_options(scenario);
-        if let (Circumstance::Restart { crash, .. }, Some(after)) = (&mut usual, restart_after) {
+        let mut circumstance = self.circumstance_kind()?.with_default_options(scenario);
+        if let (Circumstance::Restart { crash, .. }, Some(after)) = (&mut circumstance, restart_after) {
             crash.resume_after = after;
         }
-        Some(usual)
+        Some(circumstance)
     }
 
     /// Whether a player can cause this fault with this trick. The search that grades a level tries only such faults.
@@ -73,15 +73,18 @@ impl Trick {
 
 impl ChallengeRules {
     /// Whether the player may use this trick while the run goes on.
+    ///
+    /// A level lists its tricks. Any other challenge offers the faults that it does not forbid. It can forbid all
+    /// faults, copies or late requests, but it cannot forbid losses alone.
     pub fn offers_trick(&self, trick: Trick) -> bool {
         if self.lists_tricks() {
             return self.tricks.contains(&trick);
         }
         match trick {
-            // `Hold` is offered even if `forbidden_faults` has late requests, because responses can still be held.
+            // If late requests are forbidden, the player can still hold a response.
             Trick::Lose | Trick::Hold => self.allows_faults(),
             Trick::Copy => self.allows_faults() && !self.forbidden_faults.contains(&Exclusion::Copies),
-            // Without a list of tricks, the player chooses circumstances before the run starts.
+            // These add circumstances, which the player of such a challenge chooses before the run instead.
             Trick::Crash | Trick::SecondWorker | Trick::Reword | Trick::SecondOperation => false,
         }
     }

@@ -1,8 +1,7 @@
 //! A *caveat* is a reason not to call a simulated run right, although its count of charges looks fine.
 //!
-//! The *horizon* is how long messages can still arrive after the last report. For example, a copy of a request is due
-//! after 25 hours, when its key has expired. With a horizon of one hour, the run ends with one charge. With 25 hours it
-//! has two, so the shorter run has the caveat [`LateRequest`].
+//! For example, a copy of a request is due after 25 hours, when its key has expired. With a horizon of one hour, the
+//! run ends with one charge. With 25 hours it has two, so the shorter run has the caveat [`LateRequest`].
 
 use super::Judgement;
 use crate::model::kind::words;
@@ -166,6 +165,7 @@ impl LateRequest {
             Some(_) => "would take effect".to_owned(),
             None => "may change the verdict".to_owned(),
         };
+        // `MAX` is the longest duration that a file can state. A computed one can be longer.
         let remedy = if self.sufficient_horizon <= SimDuration::MAX {
             format!("Set \"horizon\": \"{}\" to include it.", self.sufficient_horizon)
         } else {

@@ -1,6 +1,6 @@
 //! Validates a lesson and resolves the run and clock position of each beat, in one pass.
 //!
-//! A *beat* is one step of a lesson. Resolving it means simulating its run, which it may inherit from the beat before,
+//! Resolving a beat means simulating its run, which it may inherit from the beat before,
 //! and turning a position such as `{"event": "committed"}` into a time. Errors are collected, so that all are reported.
 //! Every `path` is the place in the file that an error names, such as `chapters[0].beats[2]`.
 
@@ -166,8 +166,8 @@ impl Resolver {
         }
     }
 
-    /// Checks a beat, and adds it if it can be resolved. An early return means that an error has been reported. Each
-    /// comes as late as possible, so that it hides no other error.
+    /// Checks a beat, and adds it if it can be resolved. After an error, the checks continue as far as they can, so
+    /// that one error does not hide another.
     fn add_beat(&mut self, path: &str, chapter_index: usize, chapter: &ChapterOutline, beat: Beat) {
         let mut staging = self.resolve_staging(path, chapter, &beat);
         self.check_beat_narration(path, &beat, &staging.page);
@@ -251,8 +251,7 @@ impl Resolver {
         }
     }
 
-    /// Reports the errors of a run, unless an earlier beat had the same invalid run. Errors in how this beat writes
-    /// its run are always reported.
+    /// Reports the errors of a run, unless an earlier beat had the same invalid run.
     fn report_run_errors(&mut self, path: &str, spec: &RunSpec, errors: json::Errors) {
         let is_new_run = self.runs.iter().all(|run| run.spec != *spec);
         // If the spec itself is valid, the errors are in this beat's JSON, such as `keyLifetime` without a pinned key.

@@ -12,8 +12,8 @@ use crate::model::spec::{KeySource, Policy, RunSpec};
 use crate::model::{Scenario, Text};
 
 pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
-    // A caption does not say which argument is reworded, so the upgrade borrows a rewording from another page. That
-    // page's strategy has a `drift`, which lists the new arguments of a retry: `{"description": "Bill for March"}`.
+    // A caption does not say which argument is reworded, so the upgrade borrows a rewording from another page, whose
+    // strategy has a drift such as `{"description": "Bill for March"}`.
     let scenarios = beats.iter().filter_map(|beat| old_format_scenario(beat.run.as_ref()?));
     let mut rewordings: Vec<Rewording> = scenarios.filter_map(rewording_in).collect();
     rewordings.dedup();

@@ -97,7 +97,7 @@ pub(super) struct Beat {
     /// The URL that the page cites.
     #[serde(default, deserialize_with = "present")]
     pub(super) link: Option<Text>,
-    /// What each party provides, on a diagram slide.
+    /// The jobs of the model, the harness, the service, the ledger and a person, on a diagram slide.
     #[serde(default, deserialize_with = "present")]
     pub(super) roles: Option<Roles>,
     /// The bar chart of a text slide.
@@ -114,7 +114,6 @@ pub(super) struct Beat {
     pub(super) headline_while_playing: Option<Text>,
     #[serde(default, deserialize_with = "present")]
     pub(super) stop: Option<StopForm>,
-    // Files call the progress bar `lanes`.
     #[serde(default, rename = "lanes")]
     pub(super) has_progress_bar: bool,
 }

@@ -1,4 +1,5 @@
-//! The space available to each text of a lesson on the smallest supported screen, 60×18. Only code may need more.
+//! The space available to each text of a lesson on the smallest supported screen, 60×18.
+//! Only code listings may need a larger screen.
 //!
 //! Text within these limits is shown in full. Longer text gets a warning and may be truncated. Most limits are
 //! named after the field of a lesson file that they apply to.

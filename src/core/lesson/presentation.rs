@@ -1,7 +1,5 @@
 //! Getters for the private fields of a lesson's pages, and a few values derived from them. They are free functions so
 //! that this workspace's other crates can use them without adding methods to the public API.
-//!
-//! A *beat* is one step of a lesson: a page, or a question and its answer page. *Staging* is how a page is presented.
 
 use super::staging::{Bar, Comparison, PageStop, RecipeDecision, Step};
 use crate::lesson::{BeatStaging, Code, Listing, Pane, Staging, Versus};
@@ -46,7 +44,6 @@ pub const fn fix_name(page: &Staging) -> Option<&Text> {
     page.fix_name.as_ref()
 }
 
-/// The sentence that takes the headline's place while the page plays.
 pub const fn headline_while_playing(page: &Staging) -> Option<&Text> {
     page.headline_while_playing.as_ref()
 }
@@ -62,7 +59,6 @@ pub fn snapshot_at_stop(trace: &Trace, at: Time, event_limit: usize) -> Snapshot
     Snapshot::after_events(trace, event_limit.min(trace.event_count()), at)
 }
 
-/// Whether the page asks for the progress bar. Files call that `lanes`.
 pub const fn has_progress_bar(page: &Staging) -> bool {
     page.has_progress_bar
 }

@@ -1,9 +1,7 @@
 //! How a page is presented: its headline, the columns that it emphasises, the code that it shows, or a slide instead of
 //! a run.
 //!
-//! A *beat* is one step of a lesson. It has one page, or two if it asks a question.
-//!
-//! A field that is read with `present` may be omitted, but must not be `null`.
+//! A field with `deserialize_with = "present"` may be omitted, but must not be `null`.
 
 use serde::{Deserialize, Deserializer};
 
@@ -12,7 +10,7 @@ use crate::model::by_name::present;
 use crate::model::spec::RunSpec;
 use crate::model::{Fault, Scenario, SimDuration, Text, Time, json};
 
-/// The presentation of a beat's pages.
+/// The presentation of a beat's pages. A beat has one page, or two if it asks a question.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BeatStaging {
@@ -60,7 +58,6 @@ pub struct Staging {
     pub(crate) call_comparison: Option<Comparison>,
     /// The name of the fix that the run tries, for the title row.
     pub(crate) fix_name: Option<Text>,
-    /// The sentence that takes the headline's place while the page plays.
     pub(crate) headline_while_playing: Option<Text>,
     pub(crate) stop: Option<PageStop>,
     /// Whether the page has the progress bar, if there is room.

@@ -1,7 +1,7 @@
 //! A lesson together with the way that its pages are presented.
 //!
-//! A *beat* is one step of a chapter. The *main* chapters form the talk, and the optional *advanced* chapters follow
-//! its end. Independently of that, a chapter can be *extra*, which `--short` skips.
+//! The *main* chapters form the talk, and the optional *advanced* chapters follow its end.
+//! Independently of that, a chapter can be *extra*, which `--short` skips.
 
 use std::sync::LazyLock;
 
@@ -101,7 +101,7 @@ impl Talk {
 }
 
 impl From<Lesson> for Talk {
-    /// Presents every beat on its screen, with nothing emphasised.
+    /// Gives every beat the default staging, which emphasises nothing.
     fn from(lesson: Lesson) -> Self {
         let staging = vec![BeatStaging::default(); lesson.beats.len()];
         Self { staging, main_chapters: lesson.chapters.len(), lesson }

@@ -24,7 +24,7 @@ pub struct Args(Arc<ArgsInner>);
 struct ArgsInner {
     by_name: Map<String, Value>,
     /// The names in the order in which the file lists them. Empty if they were not read from a file. The order is only
-    /// for display: it affects neither equality, JSON output nor keys.
+    /// for display: it affects neither equality, JSON output nor idempotency keys.
     written_order: Vec<String>,
 }
 

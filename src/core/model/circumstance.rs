@@ -47,9 +47,8 @@ pub enum Circumstance {
         /// Whether the other agents of the run restart too.
         all_agents: bool,
     },
-    /// The first agent's *turn* (all its steps for one user message) fails at a later step, so the agent runs the
-    /// operation again without its memory. The step fails this long after the start of the run, but never before that
-    /// agent has reported.
+    /// At this time, a step after the tool call fails. The first agent repeats its *turn* (all its steps for one user
+    /// message), and runs the operation again without its memory. That never happens before the agent has reported.
     TurnRepeats(SimDuration),
     /// The first request that takes effect gets HTTP 500, which the service stores under its key.
     ErrorAfterEffect,

@@ -310,14 +310,14 @@ impl<'de> Deserialize<'de> for Retention {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         json::text(deserializer, &format!("forever, or {}", SimDuration::FORM), |text| match text {
             "forever" => Ok(Self::Forever),
-            span => span.parse().map(Self::For),
+            duration => duration.parse().map(Self::For),
         })
     }
 }
 
 schema!(Retention, |generator| {
-    let span = generator.subschema_for::<SimDuration>();
-    schemars::json_schema!({ "anyOf": [{ "const": "forever" }, span] })
+    let duration = generator.subschema_for::<SimDuration>();
+    schemars::json_schema!({ "anyOf": [{ "const": "forever" }, duration] })
 });
 
 impl PriorCharge {

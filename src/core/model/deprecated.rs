@@ -99,6 +99,7 @@ impl<'a> Participants<'a> {
     #[deprecated(note = "use `classes`")]
     pub fn kind(&self, args: ArgsId) -> cast::Kind {
         let class = self.classes().of(args);
+        // Each agent adds at most two sets of arguments: the original one, and the one after its drift.
         let narrow = |class| u8::try_from(class).expect("at most 8 agents with 2 classes each");
         cast::Kind { like: narrow(class.look_alike), print: narrow(class.fingerprint) }
     }

@@ -5,7 +5,7 @@
 
 use super::time::SimDuration;
 
-/// The purpose of a draw. Streams are independent of one another.
+/// The purpose of a draw. Streams are independent of one another. A *sampled* run has randomly drawn faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u64)]
 pub enum Stream {

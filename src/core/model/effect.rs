@@ -155,10 +155,8 @@ impl Effect {
 
     /// The displayed arguments, each truncated and sanitised: `acme`, `$49.00`.
     pub fn argument_texts(&self, args: &Args) -> Vec<String> {
-        self.displayed_argument_names(args)
-            .iter()
-            .map(|name| Self::truncated_value(name, args, SHOWN_COLUMNS))
-            .collect()
+        let names = self.displayed_argument_names(args);
+        names.iter().map(|name| Self::truncated_value(name, args, SHOWN_COLUMNS)).collect()
     }
 
     /// The names of the arguments to show. By default, a payment shows its amount, and its customer if it has one.

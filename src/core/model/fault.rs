@@ -1,11 +1,12 @@
 //! The faults to inject into the network and the service, call by call.
 //!
-//! A *call* is a request for an effect, such as a charge. A *lookup* only asks whether the effect exists. For example,
-//! this plan loses the response to the first call, and then the first lookup:
+//! For example, this plan loses the response to the first call, and then the first lookup:
 //!
 //! ```json
 //! [{ "call": 1, "response": "lose" }, { "lookup": 1, "request": "lose" }]
 //! ```
+//!
+//! `schemars(!skip_serializing_if)` makes the JSON Schema state a default value that saved files omit.
 
 use std::sync::LazyLock;
 

@@ -44,7 +44,7 @@ pub enum OutcomeKind {
 }
 
 impl OutcomeKind {
-    /// The same as [`Self::name`]. A `const` form of the conversion to `&str`.
+    /// The same as [`Self::name`]. Both methods are released.
     pub const fn into_str(&self) -> &'static str {
         <Self as strum::VariantNames>::VARIANTS[*self as usize]
     }

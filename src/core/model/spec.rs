@@ -113,11 +113,11 @@ impl RunSpec {
     /// `key-expires` becomes a `retention` of 20 s, which can then be varied like any other field.
     pub fn with_circumstances_inlined(&self) -> Self {
         let Some(parts) = self.parts() else { return self.clone() };
-        let mut flat = SpecParts::from_scenario(Scenario::clone(&self.settings));
-        rename_changed_presets(&mut flat.base_scenario);
+        let mut inlined = SpecParts::from_scenario(Scenario::clone(&self.settings));
+        rename_changed_presets(&mut inlined.base_scenario);
         // The settings cannot say `pinned` or `hashed`, so copy the key of each agent that has its own strategy.
-        for agent in flat.agents_with_own_policy() {
-            flat.set_key_of(agent, parts.key_source_of(agent).clone());
+        for agent in inlined.agents_with_own_policy() {
+            inlined.set_key_of(agent, parts.key_source_of(agent).clone());
         }
 
         // A circumstance must stay in the list if the settings do not express it. Either no field can hold it, as with
@@ -127,8 +127,8 @@ impl RunSpec {
             let fits_no_field = circumstance.needs_simulator_rule(&self.settings);
             fits_no_field || unsimulated.contains(circumstance)
         };
-        flat.circumstances = parts.circumstances.iter().filter(is_missing_from_settings).cloned().collect();
-        Self::of_parts(flat)
+        inlined.circumstances = parts.circumstances.iter().filter(is_missing_from_settings).cloned().collect();
+        Self::of_parts(inlined)
     }
 
     /// The scenario as its file states it, without the circumstances.
@@ -225,8 +225,7 @@ impl Scenario {
 }
 
 /// Renames presets whose fields have changed, so that a saved file does not pass them off as the originals.
-/// The strategy `naive-retry` becomes `naive retry`, which looks the same on screen. The contract `keyed` becomes
-/// `keyed-changed`.
+/// The strategy `naive-retry` becomes `naive retry`, and the contract `keyed` becomes `keyed-changed`.
 pub(crate) fn rename_changed_presets(scenario: &mut Scenario) {
     fn is_changed_preset<T: Preset>(value: &T) -> bool {
         T::named(value.name()).is_some_and(|preset| preset != *value)

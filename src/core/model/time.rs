@@ -47,9 +47,9 @@ impl Time {
         SimDuration(self.0.saturating_sub(earlier.0))
     }
 
-    /// The instant `span` earlier, saturating at the start.
-    pub const fn back(self, span: SimDuration) -> Self {
-        Self(self.0.saturating_sub(span.0))
+    /// The instant `duration` earlier, saturating at the start.
+    pub const fn back(self, duration: SimDuration) -> Self {
+        Self(self.0.saturating_sub(duration.0))
     }
 }
 
@@ -104,7 +104,7 @@ impl SimDuration {
     pub fn deserialize_nonzero<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         match Self::deserialize(deserializer)? {
             Self::ZERO => Err(serde::de::Error::custom("found a zero duration, allowed: at least 1ms")),
-            span => Ok(span),
+            duration => Ok(duration),
         }
     }
 
@@ -117,7 +117,7 @@ impl SimDuration {
     /// The schema of a duration from `min` (0 or 1 ms) to `max`. The pattern has the exact limit for each unit.
     #[cfg(feature = "schema")]
     pub(super) fn schema_of(min: Self, max: Self) -> schemars::Schema {
-        // Write `1..=N` for a pattern that matches those numbers. From 0 to 2 h, the whole pattern is then
+        // Here `1..=N` stands for a pattern that matches those numbers. From 0 to 2 h, the whole pattern is then
         // `^(0*((1..=7200000)ms|(1..=7200)s|(1..=120)m|(1..=2)h)|0+(ms|s|m|h))$`.
         let mut alternatives = UNITS.map(|(unit, ms)| format!("({}){unit}", regex_from_one_to(max.0 / ms)));
         alternatives.reverse();
@@ -145,8 +145,8 @@ impl SimDuration {
 
 impl Add<SimDuration> for Time {
     type Output = Self;
-    fn add(self, span: SimDuration) -> Self {
-        Self(self.0 + span.0)
+    fn add(self, duration: SimDuration) -> Self {
+        Self(self.0 + duration.0)
     }
 }
 

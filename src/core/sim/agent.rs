@@ -19,7 +19,7 @@ pub(super) struct Agent {
     /// The current attempt's idempotency key.
     pub(super) key: Option<Key>,
     pub(super) args: ArgsId,
-    /// How often the *transport*, an SDK or HTTP client below the agent, has resent the current attempt.
+    /// How often the transport has resent the current attempt.
     pub(super) resend_count: u32,
     pub(super) attempt_started_at: Time,
     /// The start of the first attempt that it remembers.
@@ -42,7 +42,7 @@ pub(super) enum Phase {
     Attempting(u32),
     /// The transport is backing off before a resend.
     WaitingToResend,
-    /// Backing off before its next lookup or attempt.
+    /// Waiting before its next lookup or attempt.
     BackingOff,
     /// Waiting for the result of this lookup.
     LookingUp(MessageId),
@@ -68,7 +68,7 @@ impl Agent {
         }
     }
 
-    /// Enters a phase and sets its timer. A crash that comes sooner wakes the agent first.
+    /// `until` replaces the timer. A crash that comes sooner wakes the agent first.
     #[inline]
     pub(super) fn enter_phase(&mut self, phase: Phase, until: Time) {
         self.phase = phase;

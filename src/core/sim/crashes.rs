@@ -22,7 +22,7 @@ impl<'a, R: Recorder> Run<'a, R> {
 
     /// A new agent has only its strategy's crash scheduled. If the circumstance's crash is earlier, that goes first.
     #[cold]
-    pub(super) fn schedule_additional_restarts(&mut self) {
+    pub(super) fn schedule_additional_crashes(&mut self) {
         let agent_count = 1 + self.participants.others().len();
         for id in (0..=u8::MAX).map(AgentId).take(agent_count) {
             let Some(crash) = self.additional_crash(id) else { continue };
@@ -46,7 +46,7 @@ impl<'a, R: Recorder> Run<'a, R> {
         self.agent_spec.strategy.crash.as_ref()
     }
 
-    /// The time of the current agent's next crash, or [`Agent::NEVER`].
+    /// [`Agent::NEVER`] if the current agent has no crash ahead.
     #[cold]
     pub(super) fn next_crash_time(&self) -> Time {
         self.next_crash_that(|_| true)

@@ -13,11 +13,10 @@
 //! The event loop calls `on_timer` when a timer fires, and `on_response` or `on_lookup_result` when a message arrives.
 //! The ordinary steps come first in this file, and the rarer ones last.
 //!
-//! A *call* is one request, numbered from 1. An attempt is one call, unless the strategy has a *transport*: an SDK or
-//! HTTP client below the agent, which resends requests within the attempt. A restart can make the agent forget its
-//! attempts, so the strategy goes by `remembered_attempts()`, while `attempt` counts them all.
+//! A restart can make the agent forget its attempts. The strategy goes by `remembered_attempts()`, while `attempt`
+//! counts them all.
 //!
-//! An agent has one timer. `agent.wait(phase, until)` replaces it, and the phase decides what `on_timer` does next.
+//! An agent has one timer. `enter_phase` replaces it, and the phase decides what `on_timer` does next.
 //! A time of `Agent::NEVER` means "not scheduled".
 //!
 //! `self.rules` is set only if the run has a circumstance, or a pinned or hashed key. Those branches lead to `rules.rs`
@@ -76,7 +75,6 @@ impl<R: Recorder> Run<'_, R> {
         }
 
         let AgentSpec { strategy, args, drifted, .. } = *self.agent_spec;
-        // A strategy's `drift` changes the arguments from some attempt on, as a new timestamp would.
         self.agent.args = match &strategy.drift {
             Some(drift) if self.agent.remembered_attempts() + 1 >= drift.from_attempt.get() => drifted,
             _ => args,
@@ -173,7 +171,7 @@ impl<R: Recorder> Run<'_, R> {
             Response::Error { .. } => (strategy.on_server_error, Some(RetryTrigger::ServerError)),
             Response::Broken { .. } => (strategy.on_reset, Some(RetryTrigger::Reset)),
             Response::Refused(refusal) => match refusal {
-                // `KeyReused` is a known key with other arguments. `KeyNotTaken` is a service that accepts no keys.
+                // `KeyReused` is a known key with other arguments.
                 Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. } => {
                     (strategy.on_refused, None)
                 }
@@ -259,10 +257,9 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn verify_or_retry(&mut self) {
         let Agent { attempt, args, key, first_attempt_at, .. } = self.agent;
-        // A look-alike is a charge with, for example, the same customer and amount. All arguments that look alike
-        // share one number, their `class`.
+        // A look-alike is a charge with, for example, the same customer and amount.
         let look_alike_query =
-            |since| Some(LookupQuery::LookAlike { class: self.args_classes.of(args).look_alike, since });
+            |since| Some(LookupQuery::LookAlike { look_alike_id: self.args_classes.of(args).look_alike, since });
         let query = match self.agent_spec.strategy.verify {
             Verify::None => return self.retry_or_give_up(),
             Verify::LookAlike => look_alike_query(None),

@@ -250,10 +250,9 @@ impl Live {
         for n in 0..self.scenario.contract.ledger.len() {
             let PriorCharge(args) = &self.scenario.contract.ledger[n];
             // Charges that a lookup cannot tell apart share this number, such as two charges of $49.00 to `acme`.
-            let look_alike_class = Some(self.interner.intern_look_alike(args));
-            let charge = self.state.store.commit(LedgerRow { look_alike_class, committed_at: None, key: None });
-            let existed_before_run = EventKind::Stood { charge };
-            self.log_event(AgentId(0), existed_before_run);
+            let look_alike_id = Some(self.interner.intern_look_alike(args));
+            let charge = self.state.store.commit(LedgerRow { look_alike_id, committed_at: None, key: None });
+            self.log_event(AgentId(0), EventKind::Stood { charge });
         }
     }
 
@@ -370,7 +369,7 @@ impl Live {
         let charges_before = self.charges().len();
         self.journal.begin_step(call, task);
 
-        let faults = self.faults.plan();
+        let faults = self.faults.entry_pool();
         let seed = self.scenario.seed;
         let state = &mut self.state;
         let journal = &mut self.journal;
@@ -380,7 +379,7 @@ impl Live {
         let result = action(&mut run);
         self.message_count = run.message_count;
 
-        // If this step charged `acme`, later calls for `acme` must find the same task.
+        // If this step made a charge, a later retry of the call must find the same task.
         if self.charges().len() > charges_before {
             self.remember_charged_task(call, task);
         }

@@ -3,7 +3,7 @@
 //! For example, a request that is sent at 00:00 with a latency of 2 s queues `ScheduledAction::Request` for 00:02.
 //! The event loop then passes that to `dispatch`. A lost message is recorded as sent, but nothing is queued for it.
 //!
-//! A *call* is one request of a client, numbered from 1. Three types describe how a message travels:
+//! Three types describe how a message travels:
 //!
 //! - A `MessageDelivery` is what the fault plan asks for, such as "delayed by 90 s".
 //! - A `RequestDelivery` is the plan for a request. It is usually `Once`, which wraps a `MessageDelivery`. A request
@@ -129,7 +129,7 @@ impl<R: Recorder> Run<'_, R> {
         };
         let delivery = self.delivery(planned, Stream::Finding, number);
         let payload = match result {
-            // A `Finding` is a lookup's result. Only a real client learns whether there are `more` matches.
+            // Only a real client learns whether there are `more` matches.
             LookupResult::Saw(found) => Payload::Finding { to: in_reply_to, found, more: false },
             LookupResult::Failed => Payload::LookupFailed { to: in_reply_to },
         };

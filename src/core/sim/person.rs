@@ -41,7 +41,7 @@ impl<R: Recorder> Run<'_, R> {
         let Some(record) = &operation.record else { return };
 
         // Remember the record's version. If another attempt starts during the wait, it may take effect unseen by the
-        // person. That attempt changes the version, and `Record::resolve` then rejects a decision of "failed".
+        // person. That attempt changes the version, and `resolve` then rejects a decision of "failed".
         operation.version_seen_by_person = Some(record.version(now));
         let at = now + wait;
         self.log_step(StepKind::WaitsForPerson(at));
@@ -49,12 +49,8 @@ impl<R: Recorder> Run<'_, R> {
         self.active_agents += 1;
         // Every queued event needs a message id, but this one does not use it.
         let message = MessageId::from_index(0);
-        self.state.queue.push(ScheduledEvent {
-            at,
-            agent: self.agent_id,
-            message,
-            what: ScheduledAction::PersonChecksLedger,
-        });
+        let what = ScheduledAction::PersonChecksLedger;
+        self.state.queue.push(ScheduledEvent { at, agent: self.agent_id, message, what });
     }
 
     #[cold]

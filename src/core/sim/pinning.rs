@@ -1,7 +1,7 @@
 //! A harness with a pinned key.
 //!
-//! The strategy decides whether and when to try again. The [`OperationRecord`] decides whether that attempt is sent, and with
-//! which key and arguments.
+//! The strategy decides whether and when to try again. The [`OperationRecord`] decides whether that attempt is sent,
+//! and with which key and arguments.
 //!
 //! For example, attempt 1 saves a key and the arguments in the record, and times out. The model rewords the arguments
 //! for attempt 2, but the harness sends what it saved.
@@ -35,15 +35,15 @@ impl<'a, R: Recorder> Run<'a, R> {
         let now = self.now;
         let wait_before_resend = wait_before_resend(self.agent_spec.strategy.timeout);
         let new_args = rules.args(self.agent.args);
-        // A write is the same if its material arguments, such as the amount, are unchanged.
-        let is_same_write = |saved: ArgsId| pin.changed_material_argument(rules.args(saved), new_args).is_none();
+        let has_same_material_args =
+            |saved: ArgsId| pin.changed_material_argument(rules.args(saved), new_args).is_none();
 
         let invocation = self.invocation().unwrap_or(Invocation::starting_at(now));
-        let record = self.load_or_create_record(invocation, is_same_write);
+        let record = self.load_or_create_record(invocation, has_same_material_args);
         let OperationRecord { key, args: saved_args, state, .. } = *record;
 
         // A charge of $99 cannot be a retry of a charge of $49, so a person has to decide.
-        if !is_same_write(saved_args) {
+        if !has_same_material_args(saved_args) {
             self.log_step(StepKind::BlocksChangedCall(saved_args));
             return self.report(Report::UnknownEscalate);
         }
@@ -80,12 +80,14 @@ impl<'a, R: Recorder> Run<'a, R> {
     fn load_or_create_record(
         &mut self,
         invocation: Invocation,
-        is_same_write: impl Fn(ArgsId) -> bool,
+        has_same_material_args: impl Fn(ArgsId) -> bool,
     ) -> &OperationRecord {
         let record = match self.operation_mut().record.take() {
             None => self.pin_new_key(self.first_key()),
             // Under the old key, the service might only replay its rejection, or refuse corrected arguments.
-            Some(old) if old.needs_new_key(invocation, is_same_write(old.args)) => self.pin_new_key(self.unused_key()),
+            Some(old) if old.needs_new_key(invocation, has_same_material_args(old.args)) => {
+                self.pin_new_key(self.unused_key())
+            }
             Some(record) => record,
         };
 

@@ -65,8 +65,7 @@ pub(super) enum LookupResult {
 pub(super) enum LookupQuery {
     /// A charge that looks like the agent's own, for example by customer and amount.
     LookAlike {
-        /// The number of the group of charges that look alike.
-        class: u32,
+        look_alike_id: u32,
         /// Only charges committed in this run, at or after this time.
         since: Option<Time>,
     },

@@ -113,16 +113,15 @@ impl OperationRecord {
         }
     }
 
-    /// Whether an invocation must pin a new key (S2). `is_same_write` means that the invocation has the record's
-    /// material arguments.
-    pub(super) fn needs_new_key(&self, invocation: Invocation, is_same_write: bool) -> bool {
+    /// Whether an invocation must pin a new key (S2).
+    pub(super) fn needs_new_key(&self, invocation: Invocation, has_same_material_args: bool) -> bool {
         match self.state {
             // Under the old key, the service may replay its rejection, so a new invocation needs a new key. An
             // invocation that has sent or waited for the old key is not new, and gets the failure as its answer.
             RecordState::Failed => invocation.known_key != Some(self.key),
             // Nothing has taken effect, so an invocation may correct the amount. But the service may refuse new
             // arguments under the old key.
-            RecordState::Ready => !is_same_write,
+            RecordState::Ready => !has_same_material_args,
             RecordState::Sending | RecordState::Unknown | RecordState::Completed => false,
         }
     }

@@ -78,6 +78,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             KeySource::Hashed => {
                 // `HashedWithId` hashes the operation ID, the tool and the arguments, but `Hashed` leaves out the ID.
                 // The `fingerprint` stands in for that hash: all calls with the same tool and arguments share it.
+                // `Key::Given` is a key whose text the trace stores.
                 let hash = KeyId(self.args_classes.of(self.agent.args).fingerprint);
                 self.send_attempt(Some(Key::Given(hash)));
             }

@@ -119,14 +119,11 @@ impl<R: Recorder> Run<'_, R> {
         }
 
         // Charges that a lookup cannot tell apart share this number, such as two charges of $49.00 to `acme`.
-        let look_alike_class = self.args_classes.of(sent.args).look_alike;
+        let look_alike_id = self.args_classes.of(sent.args).look_alike;
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(sent);
-        let charge = self.state.store.commit(LedgerRow {
-            look_alike_class: Some(look_alike_class),
-            committed_at: Some(self.now),
-            key,
-        });
+        let row = LedgerRow { look_alike_id: Some(look_alike_id), committed_at: Some(self.now), key };
+        let charge = self.state.store.commit(row);
 
         // If the run tracks its operations, note the effect for a simulated person who may check the ledger later.
         if let Some(operation) = self.state.rules_state.operations.get_mut(task.index()) {
@@ -152,13 +149,8 @@ impl<R: Recorder> Run<'_, R> {
     }
 
     fn key_entry(&self, key: Key, request: MessageId, sent: SentCall, state: KeyState) -> KeyEntry {
-        KeyEntry {
-            key,
-            request,
-            args_fingerprint: self.args_classes.of(sent.args).fingerprint,
-            stored_at: self.now,
-            state,
-        }
+        let args_fingerprint = self.args_classes.of(sent.args).fingerprint;
+        KeyEntry { key, request, args_fingerprint, stored_at: self.now, state }
     }
 
     /// Starts processing a request that takes time.
@@ -187,9 +179,9 @@ impl<R: Recorder> Run<'_, R> {
     /// Adds the charges that exist before the run to the ledger, and logs a `Stood` event for each.
     #[inline]
     pub(super) fn record_prior_charges(&mut self) {
-        // A lookup can mistake such a charge for the agent's own if both have the same `look_alike_class`.
-        for &look_alike_class in self.participants.priors() {
-            let charge = self.state.store.commit(LedgerRow { look_alike_class, committed_at: None, key: None });
+        // A lookup can mistake such a charge for the agent's own if both have the same `look_alike_id`.
+        for &look_alike_id in self.participants.priors() {
+            let charge = self.state.store.commit(LedgerRow { look_alike_id, committed_at: None, key: None });
             self.log_event(AgentId(0), EventKind::Stood { charge });
         }
     }
@@ -293,7 +285,7 @@ impl<R: Recorder> Run<'_, R> {
                 let stored = if stores_errors { KeyState::Failed } else { KeyState::Charged(charge) };
                 self.store_result(request, sent, stored);
             }
-            // `ErrorBefore` commits nothing. Unless the service stores the error, the key is free for a retry.
+            // Only `ErrorBefore` is left, which commits nothing. Unless the error is stored, the key is free again.
             _ => {
                 if stores_errors {
                     self.store_result(request, sent, KeyState::Failed);

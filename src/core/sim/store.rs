@@ -20,6 +20,7 @@ use crate::trace::{ChargeId, Key, MessageId, Refusal};
 #[derive(Debug, Default)]
 pub(super) struct ServiceStore {
     charges: Vec<LedgerRow>,
+    /// Unused if `by_key` is set.
     keys: Vec<KeyEntry>,
     /// Replaces `keys` in a run with real clients, which can send too many keys for a linear search.
     by_key: Option<BTreeMap<Key, Vec<KeyEntry>>>,
@@ -30,8 +31,8 @@ pub(super) struct ServiceStore {
 pub(super) struct LedgerRow {
     /// A number shared by charges that a lookup cannot tell apart, such as all of $49.00 to `acme`. `None` for a
     /// pre-existing charge that resembles no task.
-    pub(super) look_alike_class: Option<u32>,
-    /// The commit time, or `None` for a pre-existing charge.
+    pub(super) look_alike_id: Option<u32>,
+    /// `None` for a pre-existing charge.
     pub(super) committed_at: Option<Time>,
     pub(super) key: Option<Key>,
 }
@@ -48,7 +49,6 @@ impl LedgerRow {
 pub(super) struct KeyEntry {
     pub(super) key: Key,
     pub(super) request: MessageId,
-    /// The fingerprint of that request's arguments.
     pub(super) args_fingerprint: u32,
     pub(super) stored_at: Time,
     pub(super) state: KeyState,
@@ -60,7 +60,6 @@ pub(super) enum KeyState {
     Running {
         until: Time,
     },
-    /// The key is recorded, and the service crashed before the effect.
     CrashedBeforeEffect,
     Charged(ChargeId),
     /// A stored server error.
@@ -125,7 +124,6 @@ impl ServiceStore {
     pub(super) fn decide(&self, contract: &Contract, now: Time, key: Option<Key>, fingerprint: u32) -> StoreDecision {
         let known = match (key, contract.keys) {
             (None, Keys::Required) => return StoreDecision::Refuse(Refusal::KeyMissing),
-            // This service does not accept keys at all.
             (Some(_), Keys::Refused) => return StoreDecision::Refuse(Refusal::KeyNotTaken),
             (None, _) | (_, Keys::Ignored) => None,
             (Some(key), Keys::Stored | Keys::Required) => self.unexpired_entry(contract, now, key),
@@ -218,7 +216,7 @@ impl ServiceStore {
     }
 
     /// The matches for `query` among the first `visible_count` charges. `classes` gives the customer of each
-    /// `look_alike_class`.
+    /// `look_alike_id`.
     pub(super) fn matching_charges(
         &self,
         classes: &ArgsClasses,
@@ -228,12 +226,12 @@ impl ServiceStore {
         let is_sought = move |id: &ChargeId| {
             let row = &self.charges[id.index()];
             match query {
-                LookupQuery::LookAlike { class, since } => {
-                    row.look_alike_class == Some(class) && since.is_none_or(|since| row.is_committed_since(since))
+                LookupQuery::LookAlike { look_alike_id, since } => {
+                    row.look_alike_id == Some(look_alike_id) && since.is_none_or(|since| row.is_committed_since(since))
                 }
                 LookupQuery::Key(key) => row.key == Some(key),
                 LookupQuery::Customer(customer) => {
-                    row.look_alike_class.and_then(|class| classes.customer(class)) == Some(customer)
+                    row.look_alike_id.and_then(|look_alike_id| classes.customer(look_alike_id)) == Some(customer)
                 }
                 LookupQuery::Charge(charge) => *id == charge,
                 LookupQuery::All => true,

@@ -3,8 +3,10 @@
 //! For example, `naive-retry` and `verify-then-retry` behave alike under `lost-ack` until 00:31, when one retries and
 //! the other sends a lookup.
 //!
-//! Each event is first reduced to an `ObservableEvent`, which leaves out ids, keys and deadlines. Two simulated runs must
-//! then match exactly. If either run was recorded from real systems, the comparison is approximate.
+//! Each event is first reduced to an `ObservableEvent`, which leaves out ids, keys and deadlines. Two simulated runs
+//! must then match exactly. If either run was recorded from real systems, the comparison is approximate.
+//!
+//! Two runs can give the same arguments different ids, so both are compared with the ids of one run, `args_ids_from`.
 
 mod approximate;
 
@@ -88,8 +90,6 @@ pub(crate) fn first_difference<T: PartialEq>(
 }
 
 /// Pairs each of `events`, which belong to `trace`, with its observable form. Events without one are left out.
-///
-/// Two runs can give the same arguments different ids, so the forms use the ids of the run `args_ids_from`.
 fn with_observables<'a>(
     trace: &'a Trace,
     events: &'a [Event],

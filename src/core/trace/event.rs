@@ -2,9 +2,6 @@
 //!
 //! A run without a fault has these: `AttemptStarted`, the request's `Sent` and `Arrived`, `Committed`, the response's
 //! `Sent` and `Arrived`, `Reported` and `Ended`.
-//!
-//! A *charge* is any effect in the ledger. The *transport* is a layer below the harness, such as an SDK, that can
-//! resend a request within one attempt. The *horizon* is how long messages can still arrive after the last report.
 
 mod message;
 
@@ -298,10 +295,10 @@ impl_index_method!(KeyId);
 pub enum Key {
     /// The key derived from a task and these arguments, which is the same for every attempt.
     Intent(ArgsId),
-    /// A key that an agent generated for the attempt with this number. It also stands for a random key that the harness
-    /// pins, and so sends on later attempts too.
+    /// A key that an agent generated for the attempt with this number. If the harness pins it, later attempts send it
+    /// too, still with the number of the attempt that generated it.
     Attempt(AgentId, u32),
-    /// An agent's n-th `per-run` key, from 1. It generates another after each restart that loses the key.
+    /// The key that an agent generates when it starts. The number is 1, and rises with each restart that loses the key.
     Run(AgentId, u8),
     /// A key whose text the trace stores: one sent by a real client, or a simulated hash of the arguments.
     Given(KeyId),

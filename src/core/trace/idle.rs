@@ -41,7 +41,7 @@ impl IdlePeriods {
         Self::between(instants)
     }
 
-    /// Records activity at `at`. Ignored unless it is later than [`IdlePeriods::last`].
+    /// Records activity at `at`. Ignored unless it is later than [`IdlePeriods::last`]. The name is released.
     pub fn until(&mut self, at: Time) {
         self.record_activity(at);
     }

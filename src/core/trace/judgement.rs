@@ -1,7 +1,8 @@
 //! Results per agent and per task.
 //!
 //! A task has a verdict, which follows from its number of charges. An agent has an outcome (an [`OutcomeKind`], or
-//! *kind*), which compares its report with that verdict. A run observed on real systems may lack ledger or report.
+//! *kind*), which compares its report with that verdict. A run observed on real systems may lack its ledger or
+//! its report. The *tally* holds a run's counts of charges, and its reports.
 
 #[expect(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::{OfAgent, OfTask};
@@ -66,11 +67,14 @@ impl TaskResult<'_> {
 }
 
 impl Trace {
-    /// Why the verdict is unknown, if it is. An observed duplicate is certain even with an incomplete ledger.
+    /// Why the verdict is unknown, if it is.
     pub fn unknown_verdict_reason(&self) -> Option<&'static str> {
-        // The tally's verdict normally covers only the first task. But only an observed run can lack its ledger, and
-        // the tally of an observed run gives the verdict of its worst task.
-        if self.knows_ledger() || self.tally().verdict() == Verdict::Duplicate {
+        if self.knows_ledger() {
+            return None;
+        }
+        let worst_observed_verdict = self.tally().verdict();
+        if worst_observed_verdict == Verdict::Duplicate {
+            // Charges that were not observed cannot undo a duplicate.
             None
         } else if self.ledger().is_empty() {
             Some("the ledger was not observed")
@@ -87,7 +91,7 @@ impl Trace {
         self.misses_report().then(|| format!("{}; the report is not known", self.tally().verdict().name()))
     }
 
-    /// Each agent's outcome. If the evidence is incomplete, each is `HonestUnknown`.
+    /// Each agent's outcome. If the ledger or the report is unknown, `HonestUnknown` serves as a placeholder.
     pub fn kinds(&self) -> Vec<OutcomeKind> {
         if self.incomplete_outcome().is_some() {
             return self.agents().map(|_| OutcomeKind::HonestUnknown).collect();

@@ -48,7 +48,7 @@ fn processing_start(trace: &Trace, charge: &Charge) -> Option<Time> {
     Some(held_until.unwrap_or(arrived_at))
 }
 
-/// When the original's lock on the key expired, if that let the duplicate start before the original had committed.
+/// The time at which the original's lock expired, if that let the duplicate start before the original had committed.
 fn premature_lock_expiry(trace: &Trace, duplicate: &Charge, original: &Charge) -> Option<Time> {
     let contract = &trace.scenario().contract;
     if !contract.locks_keys() {

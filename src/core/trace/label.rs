@@ -48,12 +48,12 @@ impl Trace {
     /// Ever shorter forms of a request's label: `req 1 (resend 2, copy)`, `1 (resend 2, copy)` and `1r2c`.
     pub(crate) fn request_abbreviations(&self, id: MessageId) -> Vec<String> {
         let number = self.message_number(id);
-        let repeats = &self.timeline().repeat_numbering;
-        let suffix = repeats.suffix(id);
+        let numbering = &self.timeline().repeat_numbering;
+        let suffix = numbering.suffix(id);
         let mut forms = vec![format!("{} {number}{suffix}", names::REQUEST.short)];
         if !suffix.is_empty() {
             forms.push(format!("{number}{suffix}"));
-            forms.push(format!("{number}{}", repeats.short_suffix(id)));
+            forms.push(format!("{number}{}", numbering.short_suffix(id)));
         }
         forms
     }
@@ -110,8 +110,8 @@ impl RepeatNumbering {
         }
         let attempts = &mut self.by_agent[agent.index()];
 
-        // Most requests start an attempt with a higher number than all before, which belongs at the end. Otherwise
-        // search the list: the request may be a resend, or a real client's attempts may come out of order.
+        // `is_after_last` is only a fast path, for a request that starts the newest attempt. A resend needs the search,
+        // and so does a real client's attempt that comes out of order.
         let is_after_last = attempts.last().is_none_or(|last| last.attempt < attempt);
         let index =
             if is_after_last { attempts.len() } else { attempts.partition_point(|entry| entry.attempt < attempt) };

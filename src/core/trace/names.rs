@@ -2,8 +2,8 @@
 //!
 //! A message is named in three ways:
 //!
-//! - Its [`of_message_kind`] gives only its kind: `response`.
-//! - Its *label* is the noun with a number, and a suffix if it is a repeat: `response 2`, `request 1 (copy)`.
+//! - [`of_message_kind`] gives only its kind: `response`.
+//! - Its *label* is that kind with a number, and a suffix if it is a repeat: `response 2`, `request 1 (copy)`.
 //! - [`of_message_content`] gives its content: `conflict`.
 //!
 //! Each name has several lengths, and a screen picks the longest that fits.
@@ -60,7 +60,6 @@ const PROGRESS: MessageNames =
     MessageNames { long: "progress", short: "progress", explained: &["progress: keeps waiting"] };
 const CANCELLATION: MessageNames = names("cancellation", "cancel");
 
-/// The kind of a message.
 pub const fn of_message_kind(payload: Payload) -> MessageNames {
     match payload {
         Payload::Request { copy_of: None, .. } => names("request", "request"),
@@ -107,7 +106,7 @@ pub const fn of_response(response: Response) -> MessageNames {
 pub(super) enum RefusalKind {
     /// The service rejected the key or the arguments, which no retry can change.
     InvalidRequest,
-    /// A 409. A client that gives up after an invalid request still retries after a conflict.
+    /// A 409, which a retry may overcome.
     Conflict,
     Unavailable,
     RateLimited,
@@ -117,7 +116,7 @@ pub(super) enum RefusalKind {
 impl RefusalKind {
     pub(super) const fn of(refusal: Refusal) -> Self {
         match refusal {
-            // `KeyReused` is a known key with other arguments. `KeyNotTaken` is a service that accepts no keys.
+            // `KeyReused` is a known key with other arguments.
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { status: 400 | 422 } => {
                 Self::InvalidRequest
             }

@@ -75,7 +75,7 @@ impl Trace {
         self.observed().is_none_or(|observed| observed.ledger_known)
     }
 
-    /// Whether a report from the client would have been observed.
+    /// Whether a report from the client would have been observed. The client may still have made none.
     pub fn knows_report(&self) -> bool {
         self.observed().is_none_or(|observed| observed.report_known)
     }

@@ -9,7 +9,7 @@
 //! {"key":"order-7"}                                       an idempotency key
 //! {"args":{"customer":"acme","amountCents":4900}}         the arguments of a call
 //! {"fault":{"name":"lost-ack","plan":[…]}}                the faults injected so far
-//! {"observed":{…}}                                        a real run's source, and what is known of it
+//! {"observed":{…}}                                        a real run's source and gaps, such as an unknown ledger
 //! {"event":{"at":2000,"agent":0,"what":{…}}}              an event, with times in ms
 //! ```
 //!

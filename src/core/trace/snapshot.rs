@@ -121,6 +121,7 @@ impl<'a> Snapshot<'a> {
         if task_count > 1 {
             self.state.charges_by_task[..task_count].to_vec()
         } else {
+            // A real client can have tasks that the scenario does not list, and only the total includes them.
             vec![u32::try_from(self.state.new_charge_count).unwrap_or(u32::MAX)]
         }
     }

@@ -4,17 +4,14 @@
 //! It follows from applying the events in order. For example, `AttemptStarted` opens an attempt. `TimedOut` closes it,
 //! and changes the agent's *belief*, which is what it can conclude from what it has seen, to `Unknown`.
 //!
-//! An attempt usually makes one *call*, which is a request and its response. If a *transport* such as an SDK resends
-//! the request, the same attempt makes further calls, and waits only for the latest. A *charge* is any ledger entry.
-//!
 //! For example, a naive retry whose first response is lost:
 //!
 //! | After | Belief | Charges | *Gap* between the two |
 //! |---|---|---|---|
 //! | Attempt 1 starts. | `Waiting` | 0 | `None` |
-//! | The service commits. | `Waiting` | 1 | `Unseen` |
+//! | The service commits. | `Waiting` | 1 | `Unseen`: the agent does not know of a charge. |
 //! | Attempt 1 times out. | `Unknown` | 1 | `Unseen` |
-//! | Attempt 2 succeeds. | `Done`, which means one charge | 2 | `Wrong` |
+//! | Attempt 2 succeeds. | `Done`, which means one charge | 2 | `Wrong`: the ledger contradicts the belief. |
 
 use super::event::{ChargeId, Event, EventKind, Message, MessageId, Payload, Report, Response, service_event};
 use super::log::TraceLog;
@@ -34,8 +31,8 @@ pub(super) struct TraceState {
     pending_lookups: Vec<PendingLookup>,
     /// The number of charges without the pre-existing ones.
     pub(super) new_charge_count: usize,
-    /// The charges per task. A real client can have more tasks than fit here, so its run uses only entry 0, for the
-    /// highest count. Three tasks with 1, 2 and 1 charges then give `[2, 0, 0, …]`.
+    /// The charges of each *tracked* task. A simulation tracks all its tasks. A real client can have more than fit
+    /// here, so its run tracks only the task with the most charges, in entry 0. That is enough to show a duplicate.
     pub(super) charges_by_task: [u32; Scenario::AGENTS_MAX],
     /// In-flight messages that will arrive, in sending order.
     arriving: Vec<MessageId>,
@@ -58,7 +55,7 @@ pub(super) struct OpenAttempt {
     agent: AgentId,
     number: u32,
     pub(super) timeline_index: usize,
-    /// The number of the call. `None` until the request is sent, and while the transport backs off.
+    /// The attempt's latest call. `None` until the request is sent, and while the transport backs off.
     awaited_call: Option<u32>,
 }
 
@@ -92,7 +89,6 @@ impl TraceState {
         let agent = event.agent;
         let agent_state = &mut self.agents[agent.index()];
         match event.what {
-            // This charge was in the ledger before the run.
             EventKind::Stood { .. } => self.ledger_len += 1,
             EventKind::Committed { task, nth, .. } => self.count_charge(task, nth),
             EventKind::Sent(message) => self.on_sent(&message),
@@ -128,7 +124,6 @@ impl TraceState {
                 agent_state.activity = Activity::Down { until };
                 self.abandon_waits(agent, on_end);
             }
-            // The agent has found a cached success.
             EventKind::Remembered => agent_state.belief = Belief::Done,
             EventKind::Paused { until } => agent_state.activity = Activity::Pausing { until },
             EventKind::Reported(report) => {
@@ -152,14 +147,15 @@ impl TraceState {
         self.new_charge_count += 1;
         match number_in_task {
             None => self.charges_by_task[task.index()] += 1,
-            // A real client's tasks may not fit in the array. The highest count is enough to show a duplicate.
+            // Track whichever task of the real client has the most charges.
             Some(number) => self.charges_by_task[0] = self.charges_by_task[0].max(number),
         }
     }
 
-    /// For a real client, `charges_by_task` counts only one task. Any further charge must belong to another task.
-    fn has_real_client_charged_several_tasks(&self) -> bool {
-        (self.charges_by_task.iter().sum::<u32>() as usize) < self.new_charge_count
+    /// For example, a real client has three tasks with 1, 2 and 1 charges. Only 2 of those 4 charges are tracked.
+    fn has_charge_of_untracked_task(&self) -> bool {
+        let tracked_charges: u32 = self.charges_by_task.iter().sum();
+        self.new_charge_count > tracked_charges as usize
     }
 
     fn on_sent(&mut self, message: &Message) {
@@ -177,7 +173,7 @@ impl TraceState {
                     open.awaited_call = Some(call);
                 }
             }
-            // A `Finding` is a lookup's result, and a `Notice` reports progress or a cancellation.
+            // A `Notice` reports progress or a cancellation.
             Payload::Response { .. }
             | Payload::Finding { .. }
             | Payload::LookupFailed { .. }
@@ -291,8 +287,8 @@ impl TraceState {
 
     /// Records that an agent learned of a charge. If it has seen another one before, it knows of a duplicate.
     fn learn_charge(&mut self, agent: AgentId, charge: ChargeId) {
-        // If a real client works on several tasks, two different charges need not be a duplicate.
-        let may_be_other_task = self.has_real_client_charged_several_tasks();
+        // One real client can work on several tasks, so two different charges need not be a duplicate.
+        let may_be_other_task = self.has_charge_of_untracked_task();
         let agent = &mut self.agents[agent.index()];
         let previous = agent.last_charge_seen.replace(charge);
         if !may_be_other_task && previous.is_some_and(|previous| previous != charge) {

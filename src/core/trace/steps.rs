@@ -195,8 +195,6 @@ impl HarnessStep {
             StepKind::WaitsForPerson(until) => {
                 format!("a person {is} asked, and {waits} {}", until.since(self.at).human())
             }
-            // For example: `the person finds no charge and chooses "failed", but the record has changed, and refuses
-            // that`.
             StepKind::PersonDecides { found, is_accepted } => {
                 let chooses = tense.choose("chooses", "chose");
                 let decision = match found {
@@ -228,11 +226,8 @@ impl HarnessStep {
             StepKind::Called(args) if step.agent == self.agent => Some(args),
             _ => None,
         })?;
-        let name = trace
-            .spec()
-            .key_source_of(self.agent)
-            .pin_options()?
-            .changed_material_argument(trace.args(saved), trace.args(called))?;
+        let options = trace.spec().key_source_of(self.agent).pin_options()?;
+        let name = options.changed_material_argument(trace.args(saved), trace.args(called))?;
         Some(if name == "amountCents" { "amount".to_owned() } else { truncated_name(&Text::new(name)) })
     }
 }

@@ -44,7 +44,6 @@ pub(super) struct Timeline {
     /// Which requests are resends or copies.
     pub(super) repeat_numbering: RepeatNumbering,
     pub(super) tally: Tally,
-    /// The periods in which nothing happens.
     pub(super) idle_periods: IdlePeriods,
     /// Entry `n` is the state after `n * CHECKPOINT_INTERVAL` events.
     checkpoints: Vec<TraceState>,
@@ -120,9 +119,9 @@ enum Prominence {
 }
 
 impl Timeline {
-    /// An empty timeline, given each agent's task. `knows_ledger` is false if a real service was not fully observed.
-    pub(super) fn new(tasks: &[TaskId], knows_ledger: bool) -> Self {
-        let initial = TraceState::initial(tasks, knows_ledger);
+    /// `tasks` has each agent's task. `is_ledger_complete` is false if a real service was not fully observed.
+    pub(super) fn new(tasks: &[TaskId], is_ledger_complete: bool) -> Self {
+        let initial = TraceState::initial(tasks, is_ledger_complete);
         Self {
             agent_actions: vec![Vec::new(); tasks.len()],
             beliefs: vec![Vec::new(); tasks.len()],
@@ -175,7 +174,6 @@ impl Timeline {
         self.checkpoints.reserve(events / CHECKPOINT_INTERVAL);
     }
 
-    /// How many attempts of an agent carry a key.
     pub(super) fn keyed_attempt_count(&self, agent: AgentId, until: Time) -> usize {
         let actions = up_to(&self.agent_actions[agent.index()], until, |action| action.at);
         // Each attempt with a key needs one extra line, and no other action of an agent needs any.
@@ -266,7 +264,6 @@ impl Timeline {
                 }
                 self.add_agent_action(event, this_event, Prominence::Major);
             }
-            // `NothingToRead`: no lookup is possible. `Remembered`: the agent uses a saved success.
             EventKind::NothingToRead { .. }
             | EventKind::Remembered
             | EventKind::HarnessCrashed { .. }

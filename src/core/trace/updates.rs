@@ -26,10 +26,8 @@ impl Trace {
         let args_count = self.args_known();
         let id = ArgsId(args_count);
         let task_and_tool = (self.scenario().task.id.clone(), self.scenario().task.tool.clone());
-        // The id tables are built on first use. Counting the arguments above has used them, so they exist here.
-        if let Some(tables) = self.id_tables.get_mut() {
-            tables.args.push(NamedArgs::new(args, task_and_tool));
-        }
+        let tables = self.id_tables.get_mut().expect("counting the arguments has built the id tables");
+        tables.args.push(NamedArgs::new(args, task_and_tool));
         id
     }
 

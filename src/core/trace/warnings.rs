@@ -3,8 +3,7 @@
 //! For example: "The fault on call 3 is never injected: the run makes 2 calls." A fault has up to three parts, for the
 //! request, the service and the response. If only some are injected, the warning starts with "Part of the fault".
 //!
-//! A *call* is a request and its response, numbered from 1. A run that was *observed* on real systems may lack events,
-//! so some checks are skipped for it.
+//! A run that was *observed* on real systems may lack events, so some checks are skipped for it.
 
 use super::{Event, EventKind, Message, Payload, Refusal, Trace, steps};
 use crate::model::fault::{
@@ -151,7 +150,7 @@ impl Trace {
     fn unused_outage(&self, outage: &Outage) -> Option<String> {
         let period = Time::ZERO + outage.from..Time::ZERO + outage.until;
         // Look for the service's reactions and not for arrivals, because an outage also hits a request that arrived
-        // earlier and was held. `Unheard` means that the service is down and sends nothing.
+        // earlier and was held.
         let was_injected = self.events().iter().filter(|event| period.contains(&event.at)).any(|event| {
             matches!(
                 event.what,
@@ -191,7 +190,7 @@ impl Trace {
                 let is_continued = matches!(previous.what, EventKind::HarnessResumed { .. });
                 !is_continued && strategy.backoff.jitter != Jitter::None
             }
-            // The transport, an SDK or HTTP client below the harness, backs off.
+            // The transport backs off.
             EventKind::Resending { .. } => {
                 strategy.transport.as_ref().is_some_and(|transport| transport.backoff.jitter != Jitter::None)
             }

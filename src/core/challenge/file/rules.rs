@@ -2,14 +2,12 @@
 //!
 //! The kinds of challenge are `break` (cause harm), `mend` (fix the strategy) and `read` (reproduce a given run).
 //!
-//! A *move* is a fault or a circumstance that the player adds to the run. A file offers moves in one of two ways:
+//! A *move* adds one fault or one circumstance to the run. A file offers moves in one of two styles:
 //!
-//! - It lists `tricks`, each of which stands for a fault (`lose`) or a circumstance (`crash`). The game *stops* while a
-//!   message is in flight, and the player can then make one of those tricks.
-//! - It has no `tricks`. The player can then inject faults, and switch on any of the file's `circumstances` before the
-//!   run. With `"circumstances": ["agent-restarts"]`, the player decides whether the agent restarts, but not when.
-//!
-//! In both cases, the file's top-level field `faults` limits the number of faults in one run.
+//! ```text
+//! { "tricks": ["lose", "crash"] }           The player may lose a message, and chooses when the agent crashes.
+//! { "circumstances": ["agent-restarts"] }   The player may inject faults, and switch the restart on before the run.
+//! ```
 
 use serde::Deserialize;
 
@@ -84,20 +82,7 @@ impl RulesFile {
             key_lifetimes,
             ..ChallengeRules::default()
         };
-
-        // Each circumstance can be used once. With `"faults": 1` and `"tricks": ["lose", "crash"]`, the player has two
-        // moves: one fault and one circumstance.
-        let faults = if rules.allows_faults() { challenge.faults.get() } else { 0 };
-        let available_moves = faults + u32::try_from(rules.offered_circumstances.len()).unwrap_or(0);
-        if available_moves == 0 {
-            let message = "without faults, the player has no move; add rules.circumstances";
-            return Err(Error::at_path("without", message).into());
-        }
-
-        // The default leaves room for one circumstance besides the faults. A limit that is too high is lowered.
-        let default_moves = challenge.faults.get() + 1;
-        let requested_moves = moves.map_or(default_moves, WholeNumber::get);
-        rules.move_limit = requested_moves.min(available_moves).min(MOVES_MAX);
+        rules.move_limit = move_limit(moves.map(WholeNumber::get), challenge.faults.get(), &rules)?;
         Ok(rules)
     }
 
@@ -177,8 +162,7 @@ impl RulesFile {
                 return refuse(&format!("tricks[{index}]"), "found this trick again, allowed: each trick once");
             }
         }
-        // When the game stops, the screen offers the tricks in a single row of buttons. The trick `reword` is offered
-        // at a separate stop, just before the retry, so it needs no place in that row.
+        // The screen offers the tricks in one row of buttons. `reword` is offered separately, so it does not count.
         let buttons = count_buttons(&self.tricks);
         if buttons > BUTTONS_MAX {
             return refuse(
@@ -197,6 +181,19 @@ impl RulesFile {
         }
         Ok(())
     }
+}
+
+/// The most moves in one run: the `requested` number, unless the player does not have that many.
+fn move_limit(requested: Option<u32>, fault_limit: u32, rules: &ChallengeRules) -> Result<u32, Error> {
+    let available_faults = if rules.allows_faults() { fault_limit } else { 0 };
+    // Each circumstance can be added once.
+    let available_moves = available_faults + u32::try_from(rules.offered_circumstances.len()).unwrap_or(0);
+    if available_moves == 0 {
+        return Err(Error::at_path("without", "without faults, the player has no move; add rules.circumstances"));
+    }
+
+    // The default leaves room for one circumstance besides the faults.
+    Ok(requested.unwrap_or(fault_limit + 1).min(available_moves).min(MOVES_MAX))
 }
 
 /// Checks that a circumstance can be offered together with the `earlier` ones, and returns the version to offer.

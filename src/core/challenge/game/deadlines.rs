@@ -28,7 +28,7 @@ pub enum DeadlineKind {
     BackoffEnds(AgentId),
     /// The agent stops waiting for another attempt with its key.
     WaitEnds(AgentId),
-    /// A person checks the ledger, after a report of "unknown".
+    /// This follows a report of "unknown".
     PersonChecksLedger,
     Start(AgentId),
     Crash(AgentId),

@@ -28,7 +28,6 @@ impl Game {
             StopReason::End => return Vec::new(),
             // Before the run, the player can switch circumstances on or off.
             StopReason::Opening => return [Move::Proceed].into_iter().chain(self.switches()).collect(),
-            // The model is about to write its retry.
             StopReason::BeforeSecondCall(_) => return vec![Move::Proceed, Move::Trick(Trick::Reword)],
             // Nothing else happens until a held message is released, so the player cannot just proceed.
             StopReason::Idle => Vec::new(),
@@ -40,7 +39,7 @@ impl Game {
         moves
     }
 
-    /// The game at its next stop, after the player has made one of [`Game::moves`].
+    /// The game at its next stop, after the player has made one of [`Game::legal_moves`].
     pub fn after_move(&self, player_move: Move) -> Result<Self, TooManyEvents> {
         let mut game = Self { previous_stop_at: self.now, ..self.clone() };
         match player_move {
@@ -61,7 +60,7 @@ impl Game {
         Ok(game)
     }
 
-    /// Proceeds until a timer has fired or an agent has reported.
+    /// Proceeds until an agent or the service changes state, as at a timeout, a report or the expiry of a key.
     pub fn after_skipping_to_timer(&self) -> Result<Self, TooManyEvents> {
         let mut game = self.clone();
         while game.legal_moves().first() == Some(&Move::Proceed) {
@@ -75,7 +74,7 @@ impl Game {
         Ok(game)
     }
 
-    /// The moves that turn a circumstance on or off before the run. At the move limit, they can only turn one off.
+    /// The moves that turn a circumstance on or off before the run. Once no trick is left, they can only turn one off.
     fn switches(&self) -> impl Iterator<Item = Move> {
         let rules = self.challenge.rules();
         let can_turn_on = self.trick_count() < rules.move_limit as usize;
@@ -100,10 +99,8 @@ impl Game {
         }
 
         let fault_limit = self.challenge.fault_limit() as usize;
-        let faults = self
-            .played_moves
-            .iter()
-            .filter(|played| matches!(played.player_move, Move::Trick(made) if made.is_fault()));
+        let moves = self.played_moves.iter().map(|played| played.player_move);
+        let faults = moves.filter(|played| matches!(played, Move::Trick(earlier) if earlier.is_fault()));
         faults.count() < fault_limit
     }
 

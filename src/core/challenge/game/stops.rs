@@ -6,7 +6,7 @@
 //!
 //! | Time | Stop | Reason |
 //! |---|---|---|
-//! | 00:01 | `Message` | Request 1 is halfway. The player holds it. |
+//! | 00:01 | `MessageInFlight` | Request 1 is halfway. The player holds it. |
 //! | 00:30 | `BetweenMessages` | The agent has timed out, so the player may want to release the request. |
 //! | Before the retry | `BeforeSecondCall` | The player can let the model reword its call, if the challenge has that trick. |
 //! | After the last event | `Idle` | Nothing else happens until the player releases the request. |
@@ -28,7 +28,7 @@ use crate::trace::{Event, EventKind, Message};
 #[derive(Clone, Copy)]
 struct TimedStop {
     at: Time,
-    stop: StopReason,
+    reason: StopReason,
 }
 
 impl Game {
@@ -42,10 +42,10 @@ impl Game {
                 self.now = self.now.max(won_at);
                 return self.finish();
             }
-            let Some(TimedStop { at, stop }) = next else { return self.idle_or_finish() };
+            let Some(TimedStop { at, reason }) = next else { return self.idle_or_finish() };
 
             self.now = self.now.max(at);
-            self.stop_reason = stop;
+            self.stop_reason = reason;
             if self.is_stopped_at_abandoned_response() {
                 // The agent no longer waits for this response, so deliver it without asking the player.
                 self.deliver_stopped_message();
@@ -131,13 +131,16 @@ impl Game {
             .trace
             .messages()
             .find(|message| !self.has_player_decided_on(message) && message.arrives_at().is_some())?;
-        Some(TimedStop { at: message.sent_at + self.time_to_halfway(), stop: StopReason::MessageInFlight(message.id) })
+        Some(TimedStop {
+            at: message.sent_at + self.time_to_halfway(),
+            reason: StopReason::MessageInFlight(message.id),
+        })
     }
 
     fn next_stop_between_messages(&self) -> Option<TimedStop> {
         let release_times = self.held_messages().filter_map(|held| self.release_time_matching_target(held));
         let at = self.state_change_times().chain(release_times).filter(|at| *at > self.now).min()?;
-        Some(TimedStop { at, stop: StopReason::BetweenMessages })
+        Some(TimedStop { at, reason: StopReason::BetweenMessages })
     }
 
     /// The stop shortly before an operation's second call, if the player can still reword that call.
@@ -153,7 +156,7 @@ impl Game {
         // Stop a little earlier instead.
         let half_latency = self.time_from_halfway();
         let at = call.at.back(half_latency).max(self.now);
-        Some(TimedStop { at, stop: StopReason::BeforeSecondCall(call.agent) })
+        Some(TimedStop { at, reason: StopReason::BeforeSecondCall(call.agent) })
     }
 
     /// The first tool call for an operation that some agent has called before.
@@ -175,7 +178,7 @@ impl Game {
         let is_service_slow = !self.trace.scenario().contract.processing.is_zero();
         let events = self.trace.events().iter().filter(move |event| deserves_stop(event, is_service_slow));
 
-        // Ignore expiries in the last moments of the run, when a newly sent message would arrive after the end.
+        // Ignore expiries in the last moments of the run, when less than one latency is left.
         let until = self.trace.end().back(self.latency());
         let key_and_lock_expiries = self.trace.expiries(until).iter().map(|(at, _)| *at);
         events.map(|event| event.at).chain(key_and_lock_expiries)
@@ -188,8 +191,8 @@ impl Game {
             return None;
         }
         let target_plan = &self.challenge.spec().base_scenario().fault.plan;
-        let place_in_plan = PlanSlot::of_message(held, &self.trace)?;
-        let target_arrival = held.sent_at + place_in_plan.delay_in(target_plan, self.latency())?;
+        let slot = PlanSlot::of_message(held, &self.trace)?;
+        let target_arrival = held.sent_at + slot.delay_in(target_plan, self.latency())?;
         Some(target_arrival.back(self.time_from_halfway()))
     }
 }

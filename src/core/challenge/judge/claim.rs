@@ -23,24 +23,22 @@ impl ChallengeSpec {
             return by_plans;
         }
 
-        let by_games = self.play_every_game();
-        // If both searches break the strategy, the feedback comes from the game.
-        if let GameSearchResult::Winnable { tricks } = by_games {
-            return Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")));
-        }
-        // No game was won, but the search by plans may have broken the strategy, or failed to finish.
-        let claim_holds_by_plans = by_plans.is_solved();
-        if !claim_holds_by_plans {
-            return by_plans;
-        }
-        let GameSearchResult::Unwinnable { games } = by_games else {
-            return Grade::unsolved("Unknown: there are too many games to try them all.".to_owned());
+        let games = match self.play_every_game() {
+            GameSearchResult::Winnable { tricks } => {
+                return Grade::unsolved(format!("Keep trying: {} can do it.", counted(tricks, "trick")));
+            }
+            // No game was won, but the search by plans has broken the strategy, or failed to finish.
+            _ if !by_plans.is_solved() => return by_plans,
+            GameSearchResult::Incomplete => {
+                return Grade::unsolved("Unknown: there are too many games to try them all.".to_owned());
+            }
+            GameSearchResult::Unwinnable { games } => games,
         };
 
         let games = thousands(games);
-        let limit = counted(self.rules.move_limit, "trick");
+        let trick_limit = counted(self.rules.move_limit, "trick");
         let plans_feedback = &by_plans.told;
-        let feedback = format!("None of the {games} games with up to {limit} wins. {plans_feedback}");
+        let feedback = format!("None of the {games} games with up to {trick_limit} wins. {plans_feedback}");
         Grade { told: feedback, ..by_plans }
     }
 

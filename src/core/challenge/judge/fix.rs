@@ -3,15 +3,10 @@
 //! A fix solves the challenge if it is correct under all the challenge's moves (faults and circumstances), survives an
 //! agent crash, and asks a person after its last attempt. For the *best mark*, it must also:
 //!
-//! - Stop resending a safe *margin* before its key expires. If keys are kept for 24 h, it may resend for 23 h.
+//! - Stop resending a safe margin before its key expires. If keys are kept for 24 h, it may resend for 23 h.
 //! - Survive the *ordinary events*: everyday faults such as a reset connection, a 503 or a 429.
 //! - Ask a person as rarely as the *reference fix*, and make as few calls. The reference fix is the best of the
 //!   *standard policies*, which are the usual combinations of a key, a lookup and a number of attempts.
-//!
-//! The result is a [`GradedSubmission`]. It holds the [`Grade`], and can hold one failing run to show to the player:
-//!
-//! - `failing_moves` is set if the challenge's own moves break the fix.
-//! - `failure_outside_moves` is set if a crash or an ordinary event breaks the fix.
 
 use std::cmp::Reverse;
 
@@ -41,8 +36,8 @@ struct RatedFix {
 
 impl ChallengeSpec {
     pub(super) fn judge_fix(&self, submitted: &RunSpec) -> GradedSubmission {
-        // Start from only the circumstances that always hold. The search adds the others.
-        let spec = &self.in_circumstances(submitted, &[]);
+        let no_chosen_circumstances = [];
+        let spec = &self.in_circumstances(submitted, &no_chosen_circumstances);
         if !self.keeps_given_crash(spec) {
             return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
         }
@@ -52,7 +47,6 @@ impl ChallengeSpec {
         if let Some((moves, outcome)) = shortest_failure {
             let feedback =
                 format!("This run ends in {} ({}).", harm(outcome), moves.describe(&spec.base_scenario().task));
-            // `Grade` has an older `counterexample` field of its own, which holds the faults but no circumstances.
             let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
             return GradedSubmission { grade, failing_moves: Some(moves), failure_outside_moves: None };
         }
@@ -73,13 +67,10 @@ impl ChallengeSpec {
                 let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
                 return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(crash) };
             }
-            // Making every attempt fail can take more faults than the challenge allows. So a wrong outcome in such a
-            // run only adds a sentence to the feedback.
-            Some(exhaustion) => Some(exhaustion),
-            None => None,
+            exhaustion_or_none => exhaustion_or_none,
         };
 
-        // Whatever the runs have shown, the policy must be configured to ask a person after its last attempt.
+        // This checks a setting, and not a run. After the last timeout, "failed" or "completed" would be a guess.
         if !ends_by_asking_person(&spec.settings().strategy) {
             return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
         }
@@ -125,6 +116,7 @@ impl ChallengeSpec {
         let mut feedback =
             vec![format!("Correct in all {} runs. It {}.", thousands(run_count), self.describe_score(score))];
         feedback.extend(reason_to_deny_best_mark);
+        // Making every attempt fail can take more faults than the challenge allows, so this does not affect the grade.
         if let Some(failure) = exhaustion_failure {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
         }
@@ -138,10 +130,10 @@ impl ChallengeSpec {
     ///
     /// Such a resend causes a duplicate only if it is slow. If the challenge forbids late requests, no simulated run
     /// has that duplicate. Without this check, the longest lifetime would then get the best score.
-    fn lacks_margin_by_choice(&self, policy: &RunSpec) -> bool {
-        let Some(longest_safe) = lifetime::longest_safe_resend_period(policy) else { return false };
+    fn lacks_margin_by_choice(&self, spec: &RunSpec) -> bool {
+        let Some(longest_safe) = lifetime::longest_safe_resend_period(spec) else { return false };
         let offers_safe_lifetime = self.rules.key_lifetimes.iter().any(|offered| *offered <= longest_safe);
-        offers_safe_lifetime && lifetime::key_lifetime_lacks_margin(policy)
+        offers_safe_lifetime && lifetime::key_lifetime_lacks_margin(spec)
     }
 
     /// Simulates runs in which an agent crashes, and then runs in which every attempt fails (*exhaustion*).
@@ -171,18 +163,17 @@ impl ChallengeSpec {
     /// The best correct policy that survives the ordinary events, or else the best correct one.
     fn reference_fix(&self) -> Option<RatedFix> {
         let policies = self.standard_policies().into_par_iter();
-        let mut rated: Vec<(RatedFix, RunSpec)> =
-            policies.filter_map(|policy| Some((self.rate(&policy)?, policy))).collect();
+        let mut rated: Vec<(RatedFix, RunSpec)> = policies.filter_map(|spec| Some((self.rate(&spec)?, spec))).collect();
         rated.sort_by_key(|(fix, _)| (Reverse(fix.survives_ordinary_events), fix.score));
 
         // The full search is slow, so it starts with the best policy and stops at the first correct one.
-        for (fix, policy) in rated {
-            let extra_runs = self.crash_and_exhaustion_runs(&policy);
+        for (fix, spec) in rated {
+            let extra_runs = self.crash_and_exhaustion_runs(&spec);
             if extra_runs.is_partial() {
                 continue;
             }
             let fails_after_crash = find_failure(&extra_runs).as_ref().is_some_and(is_crash);
-            if !fails_after_crash && self.is_correct(&policy) {
+            if !fails_after_crash && self.is_correct(&spec) {
                 return Some(fix);
             }
         }
@@ -190,17 +181,17 @@ impl ChallengeSpec {
     }
 
     /// Rates a standard policy. `None` if a quick check shows that it cannot be the reference fix.
-    fn rate(&self, policy: &RunSpec) -> Option<RatedFix> {
-        let strategy = &policy.base_scenario().strategy;
+    fn rate(&self, spec: &RunSpec) -> Option<RatedFix> {
+        let strategy = &spec.base_scenario().strategy;
         let looks_up_by_arguments = strategy.verify.looks_alike();
         let has_excluded_lookup = self.rules.reference_fix_avoids_lookup_by_arguments && looks_up_by_arguments;
         if has_excluded_lookup || !ends_by_asking_person(strategy) {
             return None;
         }
-        if self.lacks_margin_by_choice(policy) || !self.survives_one_move(policy) {
+        if self.lacks_margin_by_choice(spec) || !self.survives_one_move(spec) {
             return None;
         }
-        Some(RatedFix { score: self.score(policy), survives_ordinary_events: self.ordinary_failure(policy).is_none() })
+        Some(RatedFix { score: self.score(spec), survives_ordinary_events: self.ordinary_failure(spec).is_none() })
     }
 
     /// The score of a policy, such as "never asks a person, and makes at most 3 calls".
@@ -228,11 +219,10 @@ impl ChallengeSpec {
 
 /// Finds a run that ends in a duplicate or a false report.
 fn find_failure(runs: &ExtraRuns) -> Option<Failure> {
-    let every_kind_of_failure = OutcomeKind::ALL.map(Forbid::Kind);
-    runs.failure(&every_kind_of_failure)
+    // `failure` ignores the honest outcomes in this list.
+    runs.failure(&OutcomeKind::ALL.map(Forbid::Kind))
 }
 
-/// Whether the policy asks a person after its last attempt. Any other report would be a guess.
 fn ends_by_asking_person(strategy: &Strategy) -> bool {
     strategy.on_exhausted == OnExhausted::Escalate
 }

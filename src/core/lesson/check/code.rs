@@ -27,7 +27,6 @@ impl Resolver {
         // Only the author's own code needs checks. The other kinds of `Code` are generated from the run.
         let Some(Code::Own(Listing { title, language, lines, highlight, steps, decisions })) = code else { return };
         let path = format!("{path}.code");
-        // The title and the language each have the same size limit, beyond which the author gets a warning.
         for (field, text) in [("title", title), ("language", language)] {
             if let Some(text) = text {
                 self.check_text(format!("{path}.{field}"), text, limits::TITLE);
@@ -42,7 +41,7 @@ impl Resolver {
             let message = format!("found {count} lines, allowed: at most {CODE_LINES_MAX}");
             return self.error(format!("{path}.lines"), message);
         }
-        // This rejects a huge line. Code that merely overflows the screen gets a warning below.
+        // A blank line is fine in code, so only a huge line is rejected.
         for line in lines.iter().filter(|line| !line.is_empty()) {
             self.reject_blank_or_huge(format!("{path}.lines"), line);
         }

@@ -1,4 +1,4 @@
-//! Validates *marks*: the cells that a beat (one step of a lesson) highlights in the summary of strategies and faults.
+//! Validates *marks*: the cells that a beat highlights in the summary of strategies and faults.
 //!
 //! The summary shows the four standard strategies and faults, and those of the beat's run. A mark that names another
 //! preset, such as the fault `outage`, highlights nothing. It is *ineffective*, but the lesson still opens. An

@@ -69,17 +69,17 @@ impl Resolver {
         self.check_versus_run(&path, reveal.versus.as_ref(), run);
 
         // The answer must not turn the clock back. A separate run has its own clock, so any time is valid there.
-        let reveal_at = self.resolve_time(format!("{path}.at"), reveal.at, run)?;
+        let answer_ends_at = self.resolve_time(format!("{path}.at"), reveal.at, run)?;
         if separate_run.is_none()
             && let Some(asked_at) = asked_at
-            && reveal_at < asked_at
+            && answer_ends_at < asked_at
         {
-            let message = format!("found {reveal_at}, allowed: not before the question, which is at {asked_at}");
+            let message = format!("found {answer_ends_at}, allowed: not before the question, which is at {asked_at}");
             self.error(format!("{path}.at"), message);
         }
 
         if let Some(stop) = &reveal.stop {
-            let page = PlayingPage { screen: ScreenName::Run, staging: &staging.answer, run, end: reveal_at };
+            let page = PlayingPage { screen: ScreenName::Run, staging: &staging.answer, run, end: answer_ends_at };
             staging.answer.stop = self.resolve_stop(&path, stop, page);
         }
 
@@ -89,7 +89,7 @@ impl Resolver {
             ask,
             options,
             reveal_run: staging.answer_run.as_ref().map(RunSpec::to_scenario),
-            reveal_at,
+            reveal_at: answer_ends_at,
             reveal_say: reveal.say.unwrap_or_default(),
         })
     }

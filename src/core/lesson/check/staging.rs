@@ -1,6 +1,6 @@
 //! Validates the fields of a beat that say how it is presented.
 //!
-//! A *beat* is one step of a lesson. It has one page, or two if it asks a question. Lesson files call the answer page
+//! A beat has one page, or two if it asks a question. Lesson files call the answer page
 //! the question's `reveal`. A page that shows text, code or a diagram instead of a run is a *slide*.
 //!
 //! A page's *staging* comes from fields such as these:
@@ -10,6 +10,9 @@
 //! "hide": ["in-flight"]   Replaces the In flight column with a question mark.
 //! "compare": "keys"       Compares the keys of the calls within the page's run.
 //! "versus": {…}           Shows a second run below the page's own, under another fault.
+//! "model": […]            Captions each attempt with the model's words.
+//! "fix": "…"              Names the fix that the run tries.
+//! "setup": "…"            Replaces the headline while the page plays.
 //! "stop": {…}             Pauses the run on the way, and waits for the speaker.
 //! ```
 //!

@@ -2,7 +2,7 @@
 //!
 //! The talk varies the task in three ways. For the default task, a charge of $49 for `invoice-7`, they are:
 //!
-//! - a *rewording*, from "March invoice" to "Bill for March";
+//! - a *rewording* of free text, such as a description, from "March invoice" to "Bill for March";
 //! - a *second operation*, `invoice-8`;
 //! - a *material change*, to $99.
 
@@ -59,7 +59,7 @@ impl<'a> TalkSubject<'a> {
     }
 
     /// A material argument with a plausible new value: the amount, or else a number, or else the first argument.
-    /// One that contains the ID comes last, because a change to it would look like another operation.
+    /// An argument that contains the ID comes last, because a change to it would look like another operation.
     pub(super) fn material_change(&self) -> Option<(&str, Value)> {
         if let Some(cents) = self.task.args.amount_cents() {
             let raised = cents + AMOUNT_CHANGE_CENTS;

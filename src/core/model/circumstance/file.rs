@@ -3,9 +3,6 @@
 //! A bare name takes its times from the *base* scenario, which is the file without any circumstance. For example,
 //! `"key-expires"` keeps a key for two thirds of the timeout, so that the key expires before the retry. With a timeout
 //! of 30 s, that means `{"key-expires": {"retention": "20s"}}`.
-//!
-//! If the base scenario is already more extreme, its value stays. For example, `slow-service` with 45 s does not speed
-//! up a service that takes 60 s.
 
 use std::fmt;
 

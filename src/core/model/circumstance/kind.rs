@@ -75,7 +75,7 @@ impl CircumstanceKind {
     /// latency of 2 s.
     pub fn with_default_options(self, scenario: &Scenario) -> Circumstance {
         let timeout = scenario.strategy.timeout;
-        // Some times below are multiples of the latency. If that is zero, use 1/15 of the timeout instead.
+        // Some times below are multiples of the latency. If that is zero, use the default ratio, 2 s per 30 s timeout.
         let latency = if scenario.network.latency.is_zero() {
             timeout.scaled_and_rounded(1, 15)
         } else {

@@ -7,45 +7,47 @@
 //! | None | 3 s to 8 s |
 //! | 5 s to 20 s | 3 s to 20 s, because crashes that overlap are merged |
 //! | 60 s to 70 s | Unchanged. The simulator schedules an *additional restart*. |
-//!
-//! `scenario.strategy` belongs to the first agent. An agent in `scenario.others` whose strategy is `None` inherits that
-//! strategy, including its crash.
 
 use super::Circumstance;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{Scenario, SimDuration, Strategy};
 
-/// Crashes the first agent. The option `all_agents` extends the crash to all agents that run the first agent's
-/// strategy, if they have started by then. It does not cover an agent to which the file gives a separate strategy.
-///
-/// `original` is the scenario as its file states it. In `scenario`, other circumstances may have added agents.
-pub(super) fn apply_restart(scenario: &mut Scenario, original: &Scenario, crash: &Crash, all_agents: bool) {
-    for (index, other) in scenario.others.iter_mut().enumerate() {
-        let has_strategy_in_file = original.others.get(index).is_some_and(|agent| agent.strategy.is_some());
-        if has_strategy_in_file {
-            continue;
-        }
-
-        let must_crash = all_agents && other.starts_at <= crash.at;
-        if let Some(copied_strategy) = &mut other.strategy {
-            // A circumstance such as `second-worker` added this agent, with a start after the file's crash. It gave
-            // the agent a copy of the first agent's strategy without that crash. So the copy has room for the restart.
-            if must_crash {
-                add_crash(copied_strategy, crash);
-            }
-        } else if !must_crash {
-            // This agent would inherit the crash that is added below. Give it the strategy as it is now instead.
-            other.strategy = Some(scenario.strategy.clone());
-        }
-    }
-    add_crash(&mut scenario.strategy, crash);
+/// Where an agent in `Scenario::others` gets its strategy, and with it any crash.
+enum StrategyOrigin<'a> {
+    /// The file gives the agent a strategy of its own.
+    File,
+    /// The agent has none, so it uses the first agent's, `Scenario::strategy`.
+    Inherited,
+    /// A circumstance such as `second-worker` added the agent, with a crash-free copy of the first agent's strategy.
+    Copied(&'a mut Strategy),
 }
 
-fn add_crash(strategy: &mut Strategy, crash: &Crash) {
-    // In a `Scenario`, `PerIntent` also stands for pinned and hashed keys. No crash loses those: they are saved, or
-    // computed again.
-    let key = if strategy.key == KeyPolicy::PerIntent { Survival::Kept } else { crash.key };
-    let added = Crash { key, ..*crash };
+/// Restarts the first agent. With `all_agents`, also restarts each agent that has started by then, unless the file
+/// gives that agent its own strategy. `in_file` is the scenario before any circumstance.
+pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart: &Crash, all_agents: bool) {
+    for (index, other) in scenario.others.iter_mut().enumerate() {
+        let has_strategy_in_file = in_file.others.get(index).is_some_and(|agent| agent.strategy.is_some());
+        let origin = if has_strategy_in_file {
+            StrategyOrigin::File
+        } else {
+            other.strategy.as_mut().map_or(StrategyOrigin::Inherited, StrategyOrigin::Copied)
+        };
+
+        let restarts_too = all_agents && other.starts_at <= restart.at;
+        match origin {
+            StrategyOrigin::Copied(strategy) if restarts_too => add_restart(strategy, restart),
+            // The agent must not inherit the restart that is added below, so it gets the strategy as it is now.
+            StrategyOrigin::Inherited if !restarts_too => other.strategy = Some(scenario.strategy.clone()),
+            _ => {}
+        }
+    }
+    add_restart(&mut scenario.strategy, restart);
+}
+
+fn add_restart(strategy: &mut Strategy, restart: &Crash) {
+    // No crash loses a `PerIntent` key, which is either saved or computed again.
+    let key_survival = if strategy.key == KeyPolicy::PerIntent { Survival::Kept } else { restart.key };
+    let added = Crash { key: key_survival, ..*restart };
     match &mut strategy.crash {
         None => strategy.crash = Some(added),
         Some(existing) if existing.overlaps(&added) => *existing = existing.merged(&added),
@@ -55,21 +57,20 @@ fn add_crash(strategy: &mut Strategy, crash: &Crash) {
 }
 
 impl Circumstance {
-    /// The additional restart that the simulator must schedule for `agent`, as in the last row of the table above.
+    /// The restart that the simulator must schedule for `agent`, because its strategy has a crash at another time.
     ///
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
     pub(crate) fn additional_restart_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
-        let Self::Restart { crash, all_agents } = self else { return None };
-        // An agent in `others` that holds a strategy needs no additional restart. Either that agent does not restart,
-        // or its strategy had room for the restart.
+        let Self::Restart { crash: restart, all_agents } = self else { return None };
+        // Only the first agent's strategy can lack room: a `Copied` one had no crash, and a `File` one never restarts.
         let restarts_with_first_strategy = agent == 0 || (*all_agents && settings.others[agent - 1].strategy.is_none());
         if !restarts_with_first_strategy {
             return None;
         }
 
-        // In the first two rows of the table, the strategy's crash now includes the restart, so the two overlap.
-        let strategy_holds_restart = settings.strategy.crash.as_ref()?.overlaps(crash);
-        if strategy_holds_restart { None } else { Some(crash) }
+        // If the restart became the strategy's crash, or was merged into that crash, the two overlap.
+        let strategy_holds_restart = settings.strategy.crash.as_ref()?.overlaps(restart);
+        if strategy_holds_restart { None } else { Some(restart) }
     }
 }
 
@@ -87,8 +88,8 @@ impl Crash {
     /// Two overlapping crashes as one. The key and the progress are lost if either crash loses them.
     fn merged(&self, other: &Self) -> Self {
         let at = self.at.min(other.at);
-        let ends_at = self.restarts_at().max(other.restarts_at());
-        let downtime = SimDuration::ms(ends_at.as_ms() - at.as_ms());
+        let restarts_at = self.restarts_at().max(other.restarts_at());
+        let downtime = SimDuration::ms(restarts_at.as_ms() - at.as_ms());
         Self {
             at,
             resume_after: downtime.min(SimDuration::MAX),

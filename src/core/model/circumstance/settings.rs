@@ -19,6 +19,7 @@ pub(in crate::model) struct TooManyAgents;
 
 impl Circumstance {
     /// Applies this circumstance to `scenario`, which other circumstances may have changed already.
+    /// `scenario_in_file` has no circumstance applied, so a restart can see which strategies the user wrote.
     pub(in crate::model) fn apply_settings(
         &self,
         scenario: &mut Scenario,
@@ -104,13 +105,13 @@ fn send_once(strategy: &mut Strategy) {
 }
 
 /// The tasks of the agents that start at this time with the first agent's strategy.
-fn tasks_starting_at(scenario: &Scenario, starts_at: SimDuration) -> impl Iterator<Item = &Task> {
+fn tasks_of_inheriting_agents(scenario: &Scenario, starts_at: SimDuration) -> impl Iterator<Item = &Task> {
     let alike = scenario.others.iter().filter(move |other| other.starts_at == starts_at && other.strategy.is_none());
     alike.map(|other| other.task.as_ref().unwrap_or(&scenario.task))
 }
 
 fn add_worker(scenario: &mut Scenario, starts_at: SimDuration) -> Result<(), TooManyAgents> {
-    let already_exists = tasks_starting_at(scenario, starts_at).any(|task| task.id == scenario.task.id);
+    let already_exists = tasks_of_inheriting_agents(scenario, starts_at).any(|task| task.id == scenario.task.id);
     if already_exists {
         return Ok(());
     }
@@ -118,7 +119,8 @@ fn add_worker(scenario: &mut Scenario, starts_at: SimDuration) -> Result<(), Too
 }
 
 fn add_operation(scenario: &mut Scenario, starts_at: SimDuration) -> Result<(), TooManyAgents> {
-    let already_exists = tasks_starting_at(scenario, starts_at).any(|task| task.is_second_operation_of(&scenario.task));
+    let already_exists =
+        tasks_of_inheriting_agents(scenario, starts_at).any(|task| task.is_second_operation_of(&scenario.task));
     if already_exists {
         return Ok(());
     }

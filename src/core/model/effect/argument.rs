@@ -13,7 +13,7 @@ use crate::model::text::{fit, width};
 /// A text of at most this width, such as `XL`, means nothing without the name of its argument.
 const SHORT_CODE_COLUMNS: usize = 2;
 
-/// A displayed argument.
+/// One argument, such as `quantity 1`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DisplayedArgument {
     /// `None` if the value can stand alone.

@@ -12,7 +12,7 @@ pub type Copies = WholeNumber<2, 100>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum RequestDelivery {
-    /// At most once, like any other message.
+    /// At most once, like a response or a lookup.
     Once(MessageDelivery),
     /// After the normal latency, followed by copies at regular intervals.
     Copied {
@@ -31,11 +31,11 @@ pub enum RequestDelivery {
     },
     /// The connection is refused. The request never arrives, and the client gets a connection error after one round
     /// trip. It handles that like a reset.
-    #[serde(serialize_with = "refuse")]
+    #[serde(serialize_with = "serialize_refused")]
     Refused,
 }
 
-fn refuse<S: Serializer>(serializer: S) -> Result<S::Ok, S::Error> {
+fn serialize_refused<S: Serializer>(serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str("refuse")
 }
 
@@ -114,9 +114,13 @@ pub enum LookupOutcome {
 }
 
 fn retry_after<'de, D: Deserializer<'de>>(deserializer: D) -> Result<SimDuration, D::Error> {
-    let span = SimDuration::deserialize(deserializer)?;
+    let duration = SimDuration::deserialize(deserializer)?;
     let max = ServiceOutcome::RETRY_AFTER_MAX;
-    if span > max { Err(de::Error::custom(format_args!("found {span}, allowed: at most {max}"))) } else { Ok(span) }
+    if duration > max {
+        Err(de::Error::custom(format_args!("found {duration}, allowed: at most {max}")))
+    } else {
+        Ok(duration)
+    }
 }
 
 #[cfg(feature = "schema")]

@@ -1,4 +1,4 @@
-//! A *delivery* says what the network does with one message. A file writes it as a keyword or as an object.
+//! Parses what a fault plan tells the network to do with one message. A file writes that as a keyword or as an object.
 //!
 //! | Accepted for | Keywords | Objects |
 //! |---|---|---|
@@ -174,7 +174,7 @@ impl<'de> Deserialize<'de> for MessageDelivery {
 
 #[cfg(feature = "schema")]
 fn delay_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-    let span = generator.subschema_for::<SimDuration>();
+    let duration = generator.subschema_for::<SimDuration>();
     let drawn = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["from", "to"],
         "description": "A random delay in this range: log-uniform, from the scenario's seed.",
@@ -182,16 +182,16 @@ fn delay_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
     });
     schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["delay"],
-        "properties": { "delay": { "anyOf": [span, drawn] } },
+        "properties": { "delay": { "anyOf": [duration, drawn] } },
     })
 }
 
 schema!(RequestDelivery, |generator| {
     let delay = delay_schema(generator);
-    let span = generator.subschema_for::<SimDuration>();
+    let duration = generator.subschema_for::<SimDuration>();
     let copied = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["copies", "apart"],
-        "properties": { "copies": generator.subschema_for::<Copies>(), "apart": span },
+        "properties": { "copies": generator.subschema_for::<Copies>(), "apart": duration },
     });
     let leased = schemars::json_schema!({
         "type": "object", "additionalProperties": false, "required": ["lease", "deliveries"],

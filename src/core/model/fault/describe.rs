@@ -28,8 +28,9 @@ impl FaultPlan {
     }
 
     fn describe_as(&self, style: Style) -> String {
-        // `is_empty` ignores pauses, which only set the length of a backoff.
-        if self.is_empty() && self.pauses.is_empty() {
+        // A pause only sets the length of a backoff, so it is not a fault.
+        let has_no_faults = self.is_empty();
+        if has_no_faults && self.pauses.is_empty() {
             return NO_FAULT.to_owned();
         }
         let calls = self.calls.iter().map(|call| call.describe(style));

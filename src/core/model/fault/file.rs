@@ -30,7 +30,6 @@ enum Entry {
     Down {
         #[serde(deserialize_with = "nonempty_outage")]
         down: Outage,
-        // Older files may have the next three fields. Each must be `null` or "deliver".
         #[serde(default, rename = "request")]
         _request: NoFault,
         #[serde(default, rename = "service")]

@@ -18,8 +18,8 @@ use super::order::FieldOrder;
 /// Marks an enum whose variant is chosen by which field is present. For example, `{"call": 1, "response": "lose"}` is
 /// read as the variant `Call`, because it has the field `"call"`.
 ///
-/// An enum opts in with `#[serde(rename = "by member")]`. That works because serde passes the enum's name to the
-/// deserializer.
+/// An enum opts in with `#[serde(rename = "by member")]`. ("Member" is JSON's word for a field.) That works because
+/// serde passes the enum's name to the deserializer.
 const VARIANT_BY_FIELD: &str = "by member";
 
 /// The deserializer of one value.
@@ -217,10 +217,8 @@ impl<'de> Variant<'de> {
             (None, _) => "none",
             (Some(_), Some(_)) => "several",
         };
-        Err(Error::unexpected_value(
-            format_args!("{how_many} of these fields"),
-            format_args!("one of {}", one_of(variants)),
-        ))
+        let allowed = one_of(variants);
+        Err(Error::unexpected_value(format_args!("{how_many} of these fields"), format_args!("one of {allowed}")))
     }
 }
 

@@ -89,7 +89,6 @@ impl Error {
         self
     }
 
-    /// Prefixes the error's path with a field name.
     #[cold]
     pub(super) fn prefixed_with_field(self, name: &str) -> Self {
         self.prefixed_with_path(&field_segment(name))
@@ -106,7 +105,6 @@ impl Error {
         }
     }
 
-    /// Sets the position, unless the error already has one.
     pub(super) fn with_position_if_missing(mut self, position: impl FnOnce() -> (usize, usize)) -> Self {
         self.at = self.at.or_else(|| Some(position()));
         self

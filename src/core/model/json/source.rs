@@ -18,7 +18,7 @@ use super::syntax::line_and_column;
 /// The prefix of `serde_json`'s internal field names. Such a field would make it parse a string as JSON.
 const RESERVED: &str = "$serde_json::private::";
 
-/// The source text. Raw values are slices of it, so their addresses give their positions.
+/// Raw values are slices of this text, so their addresses give their positions.
 #[derive(Clone, Copy)]
 pub(super) struct SourceText<'a> {
     pub(super) text: &'a str,

@@ -50,9 +50,9 @@ impl AttemptArgs {
         }
     }
 
-    /// `nth` counts this agent's attempts, from 1. `is_repeat` says whether any agent has called the operation before.
-    pub(super) fn for_attempt(self, nth: u32, is_repeat: bool) -> ArgsId {
-        let has_drifted = self.drifts_from.is_some_and(|from| nth >= from);
+    /// `attempt` counts from 1 for each agent. `is_repeat` says whether any agent has called the operation before.
+    pub(super) fn for_attempt(self, attempt: u32, is_repeat: bool) -> ArgsId {
+        let has_drifted = self.drifts_from.is_some_and(|from| attempt >= from);
         let wordings = if has_drifted { self.after_drift } else { self.before_drift };
         if is_repeat { wordings.later } else { wordings.first }
     }

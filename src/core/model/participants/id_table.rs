@@ -1,9 +1,9 @@
 //! Assigns the ids of a scenario's tasks and arguments, in order of first appearance.
 //!
 //! For example, two workers that both run `invoice-7` share `TaskId(0)` and `ArgsId(0)`. If a strategy's `drift`
-//! changes the description in a retry, the changed arguments get `ArgsId(1)`. Both sets are in *look-alike class* 0,
-//! because a lookup by customer and amount cannot tell them apart. They are in different *fingerprint classes*, which
-//! hold only exactly equal arguments.
+//! changes the description in a retry, the changed arguments get `ArgsId(1)`. Both sets have the *look-alike id* 0,
+//! because a lookup by customer and amount cannot tell them apart. They have different *fingerprints*, which are
+//! the same only for exactly equal arguments.
 
 use serde_json::{Map, Value};
 
@@ -49,7 +49,7 @@ impl<'a> IdTable<'a> {
         ArgsId(to_id(self.args.len() - 1))
     }
 
-    /// The classes of a task's arguments. A class is numbered by the lowest [`ArgsId`] in it.
+    /// The look-alike id and the fingerprint of a task's arguments. Each is the lowest [`ArgsId`] that matches.
     pub(super) fn class_of(&self, task: TaskId, args: &Args) -> ArgsClass {
         let task = self.tasks[task.index()];
         let effect = task.effect();
@@ -64,7 +64,7 @@ impl<'a> IdTable<'a> {
         ArgsClass { look_alike: look_alike.unwrap_or(0), fingerprint: fingerprint.unwrap_or(0) }
     }
 
-    /// The look-alike class of a pre-existing charge, if it looks like any task's.
+    /// The look-alike id of a pre-existing charge, if it looks like any task's.
     pub(super) fn look_alike_of(&self, prior: &PriorCharge) -> Option<u32> {
         self.first_id(|task, args| prior.looks_like(args, task.effect()))
     }

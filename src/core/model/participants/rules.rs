@@ -17,12 +17,11 @@ pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Every set of arguments that a call can have. An [`ArgsId`] is an index into this list.
     args: Vec<(TaskId, Args)>,
-    /// Whether any agent sends the *intent key*, a hash of the operation ID and the call, without pinning it.
+    /// Whether any agent computes its key from the operation ID and the call, without pinning it.
     ///
-    /// Such an agent must not share its key with an agent that pins one, because that would hide their duplicate. A
-    /// simulated pinned key normally equals the intent key, so it gets another value if this flag is set.
+    /// The simulator normally uses that same value for a pinned key. Real pinned keys differ from computed ones, so a
+    /// run with both kinds must give them different values.
     pub(crate) has_unpinned_intent_key: bool,
-    /// Every response is lost.
     pub(crate) loses_responses: bool,
     /// The first request that takes effect gets HTTP 500.
     pub(crate) errors_after_first_effect: bool,
@@ -44,27 +43,26 @@ pub(crate) struct AgentRules<'a> {
 }
 
 impl<'a> RunRules<'a> {
-    /// `parts` has the user's keys and circumstances, and `settings` is the scenario with the circumstances applied.
-    /// `table` numbers the run's tasks and arguments, and gains the reworded arguments.
-    pub(super) fn new(parts: &'a SpecParts, settings: &Scenario, table: &mut IdTable<'_>) -> Self {
-        let agent_specs = table.agents.clone();
+    /// If the model rewords its retry, this also adds the reworded arguments to `id_table`.
+    pub(super) fn new(spec_parts: &'a SpecParts, settings: &Scenario, id_table: &mut IdTable<'_>) -> Self {
+        let agent_specs = id_table.agents.clone();
         let agents: Vec<AgentRules<'a>> = agent_specs
             .iter()
             .enumerate()
-            .map(|(index, agent)| AgentRules::new(parts, settings, index, agent, table))
+            .map(|(agent_index, agent)| AgentRules::new(spec_parts, settings, agent_index, agent, id_table))
             .collect();
 
         let mut rules = Self {
             has_unpinned_intent_key: agents.iter().any(|agent| agent.key_source.is_unpinned_intent_key()),
             agents,
-            args: table.args.clone(),
+            args: id_table.args.clone(),
             loses_responses: false,
             errors_after_first_effect: false,
             rejects_requests: false,
             turn_repeats_at: None,
             person_wait_time: None,
         };
-        for circumstance in &parts.circumstances {
+        for circumstance in &spec_parts.circumstances {
             rules.add(circumstance);
         }
         rules
@@ -109,26 +107,27 @@ impl<'a> RunRules<'a> {
 
 impl<'a> AgentRules<'a> {
     fn new(
-        parts: &'a SpecParts,
+        spec_parts: &'a SpecParts,
         settings: &Scenario,
-        index: usize,
+        agent_index: usize,
         agent: &AgentSpec<'_>,
-        table: &mut IdTable<'_>,
+        id_table: &mut IdTable<'_>,
     ) -> Self {
-        let key_source = parts.key_source_of(index);
-        let additional_restart =
-            parts.circumstances.iter().find_map(|circumstance| circumstance.additional_restart_of(index, settings));
+        let key_source = spec_parts.key_source_of(agent_index);
+        let additional_restart = spec_parts
+            .circumstances
+            .iter()
+            .find_map(|circumstance| circumstance.additional_restart_of(agent_index, settings));
 
         // To simulate a reworded retry, we must know which key it carries. A pinned key stays, and a hashed key
         // changes. A custom strategy that says only `"key": "per-intent"` could mean either, so it is never reworded.
-        let is_key_known_after_rewording = key_source.is_known_after_rewording(agent.strategy);
-        let rewording = if is_key_known_after_rewording { parts.rewording() } else { None };
-        Self { key_source, additional_restart, args: AttemptArgs::new(agent, rewording, table) }
+        let rewording = if key_source.is_known_after_rewording(agent.strategy) { spec_parts.rewording() } else { None };
+        Self { key_source, additional_restart, args: AttemptArgs::new(agent, rewording, id_table) }
     }
 
-    /// The arguments that the model writes for the agent's `nth` attempt, from 1. `is_repeat` says whether any agent
+    /// The arguments that the model writes for an attempt, counted from 1. `is_repeat` says whether any agent
     /// has called this operation before, because only such a repeat is reworded.
-    pub(crate) fn args_for_attempt(self, nth: u32, is_repeat: bool) -> ArgsId {
-        self.args.for_attempt(nth, is_repeat)
+    pub(crate) fn args_for_attempt(self, attempt: u32, is_repeat: bool) -> ArgsId {
+        self.args.for_attempt(attempt, is_repeat)
     }
 }

@@ -1,6 +1,6 @@
 //! The errors and warnings of a `RunSpec`.
 //!
-//! A spec's [`SpecParts`] hold what the user wrote: the *base scenario*, the circumstances, and any pinned or hashed keys.
+//! [`SpecParts`] hold what the user wrote: the *base scenario*, the circumstances, and any pinned or hashed keys.
 //! If the user wrote only a scenario, `parts()` is `None`. `settings()` is the scenario with the circumstances applied.
 
 use super::file::short_strategy_json;
@@ -44,8 +44,8 @@ impl RunSpec {
         let unsimulated_circumstances = self.describe_setup().left_out;
         warnings.extend(unsimulated_circumstances.iter().map(|clause| capital(clause) + "."));
 
-        let asks_for_person = self.person_wait_time().is_some();
-        if asks_for_person && !self.participants().can_person_decide() {
+        let has_person_decides = self.person_wait_time().is_some();
+        if has_person_decides && !self.participants().can_person_decide() {
             warnings.push(NO_RECORD_TO_RESOLVE.to_owned());
         }
         warnings

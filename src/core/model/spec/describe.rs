@@ -45,13 +45,13 @@ impl RunSpec {
             .map(|agent| format!(", {agent}: {}", self.key_source_of(agent).phrase_with_lifetime()))
             .collect();
 
-        let left_out = self.unsimulated_circumstances();
-        let simulated = self.circumstances().iter().filter(|circumstance| !left_out.contains(circumstance));
+        let unsimulated = self.unsimulated_circumstances();
+        let simulated = self.circumstances().iter().filter(|circumstance| !unsimulated.contains(circumstance));
         Setup {
             key: self.key_source().phrase_with_lifetime() + &other_keys.concat(),
             service: describe_service(&settings.contract),
             circumstances: simulated.map(|circumstance| circumstance.describe_in(settings)).collect(),
-            left_out: left_out.iter().copied().map(describe_left_out).collect(),
+            left_out: unsimulated.iter().copied().map(describe_unsimulated).collect(),
         }
     }
 
@@ -75,12 +75,14 @@ impl RunSpec {
         let mut strategy = strategy.clone();
         let key = self.key_source_of(agent);
 
-        // A strategy's `drift` changes the arguments of a retry. One sentence of the description says whether the key
-        // changes too, and takes that fact from `key_follows`. Make the field agree with the agent's real key.
+        // The sentence about a drift says whether the key changes with the arguments, which it reads from
+        // `key_follows`. Make that field agree with the agent's real key.
         if let Some(drift) = &mut strategy.drift {
             match key {
                 KeySource::Hashed => drift.key_follows = true,
                 KeySource::Pinned(_) => drift.key_follows = false,
+                // Any other key is derived from the strategy, so the field is right already. In particular,
+                // `HashedWithId` means a `PerIntent` key together with a drift that sets `key_follows`.
                 _ => {}
             }
         }
@@ -88,6 +90,7 @@ impl RunSpec {
         let sentence = |habit: Habit| match habit {
             // The strategy's own `key` field cannot say that the key is pinned or hashed.
             Habit::Key(_) => key.describe(),
+            // With a record, the harness reports "failed" only if no attempt can have taken effect.
             _ if key.pin_options().is_some() => habit.sentence_with_record(),
             _ => habit.sentence(),
         };
@@ -95,7 +98,7 @@ impl RunSpec {
     }
 }
 
-fn describe_left_out(circumstance: &Circumstance) -> String {
+fn describe_unsimulated(circumstance: &Circumstance) -> String {
     let name = circumstance.kind().name();
     format!("the circumstance {name} is left out, because a run has at most {} agents", Scenario::AGENTS_MAX)
 }
@@ -142,8 +145,7 @@ impl KeySource {
         match self {
             Self::Hashed => "The idempotency key is a hash of the tool and the arguments of each call.".to_owned(),
             Self::Pinned(pin) => pin.describe(),
-            // `HashedWithId` needs no sentence of its own. Its strategy always has a drift, and the sentence about the
-            // drift says that the key changes with the arguments.
+            // For `HashedWithId`, the sentence about the drift adds that the key changes with the arguments.
             Self::None | Self::PerAttempt | Self::PerIntent | Self::PerRun | Self::AfterFirst | Self::HashedWithId => {
                 self.to_key_policy().describe().to_owned()
             }

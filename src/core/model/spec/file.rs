@@ -1,5 +1,4 @@
-//! Reads a scenario file into a [`RunSpec`]. The format adds the `whatIf` list, and pinned or hashed keys, to that of a
-//! [`Scenario`]:
+//! Reads a scenario file into a [`RunSpec`]. A file is a [`Scenario`] plus a `whatIf` list, and pinned or hashed keys:
 //!
 //! ```json
 //! { "strategy": { "key": "pinned", "material": ["amountCents"] }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }

@@ -10,7 +10,7 @@
 //! | `Pinned` | The saved key and the saved arguments | Its own key |
 //! | `Hashed` | A new key | The same key |
 //! | `HashedWithId` | A new key | Its own key |
-//! | `PerIntent` | Unspecified, unless the strategy says more | Its own key |
+//! | `PerIntent` | The same key if the strategy has a drift, and otherwise an unspecified one | Its own key |
 
 use serde::{Deserialize, Serialize};
 
@@ -37,8 +37,7 @@ pub enum KeySource {
     Pinned(#[serde(skip)] PinOptions),
     /// The intent key, computed again from the arguments of each call.
     ///
-    /// A file selects this variant with `"key": "per-intent"` and a `drift` that sets `keyFollows`. A strategy's
-    /// `drift` makes its retries change their arguments, and `keyFollows` makes the key change with the arguments.
+    /// A file selects this variant with `"key": "per-intent"` and `"drift": {"keyFollows": true, …}`.
     #[serde(skip)]
     HashedWithId,
 }
@@ -63,8 +62,8 @@ impl KeySource {
     /// simulated.
     pub fn is_known_after_rewording(&self, strategy: &Strategy) -> bool {
         match self {
-            // A harness can repeat its key by remembering it, or by hashing the same arguments again. `per-intent`
-            // alone does not say which. A `drift` without `keyFollows` says that the harness remembers the key.
+            // `per-intent` alone does not say whether new arguments change the key, but every drift does. Here, the
+            // drift must say that the key stays, because otherwise the variant would be `HashedWithId`.
             Self::PerIntent => strategy.drift.is_some(),
             _ => true,
         }

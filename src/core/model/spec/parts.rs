@@ -72,7 +72,7 @@ impl SpecParts {
             let mut key = before.clone();
             change(self.ensure_own_strategy(agent), &mut key);
             // `set_key_of` overwrites `strategy.key`. Call it only for a new key source, so that `change` can also edit
-            // `strategy.key` directly.
+            // `strategy.key` directly, unless the key is pinned or hashed.
             if key != before {
                 self.set_key_of(agent, key);
             }

@@ -1,7 +1,5 @@
 //! The options of a pinned key: how long the harness may resend it, and which arguments are material.
 //!
-//! `SpecParts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
-//!
 //! A run can have several agents. The scenario's `task` and `strategy` belong to the first agent, and `others` lists
 //! the remaining agents.
 
@@ -29,7 +27,7 @@ impl Default for PinOptions {
 }
 
 impl PinOptions {
-    /// The default [`PinOptions::key_lifetime`]. If a service keeps keys for 24 h, the last resend has an hour to arrive.
+    /// If a service keeps keys for 24 h, this leaves the last resend an hour to arrive.
     pub const DEFAULT_KEY_LIFETIME: SimDuration = SimDuration::hours(23);
 
     /// The options that the recipe gives this run. Every argument is material, except for the task's free text and any
@@ -72,6 +70,7 @@ impl RunSpec {
     /// A copy in which the first agent pins its key as the recipe says, if that key is `per-intent`, hashed or already
     /// pinned. With any other key, such as `per-attempt`, the copy is unchanged.
     pub fn with_pinned_key(&self) -> Self {
+        // Exactly those three kinds convert to `PerIntent`.
         if self.key_source().to_key_policy() != KeyPolicy::PerIntent {
             return self.clone();
         }

@@ -6,10 +6,9 @@
 //! | Source | `strategy.key` | Can the source be read back? |
 //! |---|---|---|
 //! | `Hashed`, `Pinned` | `PerIntent` | No. That is why a [`Policy`] carries the source beside the strategy. |
-//! | `HashedWithId` | `PerIntent` | Yes, because `strategy.drift.key_follows` is set too. |
+//! | `HashedWithId` | `PerIntent` | Yes, because `strategy.drift.key_follows` says that the key changes with the arguments. |
 //!
 //! Two sources hash the arguments of each call: `HashedWithId` includes the operation ID, and `Hashed` does not.
-//! A strategy's `drift` changes some arguments in a retry, and `key_follows` says that the key changes with them.
 
 use super::KeySource;
 use crate::model::Strategy;
@@ -39,7 +38,7 @@ impl From<KeyPolicy> for KeySource {
 
 impl KeySource {
     /// The source that a strategy describes, which is never `Hashed` or `Pinned`. It is a reference, so that
-    /// `RunSpec::key_of` can return either this or a stored key.
+    /// `RunSpec::key_source_of` can return either this or a stored key.
     pub(super) fn of_strategy(strategy: &Strategy) -> &'static Self {
         let follows_arguments = strategy.drift.as_ref().is_some_and(|drift| drift.key_follows);
         match strategy.key {

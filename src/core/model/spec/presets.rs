@@ -8,8 +8,6 @@
 //! 1. The name `hashed-key` selects a policy whose key is `Hashed`.
 //! 2. The command line keeps only the strategy of that policy, whose `key` field says `PerIntent`.
 //! 3. When the run is built, the strategy is found among the presets again, and gets `Hashed` back.
-//!
-//! `SpecParts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 
 mod pinned_intent_key;
 

@@ -44,7 +44,6 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Sche
         "description": "For a pinned key: how long the harness assumes that the service keeps it. After that, it \
             reports unknown instead of resending. `0s` means that the service takes no keys, so it sends once.",
     });
-    // Unlike the default that is described here, the preset `pinned-key` leaves out free text such as a description.
     strategy["material"] = json!({
         "type": "array",
         "items": { "type": "string" },

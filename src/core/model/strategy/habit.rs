@@ -25,7 +25,6 @@ pub(crate) enum Habit {
     WaitsOutReadLag,
     CachesByTask,
     CachesByArguments,
-    /// An SDK or HTTP client below the agent resends requests by itself.
     TransportResends {
         retries: u32,
         timeout: SimDuration,
@@ -35,7 +34,7 @@ pub(crate) enum Habit {
     TransportRetriesOn(RetryOn),
     /// The key is hashed from the arguments, but no retry changes them.
     KeyWouldFollowArguments,
-    /// A retry has other arguments. With `key_follows`, it also has another key.
+    /// With `key_follows`, the retry also has another key.
     ChangesArguments {
         from_attempt: u32,
         key_follows: bool,
@@ -132,6 +131,7 @@ impl Strategy {
             }
         }
         if let Some(drift) = &self.drift {
+            // A drift that changes no argument is how a `Strategy` says that its key is hashed.
             habits.push(if drift.args.is_empty() && drift.key_follows {
                 Habit::KeyWouldFollowArguments
             } else {

@@ -11,7 +11,7 @@
 //!
 //! A *tail* consists of whole words: here, `order-5521` or `5521`, but not `521`.
 //!
-//! The next ID is called the *successor*. If an ID does not end in a number, its successor ends in an added `-2`.
+//! If an ID does not end in a number, the next ID ends in an added `-2`.
 
 use std::ops::Range;
 
@@ -25,7 +25,7 @@ const TAIL_MIN: usize = 3;
 impl Task {
     /// The operation after this one. It has the next ID, also in each argument that is the ID or its tail.
     pub(crate) fn next_operation(&self) -> Self {
-        // The successor may be too long for a name.
+        // The next ID may be too long for a name.
         let id =
             Name::new(&next_numbered_name(&self.id)).or_else(|_| Name::new("next-operation")).expect("a short name");
         Self { id, args: with_each_value(&self.args, |value| self.advance_if_id(value)), ..self.clone() }
@@ -48,7 +48,7 @@ impl Task {
         self.id != first.id && self.tool == first.tool && has_same_arguments
     }
 
-    /// Replaces a string or a number by its successor, if the whole value is the ID or its tail.
+    /// Advances a string or a number, if the whole value is the ID or its tail.
     fn advance_if_id(&self, value: &mut Value) {
         if let Value::String(text) = value
             && self.is_id_or_tail(text)
@@ -61,7 +61,7 @@ impl Task {
         }
     }
 
-    /// Replaces one mention of the ID within a string by its successor.
+    /// Advances one mention of the ID within a string.
     fn advance_mention(&self, value: &mut Value) {
         if let Value::String(text) = value
             && let Some(mention) = self.mention_in(text)

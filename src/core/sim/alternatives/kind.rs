@@ -1,8 +1,8 @@
 //! The user can pick a message of a run, and ask what else could have happened to it. Each answer is an *alternative*,
 //! such as "the message is lost".
 //!
-//! To simulate an alternative, the fault plan needs a new *delivery* for the message: a value that tells the network
-//! what to do with it. This file chooses that delivery.
+//! To simulate an alternative, the fault plan needs a new `MessageDelivery` or `RequestDelivery`, which tells the
+//! network what to do with the message. This file chooses that value.
 
 use strum::VariantArray;
 

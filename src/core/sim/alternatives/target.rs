@@ -35,7 +35,6 @@ impl FaultTarget {
             Payload::Lookup { number, .. } => plan_number(number).map(Self::Lookup),
             // No fault applies to a notice of progress or cancellation.
             Payload::Notice { .. } => None,
-            // A `Finding` is a lookup's result.
             Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => {
                 Self::of_reply_to(trace, trace.message(to))
             }

@@ -66,17 +66,17 @@ impl Topic {
 /// the warnings about the finished run.
 pub fn by_topic(trace: &Trace, reveals_ending: bool) -> Vec<(Topic, String)> {
     let scenario = trace.scenario();
-    let mut all = Vec::new();
+    let mut paragraphs = Vec::new();
     if !scenario.name.is_empty() {
-        all.push((Topic::Scenario, truncated_name(&scenario.name)));
+        paragraphs.push((Topic::Scenario, truncated_name(&scenario.name)));
     }
     if let Some(about) = &scenario.about {
-        all.push((Topic::About, about.what.to_string()));
-        all.extend(about.sources.iter().map(|source| (Topic::Source, source.to_string())));
+        paragraphs.push((Topic::About, about.what.to_string()));
+        paragraphs.extend(about.sources.iter().map(|source| (Topic::Source, source.to_string())));
     }
 
     if reveals_ending {
-        all.push((Topic::Outcome, outcome(trace)));
+        paragraphs.push((Topic::Outcome, outcome(trace)));
     }
     let mut warnings = if reveals_ending { trace.all_warnings() } else { trace.warnings() };
     if let Some(observed) = trace.observed() {
@@ -85,49 +85,45 @@ pub fn by_topic(trace: &Trace, reveals_ending: bool) -> Vec<(Topic, String)> {
     if let Err(errors) = trace.spec().check() {
         warnings.push(format!("This scenario is invalid: {errors}."));
     }
-    all.extend(warnings.into_iter().map(|warning| (Topic::Warning, warning)));
+    paragraphs.extend(warnings.into_iter().map(|warning| (Topic::Warning, warning)));
 
-    all.extend(agents(trace));
+    paragraphs.extend(agents(trace));
     let circumstances = trace.spec().describe_circumstances();
     if !circumstances.is_empty() {
-        all.push((Topic::WhatIf, capital(&circumstances.join("; ")) + "."));
+        paragraphs.push((Topic::WhatIf, capital(&circumstances.join("; ")) + "."));
     }
     if reveals_ending {
-        all.push((
-            Topic::Fault,
-            format!("{}: {}.", truncated_name(&scenario.fault.name), scenario.fault.plan.describe()),
-        ));
+        let fault = &scenario.fault;
+        paragraphs.push((Topic::Fault, format!("{}: {}.", truncated_name(&fault.name), fault.plan.describe())));
     }
 
-    all.extend(service(trace));
+    paragraphs.extend(service(trace));
     if trace.observed().is_none() {
-        all.push((Topic::Network, network(scenario)));
+        paragraphs.push((Topic::Network, network(scenario)));
     }
-    all
+    paragraphs
 }
 
 /// The service's contract, and the effects that its ledger starts with.
 fn service(trace: &Trace) -> Vec<(Topic, String)> {
     let contract = &trace.scenario().contract;
     let effect = trace.scenario().task.effect();
-    let mut all = Vec::new();
+    let mut paragraphs = Vec::new();
     if trace.knows_contract() {
-        all.push((
-            Topic::Service,
-            format!("{}: {}.", truncated_name(&contract.name), effect.substitute_nouns(&contract.describe())),
-        ));
+        let description = effect.substitute_nouns(&contract.describe());
+        paragraphs.push((Topic::Service, format!("{}: {description}.", truncated_name(&contract.name))));
         let (source, assumptions) = sources(contract);
-        all.extend(source.into_iter().chain(assumptions).map(|text| (Topic::Continued, text)));
-        all.push((Topic::Continued, effect.substitute_nouns(&key_reuse(contract))));
+        paragraphs.extend(source.into_iter().chain(assumptions).map(|text| (Topic::Continued, text)));
+        paragraphs.push((Topic::Continued, effect.substitute_nouns(&key_reuse(contract))));
     } else {
-        all.push((Topic::Service, "Its idempotency contract is unknown.".to_owned()));
+        paragraphs.push((Topic::Service, "Its idempotency contract is unknown.".to_owned()));
     }
 
     for prior in &contract.ledger {
         let args = effect.argument_texts(&prior.0).join(", ");
-        all.push((Topic::PriorEffect, format!("Already in the ledger at the start: {args}.")));
+        paragraphs.push((Topic::PriorEffect, format!("Already in the ledger at the start: {args}.")));
     }
-    all
+    paragraphs
 }
 
 fn outcome(trace: &Trace) -> String {
@@ -152,7 +148,7 @@ fn explain_outcome(trace: &Trace, kind: OutcomeKind) -> String {
 /// Each agent's task, followed by its strategy. A strategy that is shared with the first agent is not repeated.
 fn agents(trace: &Trace) -> Vec<(Topic, String)> {
     let scenario = trace.scenario();
-    let mut all = Vec::new();
+    let mut paragraphs = Vec::new();
     for agent in trace.agents() {
         // `None` for the first agent, which has no entry in `others`.
         let later_agent = agent.index().checked_sub(1).map(|n| &scenario.others[n]);
@@ -167,20 +163,20 @@ fn agents(trace: &Trace) -> Vec<(Topic, String)> {
         let request = task.effect().asked(args);
         let id = truncated_name(&task.id);
         let tool = truncated_name(&tool);
-        all.push((Topic::Task, format!("{start}{request} ({id}, tool {tool}). Goal: exactly once.")));
+        paragraphs.push((Topic::Task, format!("{start}{request} ({id}, tool {tool}). Goal: exactly once.")));
 
         let has_own_strategy = later_agent.is_none_or(|later| later.strategy.is_some());
         if let Some(observed) = trace.observed() {
             // A real client's strategy is unknown.
-            all.push((Topic::Observed, format!("{}. This run was not simulated.", observed.source)));
+            paragraphs.push((Topic::Observed, format!("{}. This run was not simulated.", observed.source)));
         } else if has_own_strategy {
             let prefix = if later_agent.is_some() { format!("{name}: ") } else { String::new() };
             let title = capital(&truncated_name(&names::strategy_title(trace.strategy_of(agent))));
             let description = task.effect().substitute_nouns(&trace.spec().describe_strategy(agent));
-            all.push((Topic::Strategy, format!("{prefix}{title}. {description}")));
+            paragraphs.push((Topic::Strategy, format!("{prefix}{title}. {description}")));
         }
     }
-    all
+    paragraphs
 }
 
 fn network(scenario: &Scenario) -> String {

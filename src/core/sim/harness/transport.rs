@@ -1,7 +1,7 @@
-//! Resends by the *transport*: an SDK or HTTP client below the agent, which retries within one attempt.
+//! Resends by the transport: an SDK or HTTP client below the agent, which retries within one attempt.
 //!
 //! For example, a request gets a 500. The SDK backs off, sends the request again, and gets a success. That makes two
-//! *calls*, but the agent sees one successful attempt.
+//! calls, but the agent sees one successful attempt.
 
 use crate::model::SimDuration;
 use crate::model::draw::Stream;

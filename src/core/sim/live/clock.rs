@@ -66,7 +66,7 @@ impl Live {
     pub fn last_request_due(&self) -> Option<Time> {
         let next_event = self.state.queue.soonest()?;
 
-        // Everything that was due before the next event has already arrived.
+        // The last arrival is still queued, unless it is earlier than the head of the queue.
         let is_request_in_flight = self.journal.last_scheduled_request_arrival >= next_event.at;
         if is_request_in_flight {
             return Some(self.journal.last_scheduled_request_arrival);

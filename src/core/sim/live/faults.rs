@@ -1,16 +1,11 @@
 //! Decides which calls of real clients get a fault.
 //!
-//! A `Fault` is a named plan, with one *entry* for each call that goes wrong.
-//! A call's fault comes from the scenario's plan, or is *armed*: chosen during the run, for the next call only.
+//! The scenario's plan has one *entry* for each call that goes wrong. For example, `lost-ack` has an entry that loses
+//! the response to call 1. A *schedule* can move that entry: `Every(3)` applies it to calls 3, 6 and so on. A fault can
+//! also be *armed*: chosen during the run, for the next call only.
 //!
-//! The trace has its own list of faults, `shown_in_trace`, which is filled in one of two ways:
-//!
-//! - Normally the plan runs as it is written, and the list starts as a copy of the whole plan.
-//! - A *schedule* can move the fault to other calls. For example, the plan `lost-ack` loses the response to call 1, but
-//!   the schedule `Every(3)` does that to calls 3, 6 and so on. The list then starts without calls, and each call is
-//!   added when it gets its fault. The same applies if the plan is suspended at first, and starts at a later call.
-//!
-//! An armed fault is always added when a call gets it.
+//! `LiveFaults` keeps two lists. In the example, `entry_pool` holds the entry once, and calls 3 and 6 both store its
+//! index. `shown_in_trace` is for the user, and lists calls 3 and 6 separately.
 
 use super::Live;
 use crate::model::draw::{self, Stream};
@@ -18,7 +13,7 @@ use crate::model::fault::{Call, CallFault, Outage};
 use crate::model::number::find_or_push;
 use crate::model::{Fault, FaultPlan, Scenario, SimDuration, Text, Time};
 
-/// A sent call stores its fault as an index into the plan. This index is beyond every plan.
+/// A sent call stores its fault as an index into `entry_pool`. This index is beyond its end.
 const NO_FAULT: u32 = u32::MAX;
 
 /// Selects the calls that get a fault.
@@ -49,29 +44,30 @@ enum PlanStart {
 
 #[derive(Debug)]
 pub(super) struct LiveFaults {
-    /// The scenario's fault plan, followed by the entries that were armed during the run.
-    plan: FaultPlan,
-    /// How many of `plan.calls` come from the scenario.
+    /// The faults that the simulator reads: those of the scenario, followed by the entries that were armed.
+    entry_pool: FaultPlan,
+    /// How many of `entry_pool.calls` come from the scenario.
     scenario_entry_count: usize,
     schedule: FaultSchedule,
     plan_start: PlanStart,
     /// A fault whose first entry overrides the plan for the next call.
     armed: Option<Fault>,
-    /// The faults that the trace lists, under the real numbers of their calls.
+    /// The faults that the trace lists, under the real numbers of their calls. It starts as the scenario's fault. If
+    /// those numbers are not known in advance, its calls are cleared, and each is added when it gets its fault.
     shown_in_trace: Fault,
     /// Whether the trace needs a new copy of `shown_in_trace`.
     is_trace_stale: bool,
 }
 
 impl Live {
-    /// Decides which entry of the fault plan applies to a call. Returns its index, or [`NO_FAULT`].
+    /// Decides which entry of the pool applies to a call. Returns its index, or [`NO_FAULT`].
     pub(super) fn choose_fault(&mut self, call: u32) -> u32 {
         let index = self.faults.choose_for_call(call, self.scenario.seed);
         // Choosing a fault may have added this call to `shown_in_trace`.
         if let Some(shown_in_trace) = self.faults.take_change() {
             self.journal.trace.set_fault(shown_in_trace);
         }
-        if let Some(entry) = self.faults.plan().call_at_index(index) {
+        if let Some(entry) = self.faults.entry_pool().call_at_index(index) {
             let injects_something = *entry != CallFault::none(entry.call);
             if injects_something {
                 self.faulted_calls.insert(call);
@@ -116,17 +112,17 @@ impl Live {
 
 impl LiveFaults {
     pub(super) fn new(scenario: &Scenario, schedule: FaultSchedule) -> Self {
-        let mut plan = scenario.fault.plan.clone();
+        let mut entry_pool = scenario.fault.plan.clone();
         let mut shown_in_trace = scenario.fault.clone();
         // `Every` and `Chance` use only the plan's first entry, and choose their calls during the run.
         let repeats_first_entry = schedule != FaultSchedule::AsPlanned;
         if repeats_first_entry {
-            plan.calls.truncate(1);
+            entry_pool.calls.truncate(1);
             shown_in_trace.plan.calls.clear();
         }
         Self {
-            scenario_entry_count: plan.calls.len(),
-            plan,
+            scenario_entry_count: entry_pool.calls.len(),
+            entry_pool,
             schedule,
             plan_start: PlanStart::FirstCall,
             armed: None,
@@ -138,7 +134,7 @@ impl LiveFaults {
     /// Suspends the scenario's call faults and outages until `restart`. The faults of lookups still apply.
     fn suspend(&mut self) {
         self.plan_start = PlanStart::Suspended;
-        self.plan.outages.clear();
+        self.entry_pool.outages.clear();
         self.shown_in_trace.plan.outages.clear();
         self.shown_in_trace.plan.calls.clear();
         self.is_trace_stale = true;
@@ -151,14 +147,14 @@ impl LiveFaults {
         let free_entries = Fault::LONGEST_PLAN.saturating_sub(self.shown_in_trace.plan.len());
         for outage in outages.iter().take(free_entries) {
             let outage = Outage { from: outage.from + elapsed, until: outage.until + elapsed, ..*outage };
-            self.plan.outages.push(outage);
+            self.entry_pool.outages.push(outage);
             self.shown_in_trace.plan.outages.push(outage);
             self.is_trace_stale = true;
         }
     }
 
-    pub(super) const fn plan(&self) -> &FaultPlan {
-        &self.plan
+    pub(super) const fn entry_pool(&self) -> &FaultPlan {
+        &self.entry_pool
     }
 
     /// A copy of `shown_in_trace`, if it has changed since the last copy was taken.
@@ -170,7 +166,7 @@ impl LiveFaults {
         Some(self.shown_in_trace.clone())
     }
 
-    /// Chooses a call's fault, and returns the index of its entry in the plan, or [`NO_FAULT`].
+    /// Chooses a call's fault, and returns the index of its entry in the pool, or [`NO_FAULT`].
     fn choose_for_call(&mut self, call: u32, seed: u32) -> u32 {
         let index = match self.armed.take() {
             Some(fault) => self.inject_armed(&fault, call),
@@ -179,7 +175,7 @@ impl LiveFaults {
         index.and_then(|index| u32::try_from(index).ok()).unwrap_or(NO_FAULT)
     }
 
-    /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in the plan.
+    /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in the pool.
     fn inject_scheduled(&mut self, call: u32, seed: u32) -> Option<usize> {
         let call_in_plan = match self.plan_start {
             PlanStart::FirstCall => call,
@@ -187,7 +183,7 @@ impl LiveFaults {
             PlanStart::AfterCalls(skipped) => call - skipped,
         };
 
-        let entries = &self.plan.calls[..self.scenario_entry_count];
+        let entries = &self.entry_pool.calls[..self.scenario_entry_count];
         if entries.is_empty() {
             return None;
         }
@@ -201,13 +197,13 @@ impl LiveFaults {
         // If the plan runs as it is written, `new` has already copied its entries to `shown_in_trace`.
         let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.plan_start == PlanStart::FirstCall;
         if !runs_as_written {
-            let entry = self.plan.calls[index];
+            let entry = self.entry_pool.calls[index];
             self.show_in_trace(call, Some(&entry));
         }
         Some(index)
     }
 
-    /// Gives a call the first entry of an armed fault. Returns its index in the plan.
+    /// Gives a call the first entry of an armed fault. Returns its index in the pool.
     fn inject_armed(&mut self, fault: &Fault, call: u32) -> Option<usize> {
         let entry = fault.plan.calls.first();
         self.show_in_trace(call, entry);
@@ -216,10 +212,10 @@ impl LiveFaults {
         // A fault without an entry, such as `none`, spares this call.
         let entry = entry?;
 
-        // A call finds its fault by index, so the call number in the entry does not matter. Reuse an entry that differs
-        // only in that number, or else append this one.
+        // An armed entry applies to this call, whichever call it names. So reuse an entry of the pool that differs only
+        // in that number, or else append this one.
         let is_equivalent = |other: &CallFault| CallFault { call: entry.call, ..*other } == *entry;
-        Some(find_or_push(&mut self.plan.calls, is_equivalent, || *entry))
+        Some(find_or_push(&mut self.entry_pool.calls, is_equivalent, || *entry))
     }
 
     /// Updates the fault's name in the trace, after a call has used the `armed` fault.

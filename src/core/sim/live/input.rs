@@ -98,7 +98,8 @@ impl Live {
         true
     }
 
-    /// Ends the wait for a call, whose client has seen `response`. Returns `None` if the call is not open.
+    /// Ends the wait for a call. Returns `None` if the call is not open. `response` is not logged: only the deprecated
+    /// API uses it, to tell a success from a failure.
     pub(super) fn close_call(&mut self, call: u32, response: Response) -> Option<OpenCall> {
         let open = self.open_calls.remove(&call)?;
         self.remember_for_deprecated_api(call, response);

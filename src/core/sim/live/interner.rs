@@ -3,14 +3,10 @@
 //! The simulator compares numbers instead of text. A key or a customer has one number. A set of arguments has three:
 //!
 //! - Its `ArgsId` says where the trace stores it.
-//! - Its *fingerprint* is the same for all equal arguments.
-//! - Its *look-alike class* is the same for all arguments that agree in the fields that a lookup compares.
+//! - Its *fingerprint* is not a hash, but the lowest `ArgsId` among all equal arguments.
+//! - Its *look-alike id* is the same for all arguments that agree in the fields that a lookup compares.
 //!
 //! For example, two charges of $49.00 to `acme` with different descriptions have two fingerprints, but look alike.
-//!
-//! Arguments come from two sources. The scenario's tasks come first, through `register_args`. Each task has its own id,
-//! so two tasks with equal arguments may have the ids 0 and 1. The first of these ids, 0, is the fingerprint of both.
-//! A client's arguments come later, through `intern_args`. They get a new id only if no equal arguments are known.
 
 use std::collections::BTreeMap;
 
@@ -46,7 +42,7 @@ pub enum Query {
 pub struct Newest {
     /// Only this customer's charges.
     pub customer: Option<String>,
-    /// Only charges whose `object` argument has this value.
+    /// Only charges whose `object` argument has this value. It names the kind of request, such as `confirmation`.
     pub object: Option<&'static str>,
     /// The last charge of the previous page.
     pub after: Option<ChargeId>,
@@ -54,14 +50,14 @@ pub struct Newest {
 
 #[derive(Debug)]
 pub(super) struct Interner {
-    /// For each `ArgsId`, an [`ArgsClass`]: the pair of its fingerprint and its look-alike class.
+    /// For each `ArgsId`, an [`ArgsClass`]: the pair of its fingerprint and its look-alike id.
     pub(super) args_classes: ArgsClasses,
     /// The kind of write that the service performs, such as a charge. It decides which fields a lookup compares.
     effect: Effect,
     /// The first id of each distinct set of arguments, by its canonical JSON.
     args: BTreeMap<String, ArgsId>,
     latest_args: Option<ArgsId>,
-    /// Look-alike classes, by the canonical form of the fields that a lookup compares.
+    /// Look-alike ids, by the canonical form of the fields that a lookup compares.
     look_alikes: BTreeMap<String, u32>,
     customers: BTreeMap<String, u32>,
     pub(super) keys: BTreeMap<String, KeyId>,
@@ -92,6 +88,7 @@ impl Interner {
         Key::Given(id)
     }
 
+    /// The id of a client's arguments. It is new only if no equal arguments are known.
     pub(super) fn intern_args(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
         // Retries repeat the newest arguments, and comparing is far cheaper than canonicalising.
         if let Some(id) = self.latest_args.filter(|id| *trace.args(*id) == args) {
@@ -116,13 +113,13 @@ impl Interner {
     /// Adds arguments that the trace has already numbered to `self.args`, and records their [`ArgsClass`].
     /// Call it in the order of the ids, because `args_classes` is indexed by them.
     pub(super) fn register_args(&mut self, args: &Args, id: ArgsId) {
-        // If equal arguments are already registered, their id stays and serves as the fingerprint.
-        let ArgsId(fingerprint) = *self.args.entry(key::canonical(&args.to_value())).or_insert(id);
+        // Two tasks of the scenario can have equal arguments under the `ArgsId`s 0 and 1. Both get the fingerprint 0.
+        let ArgsId(first_equal_id) = *self.args.entry(key::canonical(&args.to_value())).or_insert(id);
         let look_alike = self.intern_look_alike(args);
-        self.args_classes.learn(ArgsClass { look_alike, fingerprint });
+        self.args_classes.learn(ArgsClass { look_alike, fingerprint: first_equal_id });
     }
 
-    /// Returns the look-alike class of these arguments, and notes which customer that class belongs to.
+    /// Returns the look-alike id of these arguments, and notes which customer that id belongs to.
     pub(super) fn intern_look_alike(&mut self, args: &Args) -> u32 {
         let customer = args.customer().map_or_else(String::new, |customer| customer.to_string());
         let customer = intern(&mut self.customers, customer);
@@ -151,11 +148,12 @@ impl Interner {
                 LookupQuery::Customer(known.copied().unwrap_or(UNKNOWN_ID))
             }
             Query::Like(args, since) => {
-                let class = self.look_alikes.get(&self.canonical_lookup_fields(args)).copied().unwrap_or(UNKNOWN_ID);
+                let fields = self.canonical_lookup_fields(args);
+                let look_alike_id = self.look_alikes.get(&fields).copied().unwrap_or(UNKNOWN_ID);
                 // A charge from before the run has no commit time, so every time limit excludes it. A client that asks
                 // for the charges since time zero should get those charges too, so its query has no limit.
                 let since = if *since == Time::ZERO { None } else { Some(*since) };
-                LookupQuery::LookAlike { class, since }
+                LookupQuery::LookAlike { look_alike_id, since }
             }
             Query::Key(text) => LookupQuery::Key(Key::Given(self.keys.get(text).copied().unwrap_or(KeyId(UNKNOWN_ID)))),
         }

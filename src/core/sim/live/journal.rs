@@ -24,7 +24,7 @@ pub struct Entry {
     pub call: u32,
     /// That call's idempotency key.
     pub key: Option<Key>,
-    /// Its task, as an index into [`Live::charged_each`](super::Live::charged_each).
+    /// Its task, as an index into the charges per task, [`Live::charged_each`](super::Live::charged_each).
     pub task: TaskId,
 }
 
@@ -131,15 +131,14 @@ impl Journal {
         }
     }
 
-    fn note_delay_or_loss(&mut self, message: &Message) {
+    fn note_loss_or_request_delay(&mut self, message: &Message) {
         match (message.payload, message.delivery) {
             (Payload::Request { .. }, Delivery::Arrives(at)) => {
                 self.last_scheduled_request_arrival = self.last_scheduled_request_arrival.max(at);
                 self.longest_request_delay = self.longest_request_delay.max(at.since(message.sent_at));
             }
-            // Only the delays of requests are tracked. The loss of a copy does not count, because
-            // no client waits for it.
-            (_, Delivery::Arrives(_)) | (Payload::Request { copy_of: Some(_), .. }, Delivery::Lost) => {}
+            // No client waits for a copy, so its loss does not count.
+            (Payload::Request { copy_of: Some(_), .. }, Delivery::Lost) | (_, Delivery::Arrives(_)) => {}
             (Payload::Response { .. }, Delivery::Lost) => {
                 self.step_losses.has_lost_message = true;
                 self.step_losses.response = Some(message.payload);
@@ -170,7 +169,7 @@ impl Recorder for Journal {
             }
             EventKind::Sent(message) => {
                 self.fill_in_lookup_result(message);
-                self.note_delay_or_loss(message);
+                self.note_loss_or_request_delay(message);
             }
             // No response will come: the service has crashed, is down, or holds the request forever.
             EventKind::ServiceCrashed { .. } | EventKind::Unheard { .. } | EventKind::Held { until: None, .. } => {

@@ -28,19 +28,19 @@ impl Live {
 
     /// Answers a lookup that has reached the service. The fault plan knows it by `lookup_number`, as in "lookup 2
     /// lags".
-    pub(super) fn on_lookup(&mut self, lookup_number: u32, due: ScheduledEvent) {
+    pub(super) fn on_lookup(&mut self, lookup_number: u32, arrival: ScheduledEvent) {
         // A lookup that lags by 5 s sees only the charges that are at least 5 s old.
         let visible_count = self.run_step(NO_CALL, |simulator| {
             simulator.state.store.visible_count(simulator.now, simulator.lookup_lag(lookup_number))
         });
-        let summary = self.save_matches(due.message, visible_count);
+        let summary = self.save_matches(arrival.message, visible_count);
 
         // The simulator finds only the oldest match, whereas the client gets a list. The trace must show what the
         // client gets. So first give the summary to the journal, which writes the trace. During `dispatch`, the journal
         // then records that summary in place of the simulator's result.
         self.journal.client_lookup_result = summary;
-        self.run_step(NO_CALL, |simulator| simulator.dispatch(due));
-        self.announce_if_lookup_lost(due.message);
+        self.run_step(NO_CALL, |simulator| simulator.dispatch(arrival));
+        self.announce_if_lookup_lost(arrival.message);
     }
 
     /// Runs a lookup's query, and saves the matches until the result arrives. `None` if the client has disconnected.

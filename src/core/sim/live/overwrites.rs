@@ -12,7 +12,7 @@ use crate::trace::ChargeId;
 /// What a call writes, as hashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ResourceWrite {
-    /// The resource's URL.
+    /// Identifies the resource.
     pub url_hash: u64,
     /// The whole new content. `None` if the call changes the resource in another way, as a PATCH does.
     pub content_hash: Option<u64>,

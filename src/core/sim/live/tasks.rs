@@ -1,10 +1,10 @@
 //! Groups the calls of real clients into tasks. A second charge in one task is a duplicate.
 //!
-//! Real clients do not say which calls are retries. So each call gets one or two *names*, and calls that share a name
-//! belong to one task. A task gets its id with its first charge.
+//! Real clients do not say which calls are retries. So each call gets one or two *identities*, and calls that share
+//! an identity belong to one task. A task gets its id with its first charge.
 //!
-//! For example, the mock service names calls by their customer. Charges of `acme`, `globex` and `acme` belong to the
-//! tasks 0, 1 and 0, so the third is a duplicate.
+//! For example, the mock service identifies calls by their customer. Charges of `acme`, `globex` and `acme` belong to
+//! the tasks 0, 1 and 0, so the third is a duplicate.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ pub(super) enum TaskIdentity {
     Assigned(usize),
     Key(Key),
     Args(ArgsId),
-    /// All calls without a customer share the name `Customer(None)`.
+    /// All calls without a customer share the identity `Customer(None)`.
     Customer(Option<String>),
 }
 
@@ -30,7 +30,7 @@ pub(super) struct TaskGrouping {
     pub(super) assigned_tasks: Vec<Option<usize>>,
     /// The limit from [`Live::limit_tasks`].
     task_limit: Option<usize>,
-    /// Finds a charged task by any of its names.
+    /// Finds a charged task by any of its identities.
     pub(super) charged_tasks: BTreeMap<TaskIdentity, TaskId>,
 }
 
@@ -54,10 +54,10 @@ impl Live {
 
     /// The task for a charge that repeats no earlier one. That is a new task, if [`Live::limit_tasks`] allows another.
     pub(super) fn task_of_unrelated_charge(&self) -> TaskId {
-        // If every expected task has a charge already, one more charge counts as a duplicate of the latest.
+        // At the limit, one more charge counts as a duplicate of the latest.
         let task_count = self.journal.charges_per_task.len();
-        let has_all_tasks = self.grouping.task_limit.is_some_and(|max| task_count >= max);
-        if has_all_tasks && let Some(latest) = self.charges().last() {
+        let is_at_limit = self.grouping.task_limit.is_some_and(|max| task_count >= max);
+        if is_at_limit && let Some(latest) = self.charges().last() {
             return latest.task;
         }
 
@@ -70,10 +70,10 @@ impl Live {
         if has_real_service {
             return;
         }
-        // With the mock service, each call has exactly one name. So counting names is counting tasks.
+        // With the mock service, each call has exactly one identity. So counting identities is counting tasks.
         let calls = (1..).take(self.calls());
         let requested: BTreeSet<TaskIdentity> = calls.flat_map(|call| self.task_identities(call)).collect();
-        let uncharged = requested.iter().filter(|name| !self.grouping.charged_tasks.contains_key(name));
+        let uncharged = requested.iter().filter(|identity| !self.grouping.charged_tasks.contains_key(identity));
         self.mark_missing(uncharged.count());
     }
 
@@ -88,16 +88,16 @@ impl Live {
         }
     }
 
-    /// Lets later calls find `task` by any name of `call`, which has just charged it.
+    /// Lets later calls find `task` by any identity of `call`, which has just charged it.
     pub(super) fn remember_charged_task(&mut self, call: u32, task: TaskId) {
-        for name in self.task_identities(call) {
-            self.grouping.charged_tasks.entry(name).or_insert(task);
+        for identity in self.task_identities(call) {
+            self.grouping.charged_tasks.entry(identity).or_insert(task);
         }
     }
 
     /// The task of a call, if that task has a charge.
     pub(super) fn charged_task_of(&self, call: u32) -> Option<TaskId> {
-        self.task_identities(call).find_map(|name| self.grouping.charged_tasks.get(&name).copied())
+        self.task_identities(call).find_map(|identity| self.grouping.charged_tasks.get(&identity).copied())
     }
 
     pub(super) fn task_identities(&self, call: u32) -> impl Iterator<Item = TaskIdentity> + use<> {
@@ -109,7 +109,7 @@ impl Live {
         let SentCall { key, args, .. } = self.sent_call(call);
         // Calls are numbered from 1.
         let assigned_task = self.grouping.assigned_tasks.get(call as usize - 1).copied().flatten();
-        let names = if let Some(task) = assigned_task {
+        let identities = if let Some(task) = assigned_task {
             [Some(TaskIdentity::Assigned(task)), None]
         } else if self.upstream.is_some() {
             // Calls to a real service are one task if they share either their key or their arguments.
@@ -118,6 +118,6 @@ impl Live {
             let customer = payee(self.journal.trace.args(args).map());
             [Some(TaskIdentity::Customer(customer)), None]
         };
-        names.into_iter().flatten()
+        identities.into_iter().flatten()
     }
 }

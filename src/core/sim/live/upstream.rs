@@ -1,4 +1,4 @@
-//! A run between real clients and a real service, the *upstream*. The run injects the faults, but does no I/O. A proxy
+//! Connects real clients to a real service, the upstream. [`Live`] injects the faults, but does no I/O. A proxy
 //! forwards the requests for it, and reports their effects and responses.
 //!
 //! A *call* is a client's request with any copies that the network makes. This is a call under `lost-ack`:
@@ -6,10 +6,7 @@
 //! 1. `forward` queues `Outgoing::Work`, and the proxy sends the request to the upstream.
 //! 2. The proxy reports the request's effect to `commit_upstream`.
 //! 3. The proxy passes the response to `respond_upstream`, and the simulated network loses it.
-//! 4. The client disconnects. Nothing of its call is left, so the run queues `Outgoing::Over`.
-//!
-//! The run borrows the simulator for one step at a time, through `run_step`. The run's *journal* receives the events of
-//! each step, and writes the trace and the ledger.
+//! 4. The client disconnects. Nothing of its call is left, so `Live` queues `Outgoing::Over`.
 //!
 //! The proxy sends every request as the first agent, `AgentId::default()`, so effects and responses go to that agent.
 
@@ -104,25 +101,25 @@ impl Live {
 
     /// Records an effect of a forwarded request.
     ///
-    /// `earlier` means that the effect already existed, and the request has only revealed it. For example, the service
+    /// If the effect `already_existed`, the request has only revealed it. For example, the service
     /// replays its response to a key from before the run.
-    pub fn commit_upstream(&mut self, request: MessageId, call: u32, earlier: bool) {
-        // A retry joins the task that an earlier attempt has charged. Any other call normally starts a new task.
+    pub fn commit_upstream(&mut self, request: MessageId, call: u32, already_existed: bool) {
+        // If an earlier attempt had an effect, this effect belongs to the same task. Otherwise it starts a new task,
+        // unless the run has reached its limit of tasks.
         let task = self.task_to_charge(call);
-        self.commit_to_task(request, call, task, earlier);
+        self.commit_to_task(request, call, task, already_existed);
     }
 
     /// Records a further effect of a bulk request, as a task of its own so that it does not count as a duplicate.
     pub fn commit_upstream_item(&mut self, request: MessageId, call: u32) {
-        let earlier = false;
-        self.commit_to_task(request, call, self.task_of_unrelated_charge(), earlier);
+        let already_existed = false;
+        self.commit_to_task(request, call, self.task_of_unrelated_charge(), already_existed);
     }
 
-    fn commit_to_task(&mut self, request: MessageId, call: u32, task: TaskId, earlier: bool) {
+    fn commit_to_task(&mut self, request: MessageId, call: u32, task: TaskId, already_existed: bool) {
         let sent = self.sent_call(call);
-        // The simulator's `commit` has no parameter for `earlier`. So this flag is set anew before every commit, and
-        // the journal copies it into the event that the commit logs.
-        self.journal.is_earlier_charge = earlier;
+        // The journal, which writes the trace, copies this flag into the event that `commit` logs.
+        self.journal.is_earlier_charge = already_existed;
         self.run_step_for_task(call, task, |simulator| simulator.commit(AgentId::default(), request, sent));
 
         // Remember the new charge, so that a response or a later replay can name it.
@@ -205,7 +202,10 @@ impl Live {
     }
 }
 
-impl Run<'_, Journal> {
+/// The simulated network and service, as `Live::run_step` lends them out. The `Journal` gets their events.
+type StepSimulator<'a> = Run<'a, Journal>;
+
+impl StepSimulator<'_> {
     /// Logs the failure, refusal or replay that a response shows, and sends the response.
     fn log_and_respond(&mut self, agent: AgentId, request: MessageId, sent: SentCall, response: Response) {
         match response {

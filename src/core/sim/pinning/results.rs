@@ -79,8 +79,7 @@ const fn result_of(response: Option<Response>, pin: &PinOptions) -> AttemptResul
         // unclear result, so every rate limit would need a person. It therefore assumes that the 429 had no effect,
         // which is true if the SDK does not retry.
         Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::TryLater,
-        // `KeyNotTaken` means that the service does not accept keys. `Status` is any other refusal, such as the 402
-        // for a declined card.
+        // `Status` is a refusal such as the 402 for a declined card.
         Some(Response::Refused(
             Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. },
         )) => AttemptResult::Rejected,

@@ -30,23 +30,18 @@ pub fn key_reuse_under(contract: &Contract) -> KeyReuse {
 /// Handles one request of [`key_reuse_under`], with no network and no processing time.
 fn request_with_same_key(store: &mut ServiceStore, contract: &Contract, args_fingerprint: u32) -> Response {
     let key = Key::Intent(ArgsId::default());
-    let stored_at = Time::ZERO;
-    match store.decide(contract, stored_at, Some(key), args_fingerprint) {
+    let now = Time::ZERO;
+    match store.decide(contract, now, Some(key), args_fingerprint) {
         StoreDecision::Process => {
             let charge = store.commit(LedgerRow {
-                look_alike_class: Some(args_fingerprint),
-                committed_at: Some(stored_at),
+                look_alike_id: Some(args_fingerprint),
+                committed_at: Some(now),
                 key: Some(key),
             });
             if contract.stores_keys() {
                 let request = MessageId::from_index(0);
-                store.insert_key(KeyEntry {
-                    key,
-                    request,
-                    args_fingerprint,
-                    stored_at,
-                    state: KeyState::Charged(charge),
-                });
+                let state = KeyState::Charged(charge);
+                store.insert_key(KeyEntry { key, request, args_fingerprint, stored_at: now, state });
             }
             Response::Success { charge: Some(charge), replayed: false }
         }

@@ -41,8 +41,7 @@ fn divergence_at_earlier(left: Option<Event>, right: Option<Event>) -> Option<Di
     Some(Divergence { at, one: left.filter(is_simultaneous), other: right.filter(is_simultaneous) })
 }
 
-/// The events of `trace` whose kind was observed in both runs. Each comes with its `ObservableEvent`, a copy that keeps only
-/// the details to compare.
+/// The events of `trace` whose kind was observed in both runs, each with the details to compare.
 fn comparable_events(trace: &Trace, other: &Trace) -> impl Iterator<Item = (Event, ObservableEvent)> {
     let both_show_service = trace.knows_ledger() && other.knows_ledger();
     let both_show_report = !trace.misses_report() && !other.misses_report();

@@ -1,7 +1,4 @@
-//! Messages and their contents.
-//!
-//! A *call* is one request with its response. An attempt makes several calls if a layer below the harness, such as an
-//! SDK, resends its request. A *copy* is a second delivery of the same call. A *charge* is any effect in the ledger.
+//! Messages and their contents. A *copy* is a second delivery of the same call.
 
 use serde::{Deserialize, Serialize};
 use strum::Display;

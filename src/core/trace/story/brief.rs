@@ -40,23 +40,20 @@ pub fn headline_in(trace: &Trace, at: Time, vocabulary: &impl Vocabulary) -> Str
 const fn importance(event: &Event) -> u8 {
     match event.what {
         EventKind::Ended { .. } => 0,
-        // `Stood` is a charge from before the run.
         EventKind::Paused { .. } | EventKind::Stood { .. } => 1,
         EventKind::Arrived(_) => 2,
         EventKind::Sent(_) => 3,
         EventKind::AttemptStarted { .. } => 4,
         // A response arrives after the agent has stopped waiting for it.
         EventKind::ArrivedToNobody(_) => 5,
-        // `Began`: the service starts to process a request. `NothingToRead`: the agent cannot verify.
+        // `Began`: the service starts to process a request.
         EventKind::TimedOut { .. }
         | EventKind::LookupTimedOut { .. }
         | EventKind::Began { .. }
         | EventKind::Resending { .. }
         | EventKind::NothingToRead { .. } => 6,
-        // `Read`: the service answers a lookup.
-        // `Held`: a request waits behind another with its key. `Unheard`: the service is down.
+        // `Read`: the service answers a lookup. `Held`: a request waits behind another with its key.
         EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
-        // `Remembered`: the agent uses a saved success.
         EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::Remembered => 8,
         EventKind::HarnessCrashed { .. }
         | EventKind::HarnessResumed { .. }

@@ -1,8 +1,6 @@
 //! Narrates messages being sent and arriving, as in "The agent sends request 1." and "Request 1 reaches the service."
 //!
-//! A message's delivery is known when it is sent, so that sentence also tells of a delay or a loss. The *transport
-//! layer* is code below the harness, such as an SDK, that can resend a request within one attempt. A `Finding` is a
-//! lookup's result.
+//! A message's delivery is known when it is sent, so that sentence also tells of a delay or a loss.
 
 use crate::model::Effect;
 use crate::model::text::capital;

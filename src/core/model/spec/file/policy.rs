@@ -12,9 +12,7 @@
 //! | `per-intent` with `drift.keyFollows` | `HashedWithId` | `PerIntent` |
 //! | Any other, such as `per-attempt` | The variant of that name | The same |
 //!
-//! With `drift.keyFollows`, the key is computed again if a retry's arguments change.
-//!
-//! `material` lists the arguments that a retry must not change, such as `["customer", "amountCents"]`.
+//! With `drift.keyFollows`, the key is computed again from the operation ID and each retry's arguments.
 
 use serde::{Deserialize, Deserializer};
 

@@ -42,12 +42,11 @@ impl RunSpec {
 
     fn add_keys_and_what_if(&self, mut document: Value) -> Value {
         let Some(parts) = self.parts() else { return document };
-        let agents_with_pinned_or_hashed_key = parts
-            .agents_with_own_policy()
-            .into_iter()
-            .filter(|agent| !parts.key_source_of(*agent).is_expressible_in_strategy());
-        for agent in agents_with_pinned_or_hashed_key {
-            *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), parts.key_source_of(agent));
+        for agent in parts.agents_with_own_policy() {
+            let key = parts.key_source_of(agent);
+            if !key.is_expressible_in_strategy() {
+                *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), key);
+            }
         }
         if !parts.circumstances.is_empty() {
             // A circumstance with default options is written as only its name, such as "agent-restarts".

@@ -18,7 +18,6 @@ fn is_pinned_intent_key(strategy: &Strategy) -> bool {
     *strategy == Strategy::known()[PINNED_INTENT_KEY_INDEX]
 }
 
-// `SpecParts` are the editable fields of a `RunSpec`: its scenario, its keys and its circumstances.
 impl SpecParts {
     /// If the model rewords its call, gives a record to each agent that runs `pinned-intent-key`.
     pub(in crate::model::spec) fn upgrade_pinned_intent_key_if_reworded(&mut self) {
@@ -39,8 +38,7 @@ impl RunSpec {
     /// The same run with another strategy, as a summary shows it. `pinned-intent-key` gets a record.
     pub fn with_strategy_adding_record(&self, strategy: &Strategy) -> Self {
         let run = self.with_strategy_and_its_key(strategy);
-        // Under either name, the column "pinned key" shows a run with a record. `pin_key` gives a record to
-        // `pinned-intent-key`. It does no harm to `pinned-key`, which has a record already.
+        // `pinned-key` has a record already, so pinning it again does no harm.
         if Policy::is_pinned_key_preset(strategy) { run.edited(SpecParts::pin_key) } else { run }
     }
 }
@@ -48,8 +46,7 @@ impl RunSpec {
 impl Policy {
     /// Whether a strategy is one of the presets `pinned-key` and `pinned-intent-key`.
     pub fn is_pinned_key_preset(strategy: &Strategy) -> bool {
-        let pinned_key_preset = Self::pinned_key_preset();
-        *strategy == pinned_key_preset.strategy || is_pinned_intent_key(strategy)
+        *strategy == Self::pinned_key_preset().strategy || is_pinned_intent_key(strategy)
     }
 
     /// Whether a summary has one column for both strategies.

@@ -36,10 +36,9 @@ impl Live {
         }
 
         let mut is_repeated = false;
-        // A task can be identified by its key, and also by its arguments. Each is a *name* of the task, and the
-        // response is remembered under every name.
-        for task_name in self.task_identities(call) {
-            let is_new = self.heuristics.response_hashes.insert((task_name, response_hash));
+        // A task can be identified by its key and by its arguments, so remember the response under both.
+        for identity in self.task_identities(call) {
+            let is_new = self.heuristics.response_hashes.insert((identity, response_hash));
             is_repeated |= !is_new;
         }
         is_repeated
@@ -63,12 +62,8 @@ impl Live {
         }
 
         // A request has succeeded, but the count shows no effect at all.
-        self.charges().is_empty()
-            && self
-                .heuristics
-                .pending_candidates
-                .iter()
-                .any(|candidate| candidate.reason == Reason::SuccessWithoutEffect)
+        let mut awaiting_effect = self.heuristics.pending_candidates.iter();
+        self.charges().is_empty() && awaiting_effect.any(|request| request.reason == Reason::SuccessWithoutEffect)
     }
 
     /// Marks the verdict unknown if a failed call may have been retried with another payload.
@@ -90,7 +85,7 @@ impl Live {
                 return false;
             }
             // Calls are numbered from 1 in sending order. If 3 calls had been sent when this call failed, a task that
-            // starts with call 4 came after the failure, and may be the retry.
+            // starts with call 4 came after the failure, and may be the retry. If any task did, the newest did.
             let newest_task_start = newest_task_starts.get(&self.route(ended.call));
             newest_task_start.is_some_and(|first_call| *first_call > ended.calls_sent_before_end)
         });

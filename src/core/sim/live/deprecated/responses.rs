@@ -5,16 +5,6 @@
 //!
 //! For example, `POST /orders` succeeds, but the list of orders has not grown. No effect is recorded yet. The order may
 //! still appear, as a *late effect*, so the request is remembered as a *candidate* for the cause of such an effect.
-//!
-//! The caller classifies each response as an [`UpstreamOutcome`]:
-//!
-//! | Outcome | The response | `is_success()` |
-//! |---|---|---|
-//! | `Done` | A success that is known to have had an effect | Yes |
-//! | `New` | A success that cannot be a replay, although its effect may not be visible yet | Yes |
-//! | `Unclear` | A success that may have had no effect, such as a redirect | Yes |
-//! | `Replayed` | The service has marked it as a replay. | No |
-//! | `Refused`, `Failed` | A rejection, an error or no response | No |
 
 use super::late_effects::{Candidate, Reason};
 use crate::sim::live::{Entry, Live, TaskIdentity, UpstreamOutcome};
@@ -78,43 +68,41 @@ impl Live {
 
     /// The number of new effects, judged by the response alone. If that is in doubt, the verdict becomes unknown.
     fn infer_effects_or_mark_unknown(&mut self, call: u32, outcome: UpstreamOutcome) -> Effects {
-        let doubt = if !outcome.is_success() {
-            // A known limit: `Replayed` also ends up here, although that request has not failed. `served` still counts
-            // the earlier effect that the replay proves, but the verdict is unknown.
-            FAILURE_MAY_HAVE_EFFECT
-        } else if self.has_charged_key(call) {
+        let doubt = match outcome {
+            // A known limit: a replay gets this warning too, although its request has not failed.
+            UpstreamOutcome::Refused(_) | UpstreamOutcome::Failed | UpstreamOutcome::Replayed => {
+                FAILURE_MAY_HAVE_EFFECT
+            }
             // A second success under one key may be a second effect, or a replay that the service has not marked.
-            KEY_REPEATED
-        } else if outcome == UpstreamOutcome::Unclear {
-            UNCLEAR
-        } else {
-            return Effects::Known(1);
+            _ if self.has_charged_key(call) => KEY_REPEATED,
+            // A success such as a redirect may have had no effect.
+            UpstreamOutcome::Unclear => UNCLEAR,
+            // These successes are certainly not replays.
+            UpstreamOutcome::Done | UpstreamOutcome::New => return Effects::Known(1),
         };
         self.mark_unknown_because(doubt);
         Effects::InDoubt
     }
 
-    /// Why a request may have an effect that is not counted yet. Its known `effects` are already in the ledger.
+    /// Why a request may have an effect that is not counted yet.
     fn reason_for_late_effect(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<Reason> {
-        let claims_new_effect = outcome.is_success();
+        let claims_new_effect =
+            matches!(outcome, UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear);
+        if !claims_new_effect {
+            // Even a 500 may hide an effect, if the count after it has failed.
+            return if effects == Effects::CountFailed { Some(Reason::CountUnavailable) } else { None };
+        }
 
-        if claims_new_effect && self.matching_charge(call, outcome).is_some() {
-            return match effects {
-                // The request's own effect has already appeared.
-                Effects::Known(1..) => None,
-                // The effect is an earlier request's. The service may have replayed that request, or run it again.
-                _ => Some(Reason::PossibleReplay),
-            };
+        match (effects, self.own_or_replayed_charge(call, outcome)) {
+            // The request's order has appeared, so nothing more is expected.
+            (Effects::Known(1..), Some(_own_charge)) => None,
+            // Only an earlier request with this key, or a copy, has an order. The service may have run it again.
+            (_, Some(_earlier_charge)) => Some(Reason::PossibleReplay),
+            // The order may exist, but the list of orders could not be read.
+            (Effects::CountFailed, None) => Some(Reason::CountUnavailable),
+            // The response claims an order, but the list does not show it yet.
+            (_, None) => Some(Reason::SuccessWithoutEffect),
         }
-        // Without a count, any response may hide an effect.
-        if effects == Effects::CountFailed {
-            return Some(Reason::CountUnavailable);
-        }
-        // The response claims an effect, but the ledger has no effect that matches.
-        if claims_new_effect {
-            return Some(Reason::SuccessWithoutEffect);
-        }
-        None
     }
 
     /// The charge that the response names in the trace.
@@ -124,12 +112,12 @@ impl Live {
             // `New` is a success that is certainly not a replay, so it cannot name an earlier charge. The request's own
             // charge has not appeared yet.
             Effects::CountFailed | Effects::Known(0) if outcome == UpstreamOutcome::New => None,
-            _ => self.matching_charge(call, outcome),
+            _ => self.own_or_replayed_charge(call, outcome),
         }
     }
 
     /// The latest charge that a response can refer to: the call's own, or that of a call which it may replay.
-    fn matching_charge(&self, call: u32, outcome: UpstreamOutcome) -> Option<ChargeId> {
+    fn own_or_replayed_charge(&self, call: u32, outcome: UpstreamOutcome) -> Option<ChargeId> {
         let may_be_replay = outcome == UpstreamOutcome::Replayed || self.sent_call(call).key.is_some();
         let is_match = |entry: &&Entry| entry.call == call || (may_be_replay && self.is_repeat(call, entry.call));
         self.charges().iter().rev().find(is_match).map(|entry| entry.charge)

@@ -46,6 +46,7 @@ impl<'a> Chain<'a> {
             AttemptEnd::TimedOut => {
                 let waited = (at - attempt.started_at).human();
                 let why_suffix = self.why_no_response(attempt, at);
+                // After a restart, the next attempt is a fresh start, and not a retry that the strategy chose.
                 let skips_verification = lookup.is_none() && impossible_lookup.is_none() && restart.is_none();
                 let note = if skips_verification { " The strategy retries without verifying." } else { "" };
                 ("Timed out", format!("Attempt {number} has no response after {waited}{why_suffix}.{note}"))

@@ -40,20 +40,20 @@ impl<'a> Chain<'a> {
         }
     }
 
-    /// Adds the fault that left a request without a response when it was abandoned at `until`.
-    pub(super) fn add_missing_response_cause(&mut self, request: &Message, until: Time) {
+    /// Adds the fault that left a request without a response when it was abandoned.
+    pub(super) fn add_missing_response_cause(&mut self, request: &Message, abandoned_at: Time) {
         // A response sent after the agent stopped waiting is not a cause.
-        let response = self.response_to(request).filter(|response| response.sent_at <= until);
+        let response = self.response_to(request).filter(|response| response.sent_at <= abandoned_at);
         let cause = self
             .network_fault(request)
             .or_else(|| response.and_then(|response| self.network_fault(response)))
-            .or_else(|| self.service_fault(request, until));
+            .or_else(|| self.service_fault(request, abandoned_at));
         if let Some(cause) = cause {
             self.links.push(cause);
             return;
         }
 
-        let was_answered_in_time = response.and_then(Message::arrives_at).is_some_and(|at| at <= until);
+        let was_answered_in_time = response.and_then(Message::arrives_at).is_some_and(|at| at <= abandoned_at);
         if was_answered_in_time {
             return;
         }
@@ -63,7 +63,7 @@ impl<'a> Chain<'a> {
             duration => format!(", {} takes {}", self.effect().noun_with_article(), duration.human()),
         };
         let latency = self.trace.scenario().network.latency.human();
-        let wait = until.since(request.sent_at).human();
+        let wait = abandoned_at.since(request.sent_at).human();
         let sentence = format!(
             "The timeout is too short: the network takes {latency} each way{processing}, and the agent waits {wait}."
         );
@@ -75,7 +75,6 @@ impl<'a> Chain<'a> {
     fn service_fault(&self, message: &Message, until: Time) -> Option<Link> {
         let event = self.agent_events(message.sent_at, until).find(|event| match event.what {
             EventKind::Failed { request, .. } | EventKind::ServiceCrashed { request, .. } => request == message.id,
-            // The service was down.
             EventKind::Unheard { message: unheard } => unheard == message.id,
             _ => false,
         })?;
