@@ -1,7 +1,7 @@
 //! One folder for each screen, with its `state`, `actions` and `view`.
 //!
-//! A screen is given what it needs, and returns what should happen next as a [`Reply`](reply::Reply). It has no `state`
-//! if that is a single index, or belongs to a lower layer. Screens do not import each other, except that a challenge
+//! A screen is given what it needs, and returns what should happen next as a [`reply::ScreenReply`]. It has no `state`
+//! if that is a single index, or is kept outside `screens`. Screens do not import each other, except that a challenge
 //! uses the editor and the game.
 
 pub(crate) mod reply;

@@ -3,7 +3,7 @@
 //! An explanation uses only the events up to its snapshot, so it never reveals the future.
 //!
 //! For example: response 1 was lost, so the agent timed out; it retried; and without a key, the service could not spot
-//! the repeat. A `Charge` is any effect in the ledger, and one with `nth > 1` is a duplicate.
+//! the repeat. An effect with `nth > 1` is a duplicate.
 //!
 //! Start at [`RunHistory::explain`]. Each child module adds the methods that answer one question, such as why a lookup
 //! missed an effect. They return *clauses*, which have no capital or full stop, so that they can be joined.
@@ -50,11 +50,11 @@ pub(crate) struct Cause {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StageAnchor {
     Arrow(MessageId),
-    /// The agent's entry for an event.
+    /// An event's line in the Agent column.
     Agent(Event),
-    /// The entry for a step of the harness.
+    /// A harness step's line in the Agent column.
     Step(HarnessStep),
-    /// The agent's entry from which a request leaves.
+    /// The line in the Agent column from which a request leaves.
     Sender(MessageId),
     /// The last thing that the service did with a request or a lookup.
     Service(MessageId),
@@ -179,7 +179,7 @@ impl<'a> RunHistory<'a> {
 
     /// The events of a message's agent, from just after the message was sent up to the time on the clock.
     fn events_after(self, message: &'a Message) -> impl Iterator<Item = &'a Event> {
-        // Jump to the millisecond in which the message was sent. `event_count_until` counts the events up to a time.
+        // Jump to the millisecond in which the message was sent.
         let first_index = if message.sent_at == Time::ZERO {
             0
         } else {
@@ -219,7 +219,7 @@ pub(super) fn have_same_key(one: &Charge, other: &Charge) -> bool {
     one.key.is_some() && one.key == other.key
 }
 
-/// Turns a clause into a sentence. The clause must not start with the user's own text, which would get a capital.
+/// The clause must not start with the user's own text, which would get a capital.
 pub(super) fn clause_to_sentence(clause: &str) -> String {
     format!("{}.", capital(clause))
 }

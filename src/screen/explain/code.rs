@@ -97,7 +97,6 @@ impl CodeView {
         Self::generated("Service code", lines, previous.map(|contract| contract.name.to_string()))
     }
 
-    /// The same code without any note about a flaw.
     pub(crate) fn without_flaw_notes(mut self) -> Self {
         for line in &mut self.lines {
             line.flaw = None;
@@ -189,9 +188,9 @@ mod tests {
     ) {
         for (old, new) in versions.iter().flat_map(|old| versions.iter().map(move |new| (old, new))) {
             let lines = diff(listing(new), Some(listing(old)), None);
-            for (version, other) in [(old, Change::Added), (new, Change::Removed)] {
+            for (version, omitted_change) in [(old, Change::Added), (new, Change::Removed)] {
                 let shown: Vec<&str> =
-                    lines.iter().filter(|line| line.change != other).map(|line| &*line.text).collect();
+                    lines.iter().filter(|line| line.change != omitted_change).map(|line| &*line.text).collect();
                 let expected: Vec<String> = listing(version).into_iter().map(|statement| statement.text).collect();
                 assert_eq!(shown, expected);
             }

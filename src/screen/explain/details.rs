@@ -90,7 +90,6 @@ pub(crate) fn paragraphs(trace: &Trace, disclosure: Disclosure) -> Vec<Paragraph
     }
 
     paragraphs.extend(service(trace));
-    // The effects that were in the ledger before the run.
     paragraphs.extend(with_topics(&printed, &[Topic::PriorEffect]));
     if is_simulated {
         paragraphs.push((Topic::Network, network(trace)));

@@ -45,8 +45,9 @@ pub(crate) fn find(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Optio
     }
     let simulated = fix::find(history.trace.spec())?;
 
-    // If the client can correct this run alone, changes to the service are *postponed*. The service may still need them
-    // to withstand other faults. That warning goes in the second line, because a small window leaves out the third.
+    // If changing the client is enough for this run, changes to the service are *postponed*. The service may still need
+    // them to withstand other faults. That warning goes in the second line, because a small window leaves out the
+    // third.
     let mut further = simulated.precautionary_changes;
     if !simulated.postponed_changes.is_empty() {
         further.push("A risk remains.".to_owned());
@@ -70,7 +71,6 @@ fn for_recording(history: RunHistory<'_>, duplicate: Option<&Charge>) -> Option<
     let run_with_recipe = RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_pinned_key();
     let simulated = fix::find(&run_with_recipe)?;
 
-    // Two sentences of advice. They are the first two lines of the example at the top of this file.
     let pin_the_key = recipe::PINNING_SUMMARY;
     let [.., ask_a_person] = recipe::STEPS;
 

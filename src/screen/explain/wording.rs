@@ -1,6 +1,4 @@
 //! Plain terms for outcomes, settings and fault plans, shared by the screens around the lesson.
-//!
-//! A *grid* is the table of runs behind the summary, with a column for each strategy and a row for each fault.
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::steps::{self, StepKind};
@@ -98,8 +96,8 @@ pub(crate) fn circumstance_clauses(grid: &Grid) -> Vec<String> {
 
 /// The circumstances of a grid, without any that would add an agent to a run that already has the most agents allowed.
 pub(crate) fn simulated_circumstances(grid: &Grid) -> Vec<Circumstance> {
-    let left_out = grid.current_spec().unsimulated_circumstances();
-    grid.circumstances().into_iter().filter(|circumstance| !left_out.contains(&circumstance)).collect()
+    let unsimulated = grid.current_spec().unsimulated_circumstances();
+    grid.circumstances().into_iter().filter(|circumstance| !unsimulated.contains(&circumstance)).collect()
 }
 
 /// Whether any call has other arguments than its task. This includes a call that the model wrote, but that the harness
@@ -176,7 +174,7 @@ pub(crate) fn distinguishing_operation_id(trace: &Trace, agent: AgentId) -> Opti
     Some(&trace.task_of(agent).id)
 }
 
-/// Wordings for the effect counts of several operations, longest first. `None` unless one operation has too many
+/// Wordings for the effect counts of several operations, longest first. They exist only if one operation has too many
 /// effects and another has none.
 ///
 /// A total would hide both errors: two charges for one invoice and none for another are "2 for 2 operations". An

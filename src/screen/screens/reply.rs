@@ -1,6 +1,6 @@
 //! The effects of an action, which a screen returns as values.
 //!
-//! Open screens are stacked in *layers*, such as the help over a run. The *grid* has a run for each strategy and fault.
+//! Open screens are stacked in *layers*, such as the help over a run.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::what_if::RunChange;

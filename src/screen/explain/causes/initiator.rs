@@ -1,8 +1,8 @@
 //! Who made an agent send its request again: the agent itself, its SDK, a restart, a repeated turn or a person.
 //!
-//! The answer is in the *interval*, which is the agent's events between two of its requests. For example, an agent
-//! sends request 1, crashes, resumes without its progress, and sends request 2. The initiator of request 2 is the
-//! restart. A copy that the network makes of a request does not end an interval.
+//! The answer is in the agent's events between two of its requests. For example, an agent sends request 1, crashes,
+//! resumes without its progress, and sends request 2. The initiator of request 2 is the restart. A copy that the
+//! network makes of a request does not count.
 
 use retryscope_core::internal::steps;
 use retryscope_core::trace::{Event, EventKind, Message, Payload};
@@ -23,7 +23,7 @@ pub(crate) enum RetryInitiator {
     Person,
 }
 
-/// What an agent did between one request and its next.
+/// An *interval*: what an agent did between one request and its next.
 pub(crate) struct BetweenRequests<'a> {
     /// The request that starts the interval.
     pub(super) previous: &'a Message,

@@ -44,7 +44,7 @@ impl RunHistory<'_> {
                     "the key was the same, but the service ran both".to_owned()
                 }
             }
-            // Distinct keys with the same text are placeholders for keys that were not observed.
+            // A key that was not observed has a placeholder as its text, so two such keys look alike.
             (Some(one), Some(other)) if trace.key_text(one) == trace.key_text(other) => {
                 "the recording does not show whether the keys were the same".to_owned()
             }
@@ -64,7 +64,8 @@ impl RunHistory<'_> {
         }
 
         let keys = (original.key, duplicate.key);
-        // `Key::Intent` combines the operation ID with a hash of the arguments, so it too changes only if they do.
+        // A `Key::Intent` is made from the operation ID and a hash of the arguments. The operation is the same here,
+        // so the arguments must have changed.
         if are_hashes || matches!(keys, (Some(Key::Intent(_)), Some(Key::Intent(_)))) {
             return "the arguments changed, so their hash gave the retry a new key";
         }

@@ -81,8 +81,8 @@ impl RunHistory<'_> {
 
     /// Why the lookup that ended with this event did not find `effect`.
     pub(super) fn lookup_miss(self, end: &Event, effect: &Charge) -> LookupMiss {
-        let read = end.what.message().and_then(|result| self.ledger_read_for(self.trace.message(result)));
-        let Some(read) = read else {
+        let result_message = end.what.message().map(|id| self.trace.message(id));
+        let Some(read) = result_message.and_then(|result| self.ledger_read_for(result)) else {
             return LookupMiss::NoResult(self.lookup_failure(end).unwrap_or(LookupFailure::Error));
         };
 

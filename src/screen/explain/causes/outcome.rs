@@ -13,8 +13,6 @@
 //! | *Shortcut* | The agent got its result without a new effect. | Cause 3, or a lookup that finds the charge |
 //! | *Decision* | A person settled an unknown outcome. | The person finds the charge in the ledger. |
 //! | Report | The agent ended without a known success. | The agent gave up and reported "failed". |
-//!
-//! A [`RunHistory`] is a run's `trace`, together with a `snapshot` of its state at the time on the clock.
 
 use retryscope_core::internal::steps::StepKind;
 use retryscope_core::internal::{caveat, steps};
@@ -190,8 +188,8 @@ impl<'a> RunHistory<'a> {
         let noun = &effect.noun;
         let has_unlisted_operations = self.has_unlisted_operations();
         let has_several_operations = self.snapshot.charged_each().len() > 1 || has_unlisted_operations;
-        // With unlisted operations, one agent has performed several, so "its operation" would be ambiguous.
         let of_operation = if has_unlisted_operations {
+            // One agent has performed several operations, so "its operation" would be ambiguous.
             " for one operation"
         } else if has_several_operations {
             " for its operation"

@@ -74,5 +74,5 @@ fn combined_clause(reasons: &[RepeatReason]) -> String {
 
 /// Whether one agent met the same kind of trouble twice, as in `response 1 was lost` and `response 2 was lost`.
 fn are_alike(one: &RepeatReason, other: &RepeatReason) -> bool {
-    one.agent == other.agent && one.trigger == other.trigger
+    one.agent == other.agent && one.kind == other.kind
 }

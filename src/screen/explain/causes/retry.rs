@@ -7,8 +7,6 @@
 //! | One request arrived twice | `the network delivered request 1 twice` |
 //! | Two agents each sent a request | `agent 1 and agent 2 both worked on task-42` |
 //! | One agent sent two requests | `response 1 was lost, so the agent retried` |
-//!
-//! The methods here belong to [`RunHistory`], which is the run up to the time on screen.
 
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
@@ -30,8 +28,8 @@ pub(super) struct Repeat {
 }
 
 impl Repeat {
-    const fn new(agent: AgentId, trigger: RepeatReasonKind, clause: String, causes: Vec<Cause>) -> Self {
-        Self { reason: RepeatReason { agent, trigger, clause }, causes }
+    const fn new(agent: AgentId, kind: RepeatReasonKind, clause: String, causes: Vec<Cause>) -> Self {
+        Self { reason: RepeatReason { agent, kind, clause }, causes }
     }
 
     /// For a recording that lacks one of the requests.
@@ -44,12 +42,12 @@ impl Repeat {
 #[derive(Clone)]
 pub(super) struct RepeatReason {
     pub(super) agent: AgentId,
-    pub(super) trigger: RepeatReasonKind,
+    pub(super) kind: RepeatReasonKind,
     /// Such as `response 1 was lost, so the agent retried`.
     pub(super) clause: String,
 }
 
-/// A reason in a form that can be compared: the retries after losing response 1 and response 2 have the same trigger.
+/// A reason in a form that can be compared: the retries after losing response 1 and response 2 have the same kind.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum RepeatReasonKind {
     Unknown,
@@ -58,7 +56,7 @@ pub(super) enum RepeatReasonKind {
     Restart,
     Person,
     Lookup(LookupMiss),
-    Obstacle { problem: ObstacleKind, is_sdk_retry: bool },
+    Obstacle { kind: ObstacleKind, is_sdk_retry: bool },
     NeedlessRepeat { has_succeeded: bool },
 }
 
@@ -75,15 +73,15 @@ impl<'a> RunHistory<'a> {
     pub(super) fn explain_repeat(self, original: &Charge, duplicate: &Charge) -> Repeat {
         // Each effect names the message that caused it. That message is either a request as the agent sent it, or a
         // copy that the network made of such a request.
-        let (Some(one_message), Some(other_message)) = (original.request, duplicate.request) else {
+        let (Some(message_of_original), Some(message_of_duplicate)) = (original.request, duplicate.request) else {
             return Repeat::unexplained();
         };
-        let request_of_original = self.request_as_sent(one_message);
-        let request_of_duplicate = self.request_as_sent(other_message);
+        let request_of_original = self.request_as_sent(message_of_original);
+        let request_of_duplicate = self.request_as_sent(message_of_duplicate);
 
         if request_of_original.id == request_of_duplicate.id {
             // Messages are numbered in the order of sending, so the higher ID belongs to a copy.
-            let copy = one_message.max(other_message);
+            let copy = message_of_original.max(message_of_duplicate);
             return self.explain_redelivery(request_of_original, copy);
         }
 
@@ -107,13 +105,13 @@ impl<'a> RunHistory<'a> {
     fn explain_redelivery(self, request: &Message, copy: MessageId) -> Repeat {
         // Only a request that goes through a queue has a lease: the time after which the queue delivers it again.
         let lease = self.trace.lease_of(request);
-        let last_copy_sent_by = match lease {
+        let copies_sent_until = match lease {
             // A queue may have gone on making copies, up to the time on screen.
             Some(_) => self.snapshot.at,
             // The network makes all its copies at the same instant.
             None => self.trace.message(copy).sent_at,
         };
-        let deliveries = self.count_deliveries(request, last_copy_sent_by);
+        let deliveries = self.count_deliveries(request, copies_sent_until);
 
         let times = times_in_words(deliveries);
         let name = message_name(self.trace, request);
@@ -135,7 +133,7 @@ impl<'a> RunHistory<'a> {
 
     /// Why an agent sent `second` after `first`. Both requests took effect.
     ///
-    /// An [`BetweenRequests`] holds the agent's events from one request to the next. Usually one interval leads from `first`
+    /// An *interval* is the agent's events from one request to the next. Usually one interval leads from `first`
     /// to `second`. There are more if a request between them had no effect:
     ///
     /// ```text
@@ -166,7 +164,7 @@ impl<'a> RunHistory<'a> {
 
     /// Why the agent sent `interval.retry` after `interval.previous`.
     ///
-    /// The causes start with the [`Obstacle`], if any, that kept the previous request from getting a successful
+    /// The causes start with the obstacle, if any, that kept the previous request from getting a successful
     /// response. They end with the decision to send again.
     fn explain_interval(self, first: &FirstRequest<'a>, interval: &BetweenRequests<'a>) -> Repeat {
         let BetweenRequests { previous, retry, initiator, .. } = *interval;
@@ -205,8 +203,8 @@ impl<'a> RunHistory<'a> {
         let sender = if is_sdk_retry { "the SDK" } else { &agent };
         if let Some(obstacle) = obstacle {
             causes.extend(self.decision_after_obstacle(first, interval));
-            let trigger = RepeatReasonKind::Obstacle { problem: obstacle.problem, is_sdk_retry };
-            return Repeat::new(agent_id, trigger, format!("{}, so {sender} retried", obstacle.clause), causes);
+            let kind = RepeatReasonKind::Obstacle { kind: obstacle.kind, is_sdk_retry };
+            return Repeat::new(agent_id, kind, format!("{}, so {sender} retried", obstacle.clause), causes);
         }
 
         // Nothing went wrong with the previous request. It had either succeeded, or was still waiting for its response.

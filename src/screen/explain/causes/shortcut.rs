@@ -28,7 +28,6 @@ impl RunHistory<'_> {
             return Some(Cause::new(step.at, StageAnchor::Step(*step), &clause));
         }
 
-        // The agent found a success in its cache.
         if let Some(event) = self.events_at_report(agent).find(|event| event.what == EventKind::Remembered) {
             let name = agent_name(trace, agent);
             let clause = format!("{name} took its call for a repeat of an earlier success, and sent nothing");

@@ -3,7 +3,7 @@
 //! The agent's wait ends with a bad response, a crash or a timeout. After a timeout, the obstacle is the last place
 //! that the request or its response reached, as in `response 1 was lost, so the agent timed out`.
 //!
-//! A [`RunHistory`] is the run up to the time on screen, so an explanation never tells what happens later.
+//! An explanation never tells what happens after the time on screen.
 
 use retryscope_core::internal::names::{NO_CONNECTION, RESET, UNAVAILABLE, refusal_clause};
 use retryscope_core::model::{SimDuration, Time};
@@ -16,14 +16,14 @@ use crate::explain::wording::{agent_name, message_name};
 pub(super) struct RequestObstacle {
     at: Time,
     place: StageAnchor,
-    pub(super) problem: ObstacleKind,
+    pub(super) kind: ObstacleKind,
     /// Such as `response 1 was lost`.
     pub(super) clause: String,
     /// Such as `the agent` or `the SDK`. `None` if the wait ended with a response or a crash.
     who_timed_out: Option<String>,
 }
 
-/// An obstacle in a form that can be compared: `response 1 was lost` and `response 2 was lost` are the same problem.
+/// An obstacle in a form that can be compared: `response 1 was lost` and `response 2 was lost` have the same kind.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ObstacleKind {
     AgentCrashed,
@@ -55,8 +55,8 @@ pub(super) enum MessageLeg {
 }
 
 impl RequestObstacle {
-    const fn new(at: Time, place: StageAnchor, problem: ObstacleKind, clause: String) -> Self {
-        Self { at, place, problem, clause, who_timed_out: None }
+    const fn new(at: Time, place: StageAnchor, kind: ObstacleKind, clause: String) -> Self {
+        Self { at, place, kind, clause, who_timed_out: None }
     }
 
     pub(super) fn cause(&self) -> Cause {
@@ -108,7 +108,7 @@ impl<'a> RunHistory<'a> {
         let mut events_about_request = events.filter(|what| what.message() == Some(request_id));
         let took_effect = events_about_request.clone().any(|what| matches!(what, EventKind::Committed { .. }));
 
-        let (problem, clause) = match answer {
+        let (kind, clause) = match answer {
             Response::Success { .. } => return None,
             Response::Error { replayed: true } => {
                 (ObstacleKind::StoredError, format!("the service returned a stored error for {name}"))
@@ -117,7 +117,6 @@ impl<'a> RunHistory<'a> {
                 (ObstacleKind::ErrorAfterEffect, format!("the service ran {name} but returned an error"))
             }
             Response::Error { .. } => (ObstacleKind::Error, format!("the service returned an error for {name}")),
-            // `long` is the full name of a failure, as in `request 1 got no connection`.
             Response::Broken { refused: true } => {
                 (ObstacleKind::NoConnection, format!("{name} got {}", NO_CONNECTION.long))
             }
@@ -139,7 +138,7 @@ impl<'a> RunHistory<'a> {
         } else {
             (arrived_at, StageAnchor::Arrow(response.id))
         };
-        Some(RequestObstacle::new(at, place, problem, clause))
+        Some(RequestObstacle::new(at, place, kind, clause))
     }
 
     /// Why no response to a request had arrived when `who` timed out.
@@ -156,6 +155,7 @@ impl<'a> RunHistory<'a> {
         let deadline = timeout.at;
         let name = message_name(self.trace, request);
         let waited = deadline.since(request.sent_at).human();
+        let at_service = StageAnchor::Service(request.id);
 
         // Only the last place that the request reached counts, so each later step overwrites `obstacle`.
         let arrived_in_time = request.arrives_at().is_some_and(|at| at <= deadline);
@@ -168,22 +168,11 @@ impl<'a> RunHistory<'a> {
                 }
                 EventKind::ServiceCrashed { .. } if is_about_request => {
                     let clause = "the service crashed before it responded".to_owned();
-                    Some(RequestObstacle::new(
-                        event.at,
-                        StageAnchor::Service(request.id),
-                        ObstacleKind::ServiceCrashed,
-                        clause,
-                    ))
+                    Some(RequestObstacle::new(event.at, at_service, ObstacleKind::ServiceCrashed, clause))
                 }
-                // The request arrived during an outage, and got no response.
                 EventKind::Unheard { .. } if is_about_request => {
                     let clause = format!("the service was down when {name} arrived");
-                    Some(RequestObstacle::new(
-                        event.at,
-                        StageAnchor::Service(request.id),
-                        ObstacleKind::DroppedInOutage,
-                        clause,
-                    ))
+                    Some(RequestObstacle::new(event.at, at_service, ObstacleKind::DroppedInOutage, clause))
                 }
                 // The service works on the request, or holds it behind another with the same key.
                 EventKind::Began { .. } | EventKind::Held { .. } if is_about_request => {
@@ -206,12 +195,8 @@ impl<'a> RunHistory<'a> {
             Some(delay) => format!("{name} took {} to arrive, and the service was still working on it", delay.human()),
             None => format!("the service was still working on {name} after {waited}"),
         };
-        RequestObstacle::new(
-            timeout.at,
-            StageAnchor::Agent(*timeout),
-            ObstacleKind::StillWorking { request_delay: delay },
-            clause,
-        )
+        let kind = ObstacleKind::StillWorking { request_delay: delay };
+        RequestObstacle::new(timeout.at, StageAnchor::Agent(*timeout), kind, clause)
     }
 
     /// What kept a message from arriving in time. `None` if a log does not show that.
@@ -222,8 +207,9 @@ impl<'a> RunHistory<'a> {
 
         let name = message_name(self.trace, message);
         let leg = if message.is_outbound() { MessageLeg::Request } else { MessageLeg::Response };
-        let (problem, clause) = match message.arrives_at() {
+        let (kind, clause) = match message.arrives_at() {
             None => (ObstacleKind::Lost(leg), format!("{name} was lost")),
+            // The message has the normal latency, but the timeout came first.
             Some(_) if self.trace.is_on_time(message) => {
                 (ObstacleKind::StillInFlight(leg), format!("{name} was still in flight after {waited}"))
             }
@@ -234,6 +220,6 @@ impl<'a> RunHistory<'a> {
             // The message has not arrived by the time on screen.
             Some(_) => (ObstacleKind::Delayed(leg, None), format!("{name} was delayed")),
         };
-        Some(RequestObstacle::new(message.sent_at, StageAnchor::Arrow(message.id), problem, clause))
+        Some(RequestObstacle::new(message.sent_at, StageAnchor::Arrow(message.id), kind, clause))
     }
 }

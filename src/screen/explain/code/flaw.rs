@@ -13,7 +13,8 @@ use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{EventKind, Snapshot, Trace};
 
-use super::{harness, service};
+use super::harness::{self, HarnessLineId};
+use super::service::ServiceLineId;
 use crate::explain::causes::{RunHistory, have_same_key};
 
 pub(super) struct Flaw<Id> {
@@ -40,10 +41,10 @@ impl<'a> Repeat<'a> {
 }
 
 /// The line of the harness that sent a repeat without the first request's key, or that wrongly skipped an operation.
-pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<harness::HarnessLineId>> {
+pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<HarnessLineId>> {
     if !snapshot.is_duplicate() && harness::has_skipped_an_operation(trace, snapshot) {
         // `if args in succeeded` has mistaken a second operation for a retry.
-        return Some(Flaw { id: harness::HarnessLineId::Cache, note: "wrong" });
+        return Some(Flaw { id: HarnessLineId::Cache, note: "wrong" });
     }
 
     let Repeat { original, duplicate } = Repeat::first_in(snapshot)?;
@@ -66,9 +67,9 @@ fn flaw_in_keys(
     policy: KeyPolicy,
     original: &Charge,
     duplicate: &Charge,
-) -> Option<Flaw<harness::HarnessLineId>> {
+) -> Option<Flaw<HarnessLineId>> {
     if policy == KeyPolicy::None {
-        return Some(Flaw { id: harness::HarnessLineId::Call, note: "no key" });
+        return Some(Flaw { id: HarnessLineId::Call, note: "no key" });
     }
     let spec = history.trace.spec();
     let lacks_a_key = original.key.is_none() || duplicate.key.is_none();
@@ -82,7 +83,6 @@ fn flaw_in_keys(
         // A `PerRun` key lasts until the agent starts over. In this name and note, a "run" is one start of the agent.
         KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => "lost in a crash",
         KeyPolicy::PerRun => "new in each run",
-        // `KeyPolicy` has no variant for a hashed key, which therefore appears as `PerIntent`.
         KeyPolicy::PerIntent if spec.key_source().is_hashed() => "new if reworded",
         KeyPolicy::PerIntent | KeyPolicy::AfterFirst | KeyPolicy::None => return None,
     };
@@ -93,14 +93,14 @@ fn flaw_in_keys(
 ///
 /// These lines can be blamed. Which of them a service has depends on its contract.
 ///
-/// | `HarnessLineId` | Pseudocode | Note |
+/// | Line | Pseudocode | Note |
 /// |---|---|---|
 /// | `FindKey` | `seen = keys.get(key)` | `only checks`, because it does not lock the key |
 /// | `SaveFirst` | `keys.save(key, running)` | `its own commit`, which comes before the effect |
 /// | `Effect` | `response = ledger.add(args)` | `ignores the key` |
 /// | `Save` | `keys.save(key, response)` | `a second commit`, which comes after the effect |
-pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<service::ServiceLineId>> {
-    use service::ServiceLineId::{Effect, FindKey, Save, SaveFirst};
+pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<ServiceLineId>> {
+    use ServiceLineId::{Effect, FindKey, Save, SaveFirst};
     let contract = &trace.scenario().contract;
 
     let Some(Repeat { original, duplicate }) = Repeat::first_in(snapshot) else {

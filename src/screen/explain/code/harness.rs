@@ -1,7 +1,6 @@
 //! A strategy as pseudocode, generated from its data.
 //!
-//! With a pinned key, the code also shows the *record*, `op`, in which the harness saves the key and the arguments
-//! before the first attempt. This is the code for a single agent with a pinned key:
+//! With a pinned key, the code also shows the record, `op`. This is the code for a single agent with a pinned key:
 //!
 //! ```text
 //! op = pin("task-42", args)
@@ -17,8 +16,8 @@
 //!
 //! A refusal of only the latest attempt gives "unknown", because an earlier attempt may have charged.
 //!
-//! Each line is generated with a [`HarnessLineId`], which decides its position and its indentation. A `Reaction` is what the
-//! strategy does about the result of a call: retry, or report one of the three statuses.
+//! Each line is generated with a [`HarnessLineId`], which decides its position and its indentation. A `Reaction` is
+//! what the strategy does about the result of a call: retry, or report one of the three statuses.
 
 mod position;
 mod record;
@@ -81,6 +80,13 @@ pub(super) enum HarnessLineId {
     Exhausted,
 }
 
+impl HarnessLineId {
+    /// Whether the line comes between `for attempt in …` and the first line after the loop.
+    fn is_in_loop(self) -> bool {
+        Self::Loop < self && self < Self::ExhaustedWithoutEffect
+    }
+}
+
 /// A condition that would be wider than this uses short names, such as `429` for `rate limited`.
 const CONDITION_COLUMNS: usize = 32;
 const TIMEOUT: MessageNames = single_name("timeout");
@@ -113,8 +119,7 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<HarnessLineId
             lines.push((HarnessLineId::NewArgs, format!("if attempt >= {attempt}: args = new_args()")));
         }
     }
-    let success_cache = strategy.memo;
-    match success_cache {
+    match strategy.memo {
         SuccessCache::None => {}
         SuccessCache::ByTask => {
             lines.push((HarnessLineId::Cache, "if id in succeeded: return \"completed\"".to_owned()));
@@ -141,9 +146,7 @@ pub(super) fn listing(run: &RunSpec, task: &Task) -> Vec<Statement<HarnessLineId
 }
 
 fn indented_statement(run: &RunSpec, id: HarnessLineId, text: String) -> Statement<HarnessLineId> {
-    let is_in_loop = HarnessLineId::Loop < id && id < HarnessLineId::ExhaustedWithoutEffect;
-    let text = if is_in_loop { format!("  {text}") } else { text };
-    // Details are among the first lines to be hidden if the listing is too long for its area.
+    let text = if id.is_in_loop() { format!("  {text}") } else { text };
     let is_detail = run.key_source().pin_options().is_some_and(|pin| record::is_hidden_first(id, pin));
     Statement { id, text, flaw: None, is_detail }
 }
@@ -188,7 +191,6 @@ fn first_changed_attempt(run: &RunSpec) -> Option<u32> {
         return Some(FIRST_RETRY);
     }
 
-    // A strategy's `drift` setting replaces some arguments from a given attempt on.
     let drift = run.settings().strategy.drift.as_ref()?;
     if drift.args.is_empty() { None } else { Some(drift.from_attempt.get()) }
 }

@@ -150,7 +150,8 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<ServiceLineId> {
             Some(if saves_key_after_effect { ServiceLineId::Save } else { ServiceLineId::Effect })
         }
         any_event!(Began | Committed | Failed) => Some(ServiceLineId::Effect),
-        // The listing has no line for these events. Each of the last three macros matches a whole group of events.
+        // The listing has no line for any other refusal or event. Each of the last three macros matches a whole group
+        // of events.
         any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)
         | attempt_event!()
         | agent_event!()

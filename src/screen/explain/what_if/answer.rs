@@ -8,8 +8,8 @@
 //! | 1 charge too many | If the customer buys it again, 2 operations end with 3 charges. |
 //! | asks a person | If we never retry, the agent reports "unknown" after 1 charge. |
 //!
-//! Both come in several lengths, and the screen shows the first that fits. An [`NoRunReason`] is the reason why a question
-//! has no changed run, as when the original run already has a restart.
+//! Both come in several lengths, and the screen shows the first that fits. A question may have no changed run,
+//! as when the original run already has a restart.
 
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::names;
@@ -22,21 +22,26 @@ use crate::explain::wording;
 
 /// The phrase of a question's row, longest first.
 pub(crate) fn phrases(answer: Result<&RunEnding, NoRunReason>, effect: &Effect) -> Vec<String> {
-    let obstacle_phrases = match answer {
+    match answer {
         Ok(ending) => {
             // With several operations, a phrase such as "1 charge too many, 1 missing" says more than the total.
             let has_run_ended = true;
             let uneven = wording::uneven_counts(effect, &ending.counts, has_run_ended);
-            return uneven.unwrap_or_else(|| ending.phrases(effect).into());
+            uneven.unwrap_or_else(|| ending.phrases(effect).into())
         }
-        Err(NoRunReason::AlreadyTrue) => ["already true"; 2],
-        Err(NoRunReason::NoStoredKeys) => ["no key is stored", "no keys"],
+        Err(reason) => phrases_without_run(reason).map(str::to_owned).into(),
+    }
+}
+
+const fn phrases_without_run(reason: NoRunReason) -> [&'static str; 2] {
+    match reason {
+        NoRunReason::AlreadyTrue => ["already true"; 2],
+        NoRunReason::NoStoredKeys => ["no key is stored", "no keys"],
         // The strategy does not say whether its key is pinned or hashed, and the answer depends on that.
-        Err(NoRunReason::KeyUnknownAfterRewording) => ["depends on the key", "it depends"],
+        NoRunReason::KeyUnknownAfterRewording => ["depends on the key", "it depends"],
         // An example of a contradiction is a lookup by key in a service that ignores keys.
-        Err(NoRunReason::TooLarge | NoRunReason::Contradiction) => ["cannot be shown", "not shown"],
-    };
-    obstacle_phrases.map(str::to_owned).into()
+        NoRunReason::TooLarge | NoRunReason::Contradiction => ["cannot be shown", "not shown"],
+    }
 }
 
 /// The headline for a question about `run`, longest first.

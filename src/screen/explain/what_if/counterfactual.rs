@@ -3,8 +3,7 @@
 //! For example, a run with a pinned key loses its first request, and ends with one charge. The run also ends with one
 //! charge if the service ignores keys. So the "What if" screen must not say that the key helped.
 //!
-//! Each check changes the run's inputs, its [`SpecParts`]: the base scenario and the circumstances. A check costs a
-//! simulation, so callers put it last in a condition.
+//! Each check costs a simulation, so callers put it last in a condition.
 
 use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
 use retryscope_core::internal::recipe::fix;
@@ -28,7 +27,7 @@ impl RunFacts<'_> {
         self.holds_if_keys_are_ignored(|ignoring| ignoring.effect_count() > self.effect_count())
     }
 
-    /// Whether the service recognised a key, and this agent has no effect but would have one if keys were ignored.
+    /// Whether a recognised key is the reason why this agent has no effect.
     pub(super) fn key_suppresses_effect_of(self, agent: AgentId) -> bool {
         !self.has_effect_of(agent) && self.holds_if_keys_are_ignored(|ignoring| ignoring.has_effect_of(agent))
     }

@@ -122,7 +122,6 @@ impl<'a> RunFacts<'a> {
         false
     }
 
-    /// The name of an effect, such as `charge`.
     pub(super) fn effect_noun(self) -> &'a str {
         &self.trace.scenario().task.effect().noun
     }

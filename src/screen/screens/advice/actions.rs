@@ -53,8 +53,7 @@ pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<S
                 return ScreenReply::Save(SaveRequest::Advice);
             }
         }
-        // Linking keeps the answers for when the user comes back from watching the run.
-        Action::Play => return ScreenReply::PlayRun(state.link_to_example_run()),
+        Action::Play => return ScreenReply::PlayRun(state.leave_for_example_run()),
         _ => {
             if !action.move_selection(&mut state.cursor, state.questions.len()) {
                 return ScreenReply::Ignored;

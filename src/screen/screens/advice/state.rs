@@ -60,9 +60,9 @@ pub struct AdviceState {
 
     /// The client and the service that the answers describe. Each changed answer changes this run.
     run_from_answers: RunSpec,
-    /// The run that the rest of the app shows, without its fault. At first, this is the run on which the screen was
-    /// opened. When the user comes back to the screen, this field tells whether they have switched to another run.
-    linked_run: RunSpec,
+    /// If the screen is reopened on any other run than this, the answers are reset. At first, this is the run that
+    /// prefilled them. Answering does not change it.
+    run_that_keeps_answers: RunSpec,
     /// The contract that the user started with or last picked, before any answers changed it.
     selected_contract: Contract,
     /// Whether the user has confirmed the retention. The duration itself is in `run_from_answers`.
@@ -87,7 +87,7 @@ pub struct AdviceState {
     pub mended: bool,
     /// Whether to save the advice as soon as the search ends. The app reads it through `is_save_requested()`.
     pub saves: bool,
-    /// A copy of `run_from_answers` without its fault, for [`Self::scenario`] to return by reference.
+    /// `run_from_answers` as a `Scenario`, without its fault. It is stored only so that a getter can borrow it.
     scenario: Scenario,
 }
 
@@ -100,7 +100,6 @@ pub struct Assessment {
 }
 
 impl AdviceState {
-    /// Prefills the answers from a run.
     pub(crate) fn prefilled_from(run: &RunSpec) -> Self {
         Self {
             questions: all_questions().into_iter().filter(|question| is_relevant(question, run.settings())).collect(),
@@ -108,7 +107,7 @@ impl AdviceState {
             page: Page::Questions,
             details_scroll_stack: Vec::new(),
 
-            linked_run: without_fault_or_expectations(run),
+            run_that_keeps_answers: without_fault_or_expectations(run),
             // A file's `expect` states how the original run ends, which an answer may change.
             run_from_answers: run.edited(|parts| parts.base_scenario.expect = None),
             selected_contract: run.settings().contract.clone(),
@@ -139,17 +138,17 @@ impl AdviceState {
 
     /// Whether the answers should be kept if the screen is reopened on `run`.
     pub(crate) fn keeps_answers_for(&self, run: &RunSpec) -> bool {
-        is_same_spec(&self.linked_run, &without_fault_or_expectations(run))
+        is_same_spec(&self.run_that_keeps_answers, &without_fault_or_expectations(run))
     }
 
-    /// Returns the run that the app should play, which is the counterexample if there is one. That run also becomes the
-    /// `linked_run`, so the answers are kept when the user comes back from watching it.
-    pub(crate) fn link_to_example_run(&mut self) -> RunSpec {
+    /// Returns the run that the app should play, which is the counterexample if there is one. The answers will be kept
+    /// when the user comes back from watching it.
+    pub(crate) fn leave_for_example_run(&mut self) -> RunSpec {
         let run = match &self.search().latest {
             Some(assessment) => self.spec_advice(&assessment.advice).example_run(),
             None => without_fault_or_expectations(&self.run_from_answers),
         };
-        self.linked_run = without_fault_or_expectations(&run);
+        self.run_that_keeps_answers = without_fault_or_expectations(&run);
         run
     }
 

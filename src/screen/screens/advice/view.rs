@@ -84,11 +84,8 @@ fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> 
 fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
     let height = area.height.saturating_sub(1);
     let last_row = skip_rows(area, height.into());
-    write_paragraph(
-        frame,
-        last_row,
-        &lines::wrap_styled(appearance, StyleRole::HIGHLIGHT, text, width_inside_margins(area)),
-    );
+    let prompt = lines::wrap_styled(appearance, StyleRole::HIGHLIGHT, text, width_inside_margins(area));
+    write_paragraph(frame, last_row, &prompt);
     Rect { height, ..area }
 }
 

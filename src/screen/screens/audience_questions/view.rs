@@ -48,17 +48,17 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
             columns,
         )
     };
+    let list_area = without_left_margin(body);
     let rows_per_title = (body.height / capped_u16(chapters.len())).min(ROWS_PER_TITLE_MAX);
     if rows_per_title < 2 {
-        list::draw(frame, without_left_margin(body), appearance, (selected, chapters.len()), row);
+        let selection_and_row_count = (selected, chapters.len());
+        list::draw(frame, list_area, appearance, selection_and_row_count, row);
         return;
     }
 
     // There is room to spread the list out, which makes it easier to read from a distance. Each title is drawn as
     // a list of one row.
-    for (index, area) in
-        without_left_margin(body).rows().step_by(rows_per_title.into()).enumerate().take(chapters.len())
-    {
+    for (index, area) in list_area.rows().step_by(rows_per_title.into()).enumerate().take(chapters.len()) {
         let selection = (index == selected).then_some(0);
         list::draw_with_optional_selection(frame, area, appearance, (selection, 1), |_, columns| row(index, columns));
     }

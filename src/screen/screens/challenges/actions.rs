@@ -78,8 +78,7 @@ pub(crate) fn refusal_reason(challenges: &Challenges, action: Action) -> Option<
     match action {
         // In the field editor, the player could inject faults that are not among the listed tricks.
         Action::Tab(_) if level.rules().lists_tricks() => Some("This level is played with its buttons."),
-        // In a game, `Check` claims that no moves can win. That is never true of a diagnosis (`Kind::Read`), in which
-        // the player reproduces a given ledger.
+        // With `Check`, the player claims that the level cannot be won.
         Action::Check if level.challenge().kind == Kind::Read => Some("A diagnosis always has a solution."),
         Action::Hint if level.challenge().hints.is_empty() => Some("This challenge has no hints."),
         _ => game::refusal_reason(state, action),
@@ -99,24 +98,29 @@ fn record_grade_and_save(challenges: &mut Challenges) -> ScreenReply {
     if needs_saving { ScreenReply::Save(SaveRequest::Progress) } else { ScreenReply::Handled }
 }
 
-/// Switches between the challenge's usual view and the field editor, which starts from the moves played in a game.
 fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> ScreenReply {
-    // Read the game first: `game()` is `None` while the field editor is open.
-    let game_with_tricks = challenges.game_on_screen().filter(|state| state.game().trick_count() > 0);
-    let played_run = game_with_tricks.map(|state| state.game().to_spec());
-    challenges.toggle_field_editor();
-
-    let is_back_in_game = challenges.game_on_screen().is_some();
-    if is_back_in_game {
-        // The grade on screen was that of the editor's run.
-        return record_grade_and_save(challenges);
-    }
-    // Both views of a fix show the same run, so there is nothing to carry over.
     if challenges.selected_challenge().kind == Kind::Mend {
+        // The fix-it view and the field editor show the same run, so there is nothing to carry over.
+        challenges.toggle_field_editor();
         return ScreenReply::Handled;
     }
-    if let Some(played_run) = played_run {
-        edit.replace_spec(played_run);
+    let Some(state) = challenges.game_on_screen() else { return return_to_game(challenges) };
+
+    // Leave the game for the field editor, which starts from any tricks that the player has played.
+    if state.game().trick_count() > 0 {
+        edit.replace_spec(state.game().to_spec());
     }
+    challenges.toggle_field_editor();
+    // The app must now show and grade the editor's run instead of the game.
+    ScreenReply::RunChanged
+}
+
+fn return_to_game(challenges: &mut Challenges) -> ScreenReply {
+    challenges.toggle_field_editor();
+    if challenges.game_on_screen().is_some() {
+        // Replace the grade of the editor's run with that of the game.
+        return record_grade_and_save(challenges);
+    }
+    // This challenge cannot be played move by move, so the editor's run stays on screen.
     ScreenReply::RunChanged
 }

@@ -1,7 +1,6 @@
 //! The settings that the player can change in a fix-it challenge, whose goal is to repair a retry strategy.
 //!
-//! A `FixSetting` is a row on screen, such as "Attempts", and a `SettingValue` is one of its options, such as 3. The choices are
-//! stored in a `RunSpec`: a scenario, plus the kind of key and the circumstances.
+//! A `FixSetting` is a row on screen, such as "Attempts". A `SettingValue` is one of its options, such as 3.
 
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::recipe;
@@ -37,6 +36,12 @@ pub(crate) enum SettingValue {
     Lookup(Verify),
     Attempts(Attempts),
     Exhausted(OnExhausted),
+}
+
+/// A key lifetime of zero means "never resend". If the challenge offers no other lifetime, the key's row gets the
+/// option "save, send once", and there is no row for the lifetime.
+fn offers_send_once(challenge: &ChallengeSpec) -> bool {
+    challenge.rules().key_lifetimes == [SimDuration::ZERO]
 }
 
 impl FixSetting {
@@ -116,10 +121,10 @@ impl FixSetting {
         self,
         challenge: &ChallengeSpec,
         run: &RunSpec,
-        way: StepDirection,
+        direction: StepDirection,
     ) -> Option<RunSpec> {
         let index = self.index_in(challenge, run)?;
-        let neighbour = match way {
+        let neighbour = match direction {
             StepDirection::Forward => index + 1,
             StepDirection::Back => index.checked_sub(1)?,
         };
@@ -143,20 +148,13 @@ impl FixSetting {
         let value = *self.values(challenge, run).get(index)?;
         Some(run.edited(|parts| {
             if self == Self::Key {
-                // A strategy's `drift` says how a retry changes the arguments, and whether the key changes with them.
-                // Setting a key can modify `drift`. Restore the challenge's original first, so that the result does not
-                // depend on which keys the player tried before.
+                // Setting a key can modify `drift`, which says whether the key changes with the arguments. Restore the
+                // challenge's original first, so that the result does not depend on which keys the player tried before.
                 parts.base_scenario.strategy.drift.clone_from(&challenge.spec().base_scenario().strategy.drift);
             }
             value.apply_to(parts);
         }))
     }
-}
-
-/// A key lifetime of zero means "never resend". If the challenge offers no other lifetime, the key's row gets the
-/// option "save, send once", and there is no row for the lifetime.
-fn offers_send_once(challenge: &ChallengeSpec) -> bool {
-    challenge.rules().key_lifetimes == [SimDuration::ZERO]
 }
 
 /// The lifetimes that the challenge offers or starts with, the default and the player's current one, shortest first.

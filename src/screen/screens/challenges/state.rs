@@ -3,9 +3,7 @@
 //! In a fix-it challenge (`Kind::Mend`), the player repairs a strategy by changing its settings. The other kinds are
 //! played as a game, move by move. In both, Tab opens the *field editor*, which edits the run's fields directly.
 //!
-//! A *trick* is a move that interferes with the run, such as losing a message. A game's *par* is the fewest tricks that
-//! win, which a background search finds. If losing one response is enough, the par is 1, and a win with one trick is
-//! optimal, or *at par*.
+//! A background search finds a game's par. A win with that few tricks is *optimal*, or at par.
 //!
 //! A challenge starts with `open_selected`. Each move, edit or submission may lead to `record_grade`, which updates the
 //! progress. If the player leaves before solving it, `keep_draft` keeps their edits, and `close` keeps their game.
@@ -50,7 +48,6 @@ pub struct Challenges {
     all: Vec<ChallengeSpec>,
     /// The key under which the progress of each challenge is saved.
     progress_keys: Vec<String>,
-    /// Whether these are the user's *own* challenges, from files, instead of the built-in ones.
     is_from_user_files: bool,
     /// The index of the selected challenge. While `open` is set, this is the open challenge.
     pub choice: usize,
@@ -161,8 +158,8 @@ impl Challenges {
         challenges
     }
 
-    /// Restores the progress of a *seat*, which is an audience member's browser. Selects the challenge that the seat
-    /// had open or, if that is solved, the next unsolved one.
+    /// Restores the progress of a seat. Selects the challenge that the seat had open or, if that is solved, the next
+    /// unsolved one.
     pub(crate) fn restore_standing(&mut self, standing: &Standing) {
         // `marks` has the status of each challenge: `None` if unsolved, otherwise whether the solution was optimal.
         let marks = self.progress_keys.iter().zip(&standing.marks);
@@ -171,7 +168,7 @@ impl Challenges {
         self.choice = self.next_unsolved(open).unwrap_or(open);
     }
 
-    /// Rebuilds the built-in challenges around `task`, such as sending an email. Own challenges keep their tasks.
+    /// Rebuilds the built-in challenges around `task`, such as sending an email. The user's files keep their tasks.
     pub(crate) fn adopt_task(&mut self, task: &Task) {
         if self.is_from_user_files {
             return;
@@ -267,7 +264,6 @@ impl Challenges {
         }
     }
 
-    /// The game, if it is on screen.
     pub(crate) fn game_on_screen(&self) -> Option<&GameState> {
         if self.open.is_some() && !self.shows_field_editor { self.games.get(&self.choice) } else { None }
     }
@@ -354,9 +350,9 @@ impl Challenges {
     }
 }
 
-fn progress_key(challenge: &Challenge, is_own: bool) -> String {
+fn progress_key(challenge: &Challenge, is_from_user_files: bool) -> String {
     let name = challenge.name.as_str();
-    if is_own {
+    if is_from_user_files {
         return format!("own: {name}");
     }
     PROGRESS_KEYS.iter().find(|(title, _)| *title == name).map_or(name, |(_, key)| key).to_owned()

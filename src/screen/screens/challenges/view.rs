@@ -67,15 +67,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
     let solved = marks(challenges).filter(|mark| *mark != Mark::Unsolved).count();
     let optimal = marks(challenges).filter(|mark| *mark == Mark::Optimal).count();
     let optimal_note = if optimal < solved { format!(", {optimal} optimally") } else { String::new() };
-    let body = chrome::draw_title_and_footer(
-        frame,
-        area,
-        input,
-        "Challenges",
-        &format!("{solved} of {total} solved{optimal_note}"),
-    );
+    let status = format!("{solved} of {total} solved{optimal_note}");
+    let body = chrome::draw_title_and_footer(frame, area, input, "Challenges", &status);
 
-    // Only the built-in challenges end with the recipe. *Own* ones come from the user's files.
+    // Only the built-in challenges end with the recipe.
     let has_reached_ending = challenges.is_all_solved() && !challenges.is_from_user_files();
     let headlines = if has_reached_ending {
         ["You have solved them all. Now pin the key in your own code.", "You have solved them all."]
@@ -88,10 +83,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
     let [left, right] = chrome::list_and_description(frame, body, appearance);
     draw_list(frame, left, input, challenges);
     input.announce_to_screen_reader(AnnouncementTopic::Goal, &format!("{headline} {solved} of {total} solved."));
-    input.announce_to_screen_reader(
-        AnnouncementTopic::Prompt,
-        &format!("{}. {}", messages::title(challenges), challenges.selected_challenge().ask),
-    );
+    let selection = format!("{}. {}", messages::title(challenges), challenges.selected_challenge().ask);
+    input.announce_to_screen_reader(AnnouncementTopic::Prompt, &selection);
 
     // The ending replaces the description, unless the player can still improve on the selected challenge.
     let selected_mark = marks(challenges).nth(challenges.choice);
@@ -178,18 +171,18 @@ fn list_row(appearance: Appearance, row: &Row<'_>, name_columns: usize, columns:
 }
 
 /// The task and its rules, with blank lines if there is room.
-fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let challenge = spec.challenge();
+fn description(appearance: Appearance, level: &ChallengeSpec, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let challenge = level.challenge();
     let wrap = |role, text: &str| lines::wrap_styled(appearance, role, text, columns);
     let mut paragraphs = vec![wrap(StyleRole::Title, &challenge.name), wrap(StyleRole::Text, &challenge.ask)];
-    let notes: Vec<&str> = spec.notes().iter().map(Text::as_str).collect();
+    let notes: Vec<&str> = level.notes().iter().map(Text::as_str).collect();
     if !notes.is_empty() {
         paragraphs.push(wrap(StyleRole::Text, &notes.join(" ")));
     }
-    if let Some(target) = messages::result_to_reproduce_text(spec) {
+    if let Some(target) = messages::result_to_reproduce_text(level) {
         paragraphs.push(wrap(StyleRole::Text, &target));
     }
-    let rules = if challenge.kind == Kind::Mend { rules_of_fix(spec) } else { rules_of_game(spec) };
+    let rules = if challenge.kind == Kind::Mend { rules_of_fix(level) } else { rules_of_game(level) };
     paragraphs.push(wrap(StyleRole::Text, &rules));
 
     let text_rows: usize = paragraphs.iter().map(Vec::len).sum();
@@ -198,10 +191,10 @@ fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, row
 }
 
 /// The faults and circumstances with which a fix is tested.
-fn rules_of_fix(spec: &ChallengeSpec) -> String {
-    let tested = format!("Your fix is tested with {}.", allowed_faults(spec));
-    let task = &spec.spec().base_scenario().task;
-    let clauses: Vec<String> = spec
+fn rules_of_fix(level: &ChallengeSpec) -> String {
+    let tested = format!("Your fix is tested with {}.", allowed_faults(level));
+    let task = &level.spec().base_scenario().task;
+    let clauses: Vec<String> = level
         .possible_circumstances()
         .iter()
         .map(|circumstance| format!("if {}", circumstance.describe(task)))
@@ -210,21 +203,21 @@ fn rules_of_fix(spec: &ChallengeSpec) -> String {
 }
 
 /// The moves that the player has.
-fn rules_of_game(spec: &ChallengeSpec) -> String {
-    let rules = spec.rules();
+fn rules_of_game(level: &ChallengeSpec) -> String {
+    let rules = level.rules();
     let tricks = counted(rules.move_limit, "trick");
-    // If the challenge lists its tricks, the faults need no description.
+    // If the challenge lists its tricks, the game's buttons show them.
     if rules.lists_tricks() {
         let par = rules.par.map(|par| format!(" The best solution needs {par} (par).")).unwrap_or_default();
         return format!("You have {tricks}.{par}");
     }
-    format!("You have {tricks}, with {}.", allowed_faults(spec))
+    format!("You have {tricks}, with {}.", allowed_faults(level))
 }
 
 /// A phrase such as "up to 2 faults", with the kinds of fault that the challenge excludes.
-fn allowed_faults(spec: &ChallengeSpec) -> String {
-    let rules = spec.rules();
-    let limit = match spec.challenge().faults.get().min(rules.move_limit) {
+fn allowed_faults(level: &ChallengeSpec) -> String {
+    let rules = level.rules();
+    let limit = match level.challenge().faults.get().min(rules.move_limit) {
         1 => "one fault".to_owned(),
         most => format!("up to {most} faults"),
     };

@@ -23,8 +23,7 @@ pub enum CompareBy {
 #[derive(Clone, Debug)]
 pub struct Compare {
     pub by: CompareBy,
-    /// The cell from which the comparison was opened.
-    base: Cell,
+    opened_from: Cell,
     pub runs: Runs,
 }
 
@@ -45,12 +44,12 @@ impl Compare {
         }
         // Simulating long runs is slow enough to do in parallel.
         rows.par_extend(cells.into_par_iter().map(|cell| simulated_row(grid, cell, by)));
-        Self { by, base, runs: Runs::new(rows, selected) }
+        Self { by, opened_from: base, runs: Runs::new(rows, selected) }
     }
 
-    /// The cell of the selected row. A recorded run has no cell, so for that row this returns the field `base`.
+    /// The cell of the selected row. A recorded run has no cell, so it gets the one that the screen opened on.
     pub fn base(&self) -> Cell {
-        self.runs.rows[self.runs.row].cell.unwrap_or(self.base)
+        self.runs.rows[self.runs.row].cell.unwrap_or(self.opened_from)
     }
 
     /// The cell with the adjacent fault if strategies are compared, or with the adjacent strategy if faults are.

@@ -40,7 +40,6 @@ pub(crate) const fn key_context(edit: &Edit) -> Context {
 pub(crate) fn type_key(edit: &mut Edit, key: &KeyEvent) -> ScreenReply {
     let is_shortcut = key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT | KeyModifiers::SUPER);
     let character = if is_shortcut { None } else { key.code.as_char() };
-    // If the user is not typing yet, a digit starts the typing in a field that takes digits.
     let Some(typed) = &mut edit.typed else {
         edit.is_text_selected = false;
         if let Some(digit @ '0'..='9') = character
@@ -84,7 +83,7 @@ pub(crate) fn insert_text(edit: &mut Edit, text: &str) {
     }
     for c in text.chars().filter(|c| !is_hidden(*c)) {
         if typed.len() < TYPED_MAX {
-            // Units such as the `s` of `30s` must work in any keyboard layout. `latin_equivalent` gives the key's Latin letter.
+            // Units such as the `s` of `30s` must work in any keyboard layout.
             typed.push(if takes_free_text { c } else { latin_equivalent(c) });
         }
     }

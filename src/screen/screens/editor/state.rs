@@ -1,7 +1,6 @@
 //! The state of the scenario editor. Every change is validated at once, and the app then simulates the new run.
 //!
-//! The edited run is a `RunSpec`: a scenario, plus the kind of key and the circumstances. To change
-//! a field, the editor writes the run as a JSON *document*, sets the value at a pointer such as
+//! To change a field, the editor writes the run as a JSON *document*, sets the value at a pointer such as
 //! `/strategy/maxAttempts`, and parses the document again. If it is invalid, the run stays as it was, and `refused`
 //! holds the error.
 //!
@@ -127,21 +126,20 @@ impl Edit {
 
     /// Changes the field to its next or previous valid value.
     pub(crate) fn step_value(&mut self, way: StepDirection) {
-        let mut row = self.selected_row().clone();
+        let row = self.selected_row().clone();
         match &row.kind {
             RowKind::Addition if way == StepDirection::Forward => return self.add_item(&row),
             RowKind::Member(word) => return self.toggle_member(&row, word),
             _ => {}
         }
 
-        // `row` is a copy. The next two steps adjust it only to compute the candidates.
         // If the field holds a preset, step from its name, such as `"naive-retry"`, and not from its settings.
-        row.value = self.spec().to_json_with_names().pointer(&row.pointer).cloned().or(row.value);
+        let value = self.spec().to_json_with_names().pointer(&row.pointer).cloned().or(row.value);
+        let row = Row { value, ..row };
 
-        // `accepts` lists the values to step through. An edited strategy joins that list, so that stepping to a preset
-        // and back restores the edits.
+        // Also offer an edited strategy, so that stepping to a preset and back restores the edits.
         self.custom_values.remember(&row);
-        row.accepts = self.custom_values.accepted_kinds(&row);
+        let row = Row { accepts: self.custom_values.accepted_kinds(&row), ..row };
 
         let candidates = steps::candidates(&row, way).into_iter().map(|value| match value {
             Value::Null => self.spec_without(&row.pointer),
@@ -224,12 +222,11 @@ impl Edit {
         self.apply_or_refuse(edited);
     }
 
-    /// Adds `word` to its *set*, or removes it. A set is a list of words, which has a yes/no row for each possible
-    /// *member*. A set that the document omits starts from its default.
+    /// Adds `word` to its list, or removes it. A list that the document omits starts from its default.
     fn toggle_member(&mut self, row: &Row, word: &str) {
-        // The members share their pointer with the row of the whole set, which comes before them.
-        let set_row = self.rows.iter().find(|other| other.pointer == row.pointer);
-        let default = set_row.and_then(|set_row| set_row.default.clone());
+        // The members share their pointer with the row of the whole list, which comes before them.
+        let list_row = self.rows.iter().find(|other| other.pointer == row.pointer);
+        let default = list_row.and_then(|list_row| list_row.default.clone());
         let edited = self.spec_with(&row.pointer, |list| {
             if list.is_null() {
                 *list = default.unwrap_or_else(|| json!([]));

@@ -48,13 +48,8 @@ const STAGE_PERCENT: u16 = 50;
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewInput<'_>) {
     let appearance = input.appearance;
     let title = format!("Editor  {}", titles::run_name(appearance, input.trace()));
-    let body = chrome::draw_title_and_footer(
-        frame,
-        area,
-        input,
-        &title,
-        &format!("{}{}", edit_count(edit), titles::playback_label(input)),
-    );
+    let status = format!("{}{}", edit_count(edit), titles::playback_label(input));
+    let body = chrome::draw_title_and_footer(frame, area, input, &title, &status);
     let headline = outcome(input, chrome::headline_columns(body));
     let body = chrome::draw_headline(frame, body, appearance, &headline, ROWS_MIN_FOR_PADDED_HEADLINE);
 
@@ -159,7 +154,8 @@ fn field_line(
 
     // If the remark needs more room, the value moves left, towards its label.
     let last_fitting_column = columns.saturating_sub(width(&value) + width(&remark));
-    let first_free_column = label.width() + 2;
+    let gap_after_label = 2;
+    let first_free_column = label.width() + gap_after_label;
     let line = label.pad_to(last_fitting_column.max(first_free_column).min(value_column));
     line.truncated_text(role, &value, columns).truncated_text(StyleRole::WARNING, &remark, columns)
 }

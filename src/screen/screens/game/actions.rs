@@ -9,8 +9,8 @@
 //! | `Start` | Restarts the game |
 //! | `PageForward` | Opens the next challenge |
 //!
-//! `Check` claims that no moves can win. This module only decides whether `Check` and `Hint` are available, and
-//! `challenges::actions` carries them out.
+//! With `Check`, the player claims that the level cannot be won. This module only decides whether `Check` and `Hint`
+//! are available, and `challenges::actions` carries them out.
 
 use retryscope_core::internal::challenge::{Game, Move, StopReason};
 use retryscope_core::sim::TooManyEvents;

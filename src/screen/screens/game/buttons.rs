@@ -1,7 +1,6 @@
 //! What the player can do now, as data. The view draws these buttons, and a click on one is a press of its key.
 //!
-//! A *stop* is a moment at which the game waits for a move, such as when a message is halfway. A *switch* turns a
-//! circumstance on or off before the run starts.
+//! A *stop* is a moment at which the game waits for a move, such as when a message is halfway.
 
 use retryscope_core::internal::challenge::{Game, Move, StopReason, Trick};
 
@@ -38,7 +37,6 @@ pub(crate) fn available(state: &GameState) -> Vec<GameButton> {
                 buttons.push(control("Home", "try again", Action::Start));
             }
         }
-        // `ProvedUnwinnable` means that the player has rightly claimed that no moves can win.
         GamePhase::Won | GamePhase::ProvedUnwinnable => {
             buttons.push(next_level_button());
             if state.fix().is_some() {
@@ -101,7 +99,7 @@ const fn digit_of(game_move: Move) -> Option<usize> {
         Move::Trick(Trick::SecondWorker) => 7,
         Move::Trick(Trick::Reword) => 8,
         Move::Trick(Trick::SecondOperation) => 9,
-        // No trick is offered before the run starts, so the switches can reuse the digits.
+        // Circumstances are chosen before the run starts. No trick is offered then, so its digit is free.
         Move::ToggleCircumstance(index) => 1 + index,
     })
 }
@@ -123,13 +121,13 @@ fn move_label(game: &Game, game_move: Move) -> String {
         }
         Move::ToggleCircumstance(index) => {
             let mark = if game.has_played(game_move) { "x" } else { " " };
-            format!("[{mark}] {}", switch_clause(game, index))
+            format!("[{mark}] {}", circumstance_clause(game, index))
         }
     }
 }
 
-/// The circumstance that a switch turns on, such as "the agent restarts".
-pub(super) fn switch_clause(game: &Game, index: usize) -> &'static str {
+/// A circumstance that the player can turn on, such as "the agent restarts".
+pub(super) fn circumstance_clause(game: &Game, index: usize) -> &'static str {
     let kind = game.level().rules().offered_circumstances[index].kind();
     let [_long, short] = kind.long_and_short_clause(&game.trace().scenario().task);
     short

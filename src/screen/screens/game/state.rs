@@ -81,7 +81,7 @@ impl GameState {
         self.may_claim_impossible
     }
 
-    /// Whether only a game with a trick earns the right to claim that no moves can win.
+    /// Whether the player must try a trick before claiming that no moves can win.
     pub(super) const fn claim_needs_trick(&self) -> bool {
         self.tricks_before_claim > 0
     }

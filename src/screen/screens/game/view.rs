@@ -11,8 +11,8 @@
 //! ```
 //!
 //! The game waits for a move at each *stop*, such as when a message is in transit. After a move, the game's state is at
-//! the next stop at once, but the stage takes a moment to get there. `clock.position` is set during that animation.
-//! When the last animation of a solved game is over, [`win`] draws the screen instead.
+//! the next stop at once, but the stage plays an animation to get there. When the last animation of a solved game is
+//! over, [`win`] draws the screen instead.
 
 mod briefing;
 mod button_rows;
@@ -40,7 +40,7 @@ use crate::widgets::geometry::{self, SHORT_TITLES_BELOW};
 use crate::widgets::lines::{capped_u16, skip_rows, styled, width_inside_margins, wrap_to_rows, write_paragraph};
 use crate::widgets::outcome::effect_count_text;
 
-/// The height of the body from which blank rows separate its parts.
+/// The least height of the body at which blank rows separate its parts.
 pub(crate) const HEIGHT_MIN_FOR_GAPS: u16 = 30;
 /// A taller body would leave the buttons far from the stage.
 const ROWS_MAX: u16 = 48;
@@ -85,11 +85,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
         return debrief::win_screen(input).draw(frame, body, view, &scene);
     }
 
-    let gap = u16::from(body.height >= HEIGHT_MIN_FOR_GAPS);
+    let is_short = body.height < HEIGHT_MIN_FOR_GAPS;
+    let gap = u16::from(!is_short);
     let buttons = ButtonRows::new(buttons::available(state), view, body.width);
     let rows = [Constraint::Fill(1), Constraint::Length(buttons.height())];
     let [above_buttons, button_area] = Layout::vertical(rows).spacing(gap).areas(skip_rows(body, gap.into()));
-    let below_briefing = briefing::draw(frame, above_buttons, input, gap);
+    let below_briefing = briefing::draw(frame, above_buttons, input, is_short);
 
     let prompt = if is_animating_final_move { Vec::new() } else { prompt(input, width_inside_margins(body)) };
     let rows = [Constraint::Fill(1), Constraint::Length(capped_u16(prompt.len().max(PROMPT_ROWS_MIN)))];
@@ -104,12 +105,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
         return;
     }
 
-    // A screen reader hears the prompt too.
     let is_result = input.notice.is_none() && (input.grade.is_some() || state.phase() == GamePhase::Lost);
-    view.announce_lines_to_screen_reader(
-        if is_result { AnnouncementTopic::Result } else { AnnouncementTopic::Prompt },
-        &prompt,
-    );
+    let topic = if is_result { AnnouncementTopic::Result } else { AnnouncementTopic::Prompt };
+    view.announce_lines_to_screen_reader(topic, &prompt);
     let blank_rows = PROMPT_ROWS_MIN.saturating_sub(prompt.len());
     write_paragraph(frame, skip_rows(prompt_area, blank_rows), &prompt);
 }

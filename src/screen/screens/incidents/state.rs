@@ -12,7 +12,7 @@ pub struct Cases {
     pub all: Vec<Trace>,
     /// The kinds of fault, in order of first appearance.
     fault_kinds: Vec<Text>,
-    /// The filter, as an index into `kinds`. `None` lists every case.
+    /// The filter, as an index into `fault_kinds`. `None` lists every case.
     filter: Option<usize>,
     /// The index of the selected case among the listed ones.
     pub choice: usize,

@@ -158,8 +158,8 @@ fn one_row_legend(appearance: Appearance, cases: &[Trace], columns: usize) -> Li
     }
 }
 
-/// Adjacent outcomes share an entry if both their full and their short labels match. The groups are therefore the same
-/// for either choice of `label`. An entry shows the symbols of all its outcomes.
+/// Joins entries such as `× duplicate`. Adjacent outcomes with the same wording share one entry, which shows all their
+/// symbols.
 fn join_legend_entries(
     appearance: Appearance,
     kinds: &[OutcomeKind],

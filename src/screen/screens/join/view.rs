@@ -78,6 +78,7 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
 
     let (role, keys) = match (restart_prompt, workshop_notice) {
         (Some(prompt), _) => (StyleRole::Bad, prompt.text().to_owned()),
+        // The notice above says where the workshop has resumed.
         (None, Some(JoinNotice { has_resumed: true, .. })) => {
             (StyleRole::Title, format!("Press {} to continue there, or r to start afresh.", appearance.right_arrow()))
         }

@@ -35,6 +35,7 @@ const SCREEN_LIST_COLUMNS: u16 = 66;
 const CHAPTER_LIST_COLUMNS: u16 = 54;
 /// The rows below the chapters that describe the selected one.
 const SUMMARY_ROWS: u16 = 3;
+const SUMMARY_COLUMNS_MAX: u16 = 66;
 
 pub(crate) struct MenuInput<'a> {
     pub(crate) view: &'a ViewInput<'a>,
@@ -76,9 +77,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, cursor: usize, input: &Men
     let both_lists_fit = body.width >= SCREEN_LIST_COLUMNS + CHAPTER_LIST_COLUMNS;
     if both_lists_fit {
         let [screens_area, right] = split_at_column(body, SCREEN_LIST_COLUMNS);
-        // The selected chapter's summary may be wider than the chapters' titles, so allow it extra columns.
-        let summary_columns_max = SCREEN_LIST_COLUMNS;
-        let chapters_area = Rect { width: right.width.min(summary_columns_max), ..right };
+        let chapters_area = Rect { width: right.width.min(SUMMARY_COLUMNS_MAX), ..right };
         draw_screens(frame, screens_area, input, selected_screen, &[]);
         draw_chapters(frame, chapters_area, appearance, lesson, selected_chapter);
     } else if selected_chapter.is_some() {
@@ -122,11 +121,8 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
             }
         };
 
-        write_line(
-            frame,
-            without_left_margin(group_area),
-            &LineBuilder::new(appearance).text(StyleRole::Dim, group).into_line(),
-        );
+        let group_name = LineBuilder::new(appearance).text(StyleRole::Dim, group).into_line();
+        write_line(frame, without_left_margin(group_area), &group_name);
         write_line(frame, row_area, &line.into_line());
         if is_selected(row) {
             frame.buffer_mut().set_style(without_left_margin(row_area), appearance.filled(StyleRole::HIGHLIGHT));
@@ -174,12 +170,8 @@ fn draw_chapters(
         line.truncated_text(StyleRole::Text, &chapters[index].title, columns)
     });
     if let Some(chapter) = selected {
-        let summary = wrap_styled(
-            appearance,
-            StyleRole::Title,
-            &lesson.first_words_of_chapter(chapter),
-            width_inside_margins(area),
-        );
+        let first_words = lesson.first_words_of_chapter(chapter);
+        let summary = wrap_styled(appearance, StyleRole::Title, &first_words, width_inside_margins(area));
         write_paragraph(frame, skip_rows(area, usize::from(height) + 1), &summary);
     }
 }

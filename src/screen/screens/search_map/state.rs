@@ -45,8 +45,7 @@ pub struct Evidence {
 impl Evidence {
     /// Shows a run in the current tab, and starts its background work if needed.
     ///
-    /// `last_mapped_run` belongs in this struct, but a new field would break other crates, so it is kept in
-    /// `app::screen_state`.
+    /// `last_mapped_run` belongs in this struct, but a new field would break other crates, so the caller keeps it.
     pub(crate) fn start_tab_unless_cached(
         &mut self,
         spec: &RunSpec,
@@ -131,10 +130,9 @@ impl Evidence {
     }
 }
 
-/// Clears the parts of a run that do not matter to a search. `advise::without_fault` clears the fault, the description
-/// and the expected result, and this function also clears the name.
+/// Clears the parts of a run that do not matter to a search: its name, description, fault and expected result.
 pub(crate) fn normalised_for_search(spec: &RunSpec) -> RunSpec {
     spec.edited(|parts| {
-        parts.base_scenario = Scenario { name: Text::new(""), ..advise::without_fault(&parts.base_scenario) }
+        parts.base_scenario = Scenario { name: Text::new(""), ..advise::without_fault(&parts.base_scenario) };
     })
 }

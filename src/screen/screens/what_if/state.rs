@@ -17,10 +17,10 @@ use crate::runs::side_by_side::{Row, Runs};
 
 #[derive(Clone, Debug)]
 pub(crate) struct QuestionList {
-    /// For each of [`Question::ALL`], the changed run, or the reason why there is none (an *obstacle*).
+    /// For each of [`Question::ALL`], the changed run, or the reason why there is none.
     pub(crate) variations: Vec<Result<Variation, NoRunReason>>,
     pub(crate) selected: usize,
-    /// The current run and, unless there is an obstacle, that of the selected question.
+    /// The current run and the selected question's run, if there is one.
     pub(crate) runs: Runs,
     /// Why the selected question ends as it does, or why it has no run.
     pub(crate) reason: String,
@@ -39,7 +39,7 @@ pub(crate) struct Variation {
 
 impl QuestionList {
     /// Simulates every question on the grid's current run, and selects the first. Only the selected run is kept as a
-    /// trace.
+    /// trace. `rewording` supplies the new words for the question about a reworded retry.
     pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
         let variations =
             Question::ALL.par_iter().map(|question| Variation::simulate(grid, *question, rewording)).collect();
@@ -59,7 +59,7 @@ impl QuestionList {
 
     /// How the run of the question at `index` ends.
     pub(crate) fn ending(&self, index: usize) -> Result<&RunEnding, NoRunReason> {
-        self.variations[index].as_ref().map(|variation| &variation.ending).map_err(|obstacle| *obstacle)
+        self.variations[index].as_ref().map(|variation| &variation.ending).map_err(|no_run_reason| *no_run_reason)
     }
 
     /// Selects a question, and simulates its run again to get the trace.
@@ -79,7 +79,7 @@ impl QuestionList {
                     None => reason::of_run(self.question(), original, &changed),
                 }
             }
-            Err(obstacle) => reason::of_obstacle(*obstacle),
+            Err(no_run_reason) => reason::of_missing_run(*no_run_reason),
         };
 
         let selected_row = rows.len() - 1;

@@ -31,13 +31,8 @@ pub(crate) fn draw(
     input: &ViewInput<'_>,
 ) {
     let title = format!("What if  {}", circumstances::run_name(input));
-    let body = geometry::content_area(chrome::draw_title_and_footer(
-        frame,
-        area,
-        input,
-        &title,
-        &titles::status_label(input, area.width),
-    ));
+    let status = titles::status_label(input, area.width);
+    let body = geometry::content_area(chrome::draw_title_and_footer(frame, area, input, &title, &status));
     if let Some(what_if) = faults {
         messages::draw(frame, body, input, what_if);
     } else if let Some(list) = list {
@@ -54,7 +49,8 @@ fn draw_runs(frame: &mut Frame<'_>, area: Rect, list_columns: u16, scenes: Vec<S
     let fits_beside = narrow::runs_that_fit(beside_list.width) > 0;
     let fits_below = area.height >= LIST_ROWS_MIN + PICTURE_ROWS;
     if !fits_beside && fits_below {
-        // On a phone, draw the runs even if they must scroll. Hiding them would move the list under the user's finger.
+        // On a phone, draw the runs even if they must scroll. If only some selections hid them, the list would move
+        // under the user's finger.
         let [list, below_list] = Layout::vertical([Constraint::Fill(1), Constraint::Length(PICTURE_ROWS)]).areas(area);
         narrow::draw(frame, below_list, &runs_within(below_list.width, scenes));
         return list;

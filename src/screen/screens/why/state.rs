@@ -25,8 +25,7 @@ use crate::runs::task::Task;
 /// This type is released, so its fields keep their names, and [`Self::step`] keeps an unused parameter.
 #[derive(Debug)]
 pub struct Why {
-    /// The screen explains the run up to this time. The caller of [`Self::new`] chooses the time, and moving the clock
-    /// afterwards does not change it.
+    /// The screen explains the run up to this time, even if the clock moves on.
     pub opened_at: Time,
     /// The ledger at `opened_at`.
     pub charges: Vec<Charge>,
@@ -48,10 +47,9 @@ pub struct Why {
 
 #[derive(Clone, Copy)]
 pub(super) struct FixParts<'a> {
-    /// The changes that this run needs.
-    pub(super) changes: &'a str,
-    /// Any further changes. This may be empty.
-    pub(super) rest_of_recipe: &'a str,
+    pub(super) needed_changes: &'a str,
+    /// This may be empty.
+    pub(super) further_changes: &'a str,
     /// For example, "The service already honours keys."
     pub(super) closing_remark: &'a str,
 }
@@ -80,10 +78,22 @@ impl Why {
         self.opened_at
     }
 
+    const fn explained_charge_index(&self) -> usize {
+        self.charge
+    }
+
+    const fn has_gone_wrong(&self) -> bool {
+        self.wrong.is_some()
+    }
+
+    fn set_fix_text(&mut self, text: Option<String>) {
+        self.said = text;
+    }
+
     pub(super) fn fix_parts(&self) -> Option<FixParts<'_>> {
         let lines: Vec<&str> = self.said.as_ref()?.split('\n').collect();
-        let [changes, rest_of_recipe, closing_remark] = lines[..] else { return None };
-        Some(FixParts { changes, rest_of_recipe, closing_remark })
+        let [needed_changes, further_changes, closing_remark] = lines[..] else { return None };
+        Some(FixParts { needed_changes, further_changes, closing_remark })
     }
 
     pub(super) const fn cause_count(&self) -> usize {
@@ -107,19 +117,19 @@ impl Why {
     }
 
     /// Selects the neighbouring cause, or the first or last one if none is selected.
-    pub fn step(&mut self, _trace: &Trace, way: StepDirection) {
-        self.link = match (self.selected_cause(), way) {
-            (Some(_), _) => clamped_step(self.link, self.links.len(), way),
+    pub fn step(&mut self, _trace: &Trace, direction: StepDirection) {
+        self.link = match (self.selected_cause(), direction) {
+            (Some(_), _) => clamped_step(self.link, self.links.len(), direction),
             (None, StepDirection::Forward) => 0,
             (None, StepDirection::Back) => self.links.len().saturating_sub(1),
         };
     }
 
     /// Explains the neighbouring duplicate.
-    pub(crate) fn switch_duplicate(&mut self, trace: &Trace, way: StepDirection) {
+    pub(crate) fn switch_duplicate(&mut self, trace: &Trace, direction: StepDirection) {
         let duplicates: Vec<usize> = self.duplicates().map(|charge| charge.id.index()).collect();
-        if let Some(position) = duplicates.iter().position(|index| *index == self.charge) {
-            self.explain_charge(trace, duplicates[wrapping_step(position, duplicates.len(), way)]);
+        if let Some(position) = duplicates.iter().position(|index| *index == self.explained_charge_index()) {
+            self.explain_charge(trace, duplicates[wrapping_step(position, duplicates.len(), direction)]);
         }
     }
 
@@ -127,13 +137,14 @@ impl Why {
         self.charges.iter().filter(|charge| charge.nth > 1)
     }
 
-    /// Whether no duplicate comes before the explained charge.
+    /// Whether the screen explains the run's first duplicate. Also true if there is no duplicate.
     pub(crate) fn is_on_first_duplicate(&self) -> bool {
-        self.duplicates().all(|charge| charge.id.index() >= self.charge)
+        let Some(first_duplicate) = self.duplicates().next() else { return true };
+        self.explained_charge_index() <= first_duplicate.id.index()
     }
 
     pub(crate) fn explained_duplicate(&self) -> Option<&Charge> {
-        self.charges.get(self.charge).filter(|charge| charge.nth > 1)
+        self.charges.get(self.explained_charge_index()).filter(|charge| charge.nth > 1)
     }
 
     /// `snapshot` is the run at [`Self::explained_until`].
@@ -153,8 +164,8 @@ impl Why {
     fn find_fix(&self, trace: &Trace) -> Option<fix::Fix> {
         let snapshot = Snapshot::at(trace, self.explained_until());
         // Suppose that the service refuses a request because it lacks a key, and the agent reports "failed". The report
-        // is true, so `wrong` is `None`. But a change to the key would avoid the refusal, so a fix is offered.
-        let needs_fix = self.wrong.is_some() || (snapshot.ended && fails_because_of_key(trace));
+        // is true, so nothing has gone wrong. But a change to the key would avoid the refusal, so a fix is offered.
+        let needs_fix = self.has_gone_wrong() || (snapshot.ended && fails_because_of_key(trace));
         if !needs_fix {
             return None;
         }
@@ -167,7 +178,6 @@ impl Why {
         let causes = self.explanation(trace, &Snapshot::at(trace, self.explained_until())).causes;
         let links = causes.into_iter().zip(1..).map(|(cause, number)| Link {
             at: cause.at,
-            // `place` is the part of the stage that shows the cause, such as a message's arrow.
             kind: match cause.place {
                 StageAnchor::Arrow(_) | StageAnchor::Service(_) => LinkKind::Fault,
                 StageAnchor::Agent(_) | StageAnchor::Step(_) | StageAnchor::Sender(_) => LinkKind::Decision,
@@ -178,7 +188,7 @@ impl Why {
         });
         self.links = links.collect();
         self.clear_selection();
-        self.said = self.find_fix(trace).map(|fix| fix.text);
+        self.set_fix_text(self.find_fix(trace).map(|fix| fix.text));
     }
 }
 

@@ -130,13 +130,14 @@ fn add_causes(text: &mut TextBlock, appearance: Appearance, explanation: &Explan
 }
 
 fn add_fix(text: &mut TextBlock, appearance: Appearance, fix: FixParts<'_>, columns: usize) {
-    let FixParts { changes, rest_of_recipe, closing_remark } = fix;
+    let FixParts { needed_changes, further_changes, closing_remark } = fix;
 
     text.add(SectionPriority::Low, [Line::default()]);
     let label = LineBuilder::new(appearance).text(StyleRole::Good, "Fix");
-    text.add(SectionPriority::Required, lines::wrap_beside_heading(label, INDENT, StyleRole::Title, changes, columns));
-    if !rest_of_recipe.is_empty() {
-        text.add(SectionPriority::Required, indented(appearance, rest_of_recipe, columns));
+    let fix_lines = lines::wrap_beside_heading(label, INDENT, StyleRole::Title, needed_changes, columns);
+    text.add(SectionPriority::Required, fix_lines);
+    if !further_changes.is_empty() {
+        text.add(SectionPriority::Required, indented(appearance, further_changes, columns));
     }
     let closing = format!("{closing_remark} For code, run `{}`.", recipe::COMMAND);
     text.add(SectionPriority::High, indented(appearance, &closing, columns));

@@ -53,8 +53,7 @@ fn has_used_cache(trace: &Trace, agent: AgentId, at: Time) -> bool {
         return false;
     }
 
-    // The earlier success came either from the cache or from a pinned key's record. `call_ended_unsent` finds only the calls
-    // that a record has ended.
+    // A pinned key's record causes the same event if it answers a call, so rule that out.
     let came_from_record = call_ended_unsent(trace, agent, at).is_some();
     !came_from_record
 }

@@ -21,12 +21,10 @@
 //! In the pseudocode, "refused" means that the service answered and rejected the request. Any connection error is
 //! called "reset". A key is "too old" once the service may have forgotten it.
 //!
-//! Each line comes with a [`HarnessLineId`], which names its role. `harness::listing` sorts the lines by those IDs.
-//! A [`Reaction`] is what the strategy alone would do after an attempt: retry, or report a status. A [`PinOptions`] holds the
-//! settings of the pinned key.
+//! The caller sorts the lines by their [`HarnessLineId`].
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
-use retryscope_core::internal::names::{MessageNames, RATE_LIMITED, REFUSED, RESET};
+use retryscope_core::internal::names::{MessageNames as AttemptResult, RATE_LIMITED, REFUSED, RESET};
 use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use retryscope_core::internal::steps::wait_before_resend;
 use retryscope_core::model::strategy::Reaction;
@@ -86,8 +84,8 @@ fn after_attempt(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)
     let failed = code_for(Reaction::Fail);
     let mut lines = Vec::new();
 
-    // Find the results after which the strategy wants to report "failed". The record allows that report only with proof
-    // that no attempt took effect. This gives a line such as:
+    // If the strategy reacts to a result with `Fail`, that result can appear in two lines. The first line returns
+    // "failed", but only with proof that no attempt took effect:
     // `if refused or reset, and nothing can have run: return "failed"`
     let mut provable_failures = results_leading_to(strategy, &[Reaction::Fail]);
     provable_failures.retain(|result| may_prove_no_effect(result, pin));
@@ -98,7 +96,8 @@ fn after_attempt(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)
         lines.push((HarnessLineId::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
     }
 
-    // Without that proof, a failure is reported as unknown.
+    // Without that proof, the same result falls through to the second line:
+    // `if refused or reset: return "unknown: escalate"`
     let results_reported_as_unknown = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
     if !results_reported_as_unknown.is_empty() {
         lines.push((HarnessLineId::Escalate, exit_line(&results_reported_as_unknown, Reaction::Escalate)));
@@ -115,13 +114,12 @@ fn after_attempt(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)
 }
 
 /// Whether this result can ever prove that its attempt had no effect. A timeout, for example, never can.
-fn may_prove_no_effect(result: &MessageNames, pin: &PinOptions) -> bool {
+fn may_prove_no_effect(result: &AttemptResult, pin: &PinOptions) -> bool {
     match *result {
         // The service rejected the request, or the connection may never have opened.
         REFUSED | RESET => true,
-        // A rate limit (429) is normally no proof. The request may have charged, and the 429 may answer a retry that
-        // the SDK sent by itself. But without keys, that doubt would make every rate limit a case for a person. So a
-        // harness for a service without keys accepts the risk, and assumes that its SDK does not retry.
+        // A 429 is normally no proof: the request may have charged, and the 429 may answer the SDK's own retry. A
+        // harness that sends once assumes that its SDK does not retry, or every 429 would need a person.
         RATE_LIMITED => pin.sends_once(),
         _ => false,
     }
@@ -149,7 +147,6 @@ fn failure_as_unknown(reaction: Reaction) -> Reaction {
 fn material_name(run: &RunSpec, pin: &PinOptions) -> Option<String> {
     // Without a list of material arguments, all of them are material.
     let Some(material) = &pin.material else { return Some("args".to_owned()) };
-    // A retry's arguments can change in two ways: by the strategy's `drift` setting, or by the model's rewording.
     let drift = run.settings().strategy.drift.as_ref().map(|drift| &drift.args);
     let retry_args = [drift, run.rewording().map(Rewording::retry_arguments)];
     let changed = material.iter().find(|name| retry_args.iter().flatten().any(|args| args.contains_key(*name)));
@@ -176,25 +173,26 @@ pub(super) fn is_hidden_first(id: HarnessLineId, pin: &PinOptions) -> bool {
     }
 }
 
-/// The line that returns if the record stops a call because its key is too old, or it was already sent.
+/// The `return` to highlight after `if key too old` or `if already sent` has stopped a call.
 pub(super) fn line_of_blocked_repeat(run: &RunSpec) -> HarnessLineId {
-    // A `break` leads to the `return` after the loop.
-    if stops_with_break(run) { HarnessLineId::Exhausted } else { HarnessLineId::CannotResend }
+    return_line_of_check(run, HarnessLineId::CannotResend)
 }
 
-/// The line that returns if the record stops a call because a material argument has changed.
+/// The `return` to highlight after `if amount changed` has stopped a call.
 pub(super) fn line_of_blocked_change(run: &RunSpec) -> HarnessLineId {
-    if stops_with_break(run) {
-        HarnessLineId::Exhausted
-    } else if can_start_after_success(run) {
-        HarnessLineId::ArgsChanged
-    } else {
-        // `before_attempt` has written the combined line `if amount changed or key too old`.
-        HarnessLineId::CannotResend
-    }
+    // The check has a line of its own, or is part of `if amount changed or key too old`.
+    let has_own_line = can_start_after_success(run);
+    let check = if has_own_line { HarnessLineId::ArgsChanged } else { HarnessLineId::CannotResend };
+    return_line_of_check(run, check)
 }
 
-/// The line to highlight if the record has answered "failed", because every attempt was refused.
+/// A check either breaks to the `return` after the loop (`Exhausted`), or has its own `return`.
+fn return_line_of_check(run: &RunSpec, check: HarnessLineId) -> HarnessLineId {
+    if stops_with_break(run) { HarnessLineId::Exhausted } else { check }
+}
+
+/// The `return` to highlight after the record has answered "failed". That is `if all attempts refused` (`Fail`), or
+/// `if op was always refused` (`RecordFailed`) if the strategy does not fail on a refusal.
 pub(super) fn line_of_stored_failure(run: &RunSpec) -> HarnessLineId {
     if fails_on_refusal(run) { HarnessLineId::Fail } else { HarnessLineId::RecordFailed }
 }

@@ -3,11 +3,11 @@
 //! ```text
 //! for attempt in 1 to 3:
 //!   send(args)
-//!   if success: return "completed"         LineId::Complete
-//!   if refused: return "failed"            LineId::Fail
-//!   if lookup(args): return "completed"    LineId::Verify
-//!   if lookup failed: return "failed"      LineId::LookupFailed
-//! return "failed"                          LineId::Exhausted
+//!   if success: return "completed"         Complete
+//!   if refused: return "failed"            Fail
+//!   if lookup(args): return "completed"    Verify
+//!   if lookup failed: return "failed"      LookupFailed
+//! return "failed"                          Exhausted
 //! ```
 //!
 //! The trace does not say, so the line is inferred from the agent's last action. For example, the last attempt timed
@@ -17,9 +17,9 @@
 //! further lines, such as:
 //!
 //! ```text
-//!   if op has succeeded: return "completed"    LineId::RecordCompleted
-//!   if refused: return "unknown: escalate"     LineId::Escalate
-//! if nothing can have run: return "failed"     LineId::ExhaustedWithoutEffect
+//!   if op has succeeded: return "completed"    RecordCompleted
+//!   if refused: return "unknown: escalate"     Escalate
+//! if nothing can have run: return "failed"     ExhaustedWithoutEffect
 //! ```
 
 use retryscope_core::internal::spec::HasSpec as _;
@@ -66,6 +66,7 @@ pub(super) fn return_line(
 fn line_of_unsent_call(trace: &Trace, reported_at: Time) -> Option<HarnessLineId> {
     let spec = trace.spec();
     let first_agent = AgentId::default();
+    // The steps that involve a person have no line in the pseudocode.
     let last_step_of_harness = steps::at(trace, first_agent, reported_at)
         .rfind(|step| !matches!(step.kind, StepKind::WaitsForPerson(_) | StepKind::PersonDecides { .. }))?;
     match last_step_of_harness.kind {
@@ -119,9 +120,7 @@ fn exit_of_strategy_alone(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit
             })
         }
         ActionSubject::Other(index) => match trace.event(index)?.what {
-            // The harness found the result in its own cache, and sent nothing.
             EventKind::Remembered => Some(Exit { line: HarnessLineId::Cache, reaction: Reaction::Completed }),
-            // No lookup was possible.
             EventKind::NothingToRead { .. } => Some(after_failed_lookup),
             _ => None,
         },

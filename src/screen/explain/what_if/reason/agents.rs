@@ -57,7 +57,6 @@ fn duplicate_after_restart(original: RunFacts<'_>, changed: RunFacts<'_>) -> Opt
     let sentence = if changed.has_no_key() && changed.looks_up_before_retry() {
         "The restarted agent has forgotten request 1, and it makes no lookup before a first attempt.".to_owned()
     } else if changed.has_no_key() {
-        // For example, "which makes another charge" or "which sends another e-mail".
         format!("The restarted agent has forgotten request 1 and sends it again, which {verb} another {noun}.")
     } else if changed.has_key_per_attempt() && changed.same_key_would_help() {
         "The restarted agent has forgotten request 1, and sends it again with a new key.".to_owned()
@@ -109,15 +108,14 @@ fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) 
         return because_of_id("the harness sends it");
     }
 
-    // A pinned key depends on the operation ID, and a hashed key does not. If the second effect would disappear with a
-    // hashed key, the ID is the reason why that effect exists.
+    // A hashed key ignores the operation ID. So credit the ID if a hashed key would lose the second effect.
     if changed.has_pinned_key() && changed.hash_would_suppress_effect_of(second_agent) {
-        // The simulation does not show why the effect would disappear. So mention the key only if the service stores
-        // keys, and could have taken an equal hash for a retry.
-        if changed.trace.scenario().contract.stores_keys() {
-            return because_of_id(&format!("it gets its own key and its own {noun}"));
-        }
-        return because_of_id("the harness sends it");
+        // Mention the key only if it matters to the service.
+        return if changed.trace.scenario().contract.stores_keys() {
+            because_of_id(&format!("it gets its own key and its own {noun}"))
+        } else {
+            because_of_id("the harness sends it")
+        };
     }
 
     if changed.has_duplicate() {

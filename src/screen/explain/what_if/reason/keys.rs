@@ -76,13 +76,12 @@ pub(super) fn key_expiry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<St
         return None;
     }
 
-    // The original run kept its keys longer, and had no duplicate. That confirms the fix "keep keys longer" below.
-
     // Request 1 may have been so slow that it took effect after its retry.
     let is_overtaken = after.attempts_that_took_effect().last() == Some(&1);
     let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
     let forgets = format!("The service forgets the key after {retention}, so {repeat} looks new.");
     let alternative = advice_to_stop_resending(after).map(|fix| format!(", or {fix}")).unwrap_or_default();
+    // The original run confirms this fix: it kept its keys longer, and had no duplicate.
     Some(format!("{forgets} Fix: keep keys longer{alternative}."))
 }
 

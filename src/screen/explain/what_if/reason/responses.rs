@@ -65,7 +65,6 @@ pub(super) fn error_after_effect(after: RunFacts<'_>) -> Option<String> {
         return Some(format!("A 500 does not mean that nothing happened, and the lookup finds the {noun}."));
     }
     if !lookup_finds_effect && after.is_duplicated_by_retry() && after.retry_adds_effect() {
-        // Such as "makes" for a charge, or "sends" for an e-mail.
         let verb = after.effect_verb();
         return Some(format!(
             "A 500 does not mean that nothing happened: the {noun} exists, and the retry {verb} another."

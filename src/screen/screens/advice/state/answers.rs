@@ -1,7 +1,7 @@
 //! Changes the answers of the Advice screen's questionnaire, singly or by picking a preset contract for the service.
 //!
-//! The answers are stored as one run, `self.run_from_answers`, and choosing an answer changes that run's settings. If the
-//! run would become invalid, the answer contradicts the others, and is refused.
+//! The answers are stored as one run, `self.run_from_answers`, and choosing an answer changes that run's settings. If
+//! the run would become invalid, the answer contradicts the others, and is refused.
 
 use retryscope_core::advise;
 use retryscope_core::internal::advise::{all_questions, answer_index_in, default_task, is_relevant, spec_with_answers};
@@ -55,8 +55,8 @@ impl AdviceState {
         let next_index = current.map_or(0, |index| wrapping_step(index, presets.len(), direction));
         let next = &presets[next_index];
 
-        // The new contract must apply unchanged. `with_circumstances_inlined` removes circumstances that would override the contract,
-        // such as `key-expires`, which makes any service forget its keys early.
+        // A circumstance such as `key-expires` would override the new contract. So turn it into a setting of the old
+        // contract first, which is then replaced.
         let answered = self.run_from_answers.with_circumstances_inlined().edited(|parts| {
             parts.base_scenario.contract.clone_from(next);
             if self.may_replace_task() {
@@ -70,7 +70,7 @@ impl AdviceState {
         self.retention_status = RetentionStatus::Assumed;
     }
 
-    /// Whether the task may change along with the contract. Each contract has a *usual task*: most charge a customer,
+    /// Whether the task may change along with the contract. Each contract has a default task: most charge a customer,
     /// but `aws-ec2` launches a server.
     fn may_replace_task(&self) -> bool {
         // A circumstance, or a pinned or hashed key, may depend on the task's arguments. For example, a pinned key can
@@ -79,11 +79,11 @@ impl AdviceState {
         if may_depend_on_arguments {
             return false;
         }
-        // Replace only the old contract's usual task. Any other task is the user's own.
+        // Replace only the old contract's default task. Any other task is the user's own.
         self.run_from_answers.settings().task == default_task(&self.selected_contract)
     }
 
-    /// Replaces the answers. This returns to the questions, and discards the search, its result and any typed text.
+    /// Replaces the answers. This returns to the questions, and discards the advice and any typed text.
     pub(super) fn set_answers(&mut self, answered: &RunSpec) {
         // The user may change an answer about the service and then change it back. The answers then describe the
         // selected contract again, so restore that contract, including its name.
@@ -101,7 +101,7 @@ impl AdviceState {
         *self = Self {
             cursor: questions.iter().position(|question| question.id == current_id).unwrap_or(0),
             questions,
-            linked_run: self.linked_run.clone(),
+            run_that_keeps_answers: self.run_that_keeps_answers.clone(),
             selected_contract: self.selected_contract.clone(),
             retention_status: self.retention_status,
             has_described_client: self.has_described_client,

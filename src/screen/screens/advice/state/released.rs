@@ -35,13 +35,13 @@ impl AdviceState {
     }
 
     /// Whether the answers should be kept if the user reopens the screen while watching `run`. They are kept if `run`
-    /// is the *linked run*, which at first is the run given to [`Self::new`]. The comparison ignores faults.
+    /// is the latest result of [`Self::open`] or, before that, the run given to [`Self::new`]. The comparison ignores
+    /// faults.
     pub fn is_about(&self, run: &Scenario) -> bool {
         self.keeps_answers_for(&RunSpec::from_scenario(run.clone()))
     }
 
-    /// Returns an example run for the user to watch. The example also becomes the linked run, so the answers are kept
-    /// when the user comes back from watching it.
+    /// Returns an example run for the user to watch. The answers are kept when the user comes back from watching it.
     ///
     /// | The search has found | The example is |
     /// |---|---|
@@ -49,7 +49,7 @@ impl AdviceState {
     /// | That the client is safe | A lost response, which the client survives |
     /// | Neither | A run without a fault |
     pub fn open(&mut self) -> Scenario {
-        self.link_to_example_run().to_scenario()
+        self.leave_for_example_run().to_scenario()
     }
 }
 

@@ -1,5 +1,5 @@
 //! The background search of the Advice screen. On that screen, the user answers questions about their client and
-//! service. The answers are stored as a run, `self.described_run`, and the search checks whether that run is safe.
+//! service. The answers are stored as a run, and the search checks whether that run is safe.
 //!
 //! The search runs in two stages. For example, with a client that retries without a key:
 //!
@@ -24,7 +24,7 @@ impl AdviceState {
         if !self.search().is_due() {
             return;
         }
-        let described_run = self.run_from_answers.clone();
+        let run_from_answers = self.run_from_answers.clone();
         let stage_one_advice = self.latest_advice().map(|advice| self.spec_advice(advice));
         let needs_fix = self.is_fix_requested();
         self.simulated_runs = Arc::default();
@@ -33,13 +33,13 @@ impl AdviceState {
         let result_to_show_meanwhile = self.search().latest.clone();
         self.search_mut().start_with(spawner, result_to_show_meanwhile, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
-            if !SpecAdvice::is_affordable(&described_run) {
+            if !SpecAdvice::is_affordable(&run_from_answers) {
                 return;
             }
 
             // Stage 1, unless an earlier search has already judged these answers.
             let mut advice = stage_one_advice
-                .unwrap_or_else(|| SpecAdvice::judge_with_progress(&described_run, &publisher.stop, &run_counter));
+                .unwrap_or_else(|| SpecAdvice::judge_with_progress(&run_from_answers, &publisher.stop, &run_counter));
             // Stage 2.
             if needs_fix {
                 advice = advice.with_fix(&publisher.stop, &run_counter);

@@ -51,8 +51,9 @@ impl AdviceState {
     /// Takes the typed duration as the answer. Invalid text stays for correction.
     pub(crate) fn apply_typed(&mut self) {
         let answer = self.typed_retention().and_then(|typed| retention_answer(typed).ok());
-        // The answers are stored as the settings of `run_from_answers`. `set_answers` also closes the text field.
-        match answer.and_then(|answer| spec_with_answers(&self.run_from_answers, &[&answer]).ok()) {
+        let changed_run = answer.and_then(|answer| spec_with_answers(&self.run_from_answers, &[&answer]).ok());
+        match changed_run {
+            // This also closes the text field.
             Some(changed) => self.set_answers(&changed),
             None => {
                 self.refused = Some("Type a whole number and a unit, such as 90s, 5m or 7d, up to 366d.".to_owned());

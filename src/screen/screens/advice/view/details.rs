@@ -82,8 +82,9 @@ fn visible_sentences(state: &AdviceState, sentences: &[FixLine], body: Rect) -> 
         let reaches_prompt_row = height >= body.height.into();
         if reaches_prompt_row && index > start {
             // A heading moves to the next screen with its first step, unless that would leave this screen empty.
-            let ends_with_heading = index > start + 1 && matches!(sentences[index - 1], FixLine::Heading(_));
-            let end = if ends_with_heading { index - 1 } else { index };
+            let ends_with_heading = matches!(sentences[index - 1], FixLine::Heading(_));
+            let fitting_count = index - start;
+            let end = if ends_with_heading && fitting_count > 1 { index - 1 } else { index };
             return start..end;
         }
     }

@@ -48,8 +48,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let choice_rows_max = choice_heights.max().unwrap_or(0);
 
     // The question is the page's headline. It gets blank rows around it only if everything below still fits.
-    let rows_needed_below = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
-    let below_question = chrome::draw_headline(frame, area, appearance, &question_text, rows_needed_below);
+    let rows_with_full_list = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + VERDICT_ROWS;
+    let below_question = chrome::draw_headline(frame, area, appearance, &question_text, rows_with_full_list);
     write_paragraph(frame, below_question, &current_choices);
     if input.is_seat() {
         // A seat appears in a browser, where the user can tap a choice or use a screen reader.

@@ -20,8 +20,8 @@ const RECIPE_HEADLINE: &str = "Pin the key. If the outcome stays unknown, ask a 
 /// The columns before a line of the recipe: a margin and the number of its step.
 const CODE_COLUMN: usize = 5;
 /// The rows to reserve for the sentence below the listing.
-const NEXT_STEP_ROWS: usize = 2;
-/// The listing spreads out over all the rows that it gets, so its spare rows are limited.
+const STARTER_HINT_ROWS: usize = 2;
+/// Without this limit, the listing would spread over the whole screen.
 const SPARE_ROWS_MAX: u16 = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, state: &AdviceState) {
@@ -31,7 +31,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, st
 
     let (code, steps) = wrapped_code(area.width);
     let listing = Listing::new(appearance, &code, &steps, area.width);
-    let rows_needed = usize::from(listing.boxed_rows()) + NEXT_STEP_ROWS;
+    let rows_needed = usize::from(listing.boxed_rows()) + STARTER_HINT_ROWS;
     let below_headline = chrome::draw_headline(frame, area, appearance, headline, rows_needed);
     draw_listing(frame, below_headline, appearance, &listing);
 }
@@ -60,12 +60,12 @@ fn wrapped_code(columns: u16) -> (CodeView, Vec<Step>) {
 
 /// Draws the listing with its steps, and below it the command that writes runnable code.
 fn draw_listing(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, listing: &Listing<'_>) {
-    let next_step = wrap_prose(appearance, StyleRole::Text, recipe::STARTER_HINT, width_inside_margins(area));
-    let free_rows = area.height.saturating_sub(capped_u16(next_step.len()));
+    let starter_hint = wrap_prose(appearance, StyleRole::Text, recipe::STARTER_HINT, width_inside_margins(area));
+    let free_rows = area.height.saturating_sub(capped_u16(starter_hint.len()));
     let height_with_gap = free_rows.min(listing.boxed_rows() + SPARE_ROWS_MAX);
     // If there are spare rows, keep one blank between the listing and the sentence below it.
     let listing_height = if height_with_gap > listing.boxed_rows() { height_with_gap - 1 } else { height_with_gap };
 
     listing.draw(frame, Rect { height: listing_height, ..area });
-    write_paragraph(frame, skip_rows(area, height_with_gap.into()), &next_step);
+    write_paragraph(frame, skip_rows(area, height_with_gap.into()), &starter_hint);
 }

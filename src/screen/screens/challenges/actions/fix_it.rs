@@ -28,10 +28,10 @@ pub(super) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
 }
 
 fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action) -> ScreenReply {
-    let rows = FixSetting::offered_by(challenges.selected_spec()).len();
+    let row_count = FixSetting::offered_by(challenges.selected_spec()).len();
     // A click on a value also selects its row.
     if let Action::Value { row, .. } | Action::NextValue(row) = action {
-        challenges.selected_setting_index = row.min(rows - 1);
+        challenges.selected_setting_index = row.min(row_count - 1);
     }
 
     let setting = challenges.selected_setting();
@@ -42,10 +42,10 @@ fn act_on_settings(challenges: &mut Challenges, edit: &mut Edit, action: Action)
             setting.run_with_adjacent_value(level, edit.spec(), direction.way())
         }
         Action::Value { index, .. } => setting.run_with_value_at(level, edit.spec(), index),
-        // `run_with_next_valid_value` skips invalid values, and wraps around after the last value.
+        // A click on the row wraps around after the last value.
         Action::NextValue(_) => setting.run_with_next_valid_value(level, edit.spec()),
         _ => {
-            let has_moved = action.move_selection(&mut challenges.selected_setting_index, rows);
+            let has_moved = action.move_selection(&mut challenges.selected_setting_index, row_count);
             // The editor handles the remaining actions, such as undo.
             return if has_moved { ScreenReply::Handled } else { editor::act(edit, action) };
         }

@@ -1,7 +1,7 @@
 //! Sets up the game of a challenge that is played move by move.
 //!
-//! A *trick* is a move that interferes with the run. The game is told which tricks are new to the player. For example,
-//! if this challenge offers `Lose` and `Hold`, and the earlier ones offer only `Lose`, then `Hold` is new.
+//! The game is told which tricks are new to the player. For example, if this challenge offers `Lose` and `Hold`, and
+//! the earlier ones offer only `Lose`, then `Hold` is new.
 
 use retryscope_core::challenge::Kind;
 use retryscope_core::internal::challenge::{Game, Trick};

@@ -1,8 +1,8 @@
 //! The searches of the open challenge, which run in the background: for its par, and for the grade of a submission.
 //!
-//! A *submission* is a player's fix, or their claim that no faults can break the strategy. The *par* is the fewest
-//! tricks that win the challenge. [`Grading::start`] begins the search for the par, and [`Grading::submit`] begins the
-//! search that grades a submission. [`Grading::poll`] collects each result once.
+//! A *submission* is a player's fix, or their claim that no faults can break the strategy. [`Grading::start`] begins
+//! the search for the par, and [`Grading::submit`] begins the search that grades a submission. [`Grading::poll`]
+//! collects each result once.
 //!
 //! All players in a workshop share a cache, which has one *slot* for each distinct search. If two players submit the
 //! same fix, the first search locks the slot and fills it. The second waits for the lock, and takes that result.
@@ -31,7 +31,6 @@ pub(crate) struct Grading {
     submission_search: Option<Search<GradedSubmission>>,
 }
 
-/// A search that has ended.
 pub(crate) enum FinishedSearch {
     Par,
     Submission(Box<GradedSubmission>),
@@ -70,8 +69,7 @@ impl Grading {
         self.par_search.is_some()
     }
 
-    /// Whether the search for the par is still running. This becomes false as soon as the search ends, even if
-    /// [`Self::poll`] has not collected the par yet.
+    /// Whether the par's worker is still running. A seat's own searches wait behind it, so they must not time out yet.
     pub(crate) fn is_searching_for_par(&mut self) -> bool {
         let Some(search) = &mut self.par_search else { return false };
         search.task.poll();
@@ -127,9 +125,9 @@ impl<T: Clone + Send + 'static> Search<T> {
 
         let monitored_challenge = challenge.with_monitor(Arc::clone(&monitor));
         let worker_monitor = Arc::clone(&monitor);
-        // In a workshop, a long search may be stopped to let another player's search run. That gains nothing if the two
-        // searches are equal, so give the spawner an ID by which to recognise equal searches. They share a slot, so the
-        // slot's address serves as the ID.
+
+        // The spawner may stop a long search to run another player's. If the two searches are equal, that would only
+        // start the same work again. So equal searches get the same ID, which is the address of their shared slot.
         let search_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;

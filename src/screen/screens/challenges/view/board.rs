@@ -7,6 +7,7 @@
 //!                          Playing  Solved  Par    █▀▀▀█ ▄▀▄ █▀▀▀█
 //! ▸ 1 Break naive retry          3      21   18    █ ▀ █ ▀█▀ █ ▀ █
 //!   2 Break the lookup          12       9    7    ▀▀▀▀▀ █ █ ▀▀▀▀▀
+//!   (a sentence on who can join)
 //! ```
 
 use ratatui::Frame;
@@ -48,13 +49,8 @@ pub(crate) fn draw(
     input: &ViewInput<'_>,
 ) {
     let appearance = input.appearance;
-    let body = chrome::draw_title_and_footer(
-        frame,
-        area,
-        input,
-        "Challenges  you are the network",
-        &counted(audience.seat_count(), "seat"),
-    );
+    let seats = counted(audience.seat_count(), "seat");
+    let body = chrome::draw_title_and_footer(frame, area, input, "Challenges  you are the network", &seats);
     let body = geometry::centered_columns(body, COLUMNS_MAX);
     let address = &audience.address;
     let headlines = [format!("Play in your browser: {address}"), format!("Play at {address}"), address.clone()];

@@ -64,7 +64,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>
         return result::win_panel(input, grade).draw(frame, body, view, &scene);
     }
 
-    // The goal gets blank rows around it only if the area below stays tall enough for blank rows too.
+    // The goal gets blank rows around it only if `HEIGHT_MIN_FOR_GAPS` rows remain below it.
     let below_goal = chrome::draw_headline(frame, body, view.appearance, goal, HEIGHT_MIN_FOR_GAPS.into());
     let run_area = draw_settings_and_code(frame, below_goal, input, open, &scene);
 

@@ -54,16 +54,13 @@ pub(super) fn status_line(
 
 /// Passes the status on to a screen reader.
 pub(super) fn announce_status(view: &ViewInput<'_>, open: &OpenChallenge, status: &str) {
-    view.announce_to_screen_reader(
-        if open.grade().is_some() { AnnouncementTopic::Result } else { AnnouncementTopic::Prompt },
-        status,
-    );
+    let topic = if open.grade().is_some() { AnnouncementTopic::Result } else { AnnouncementTopic::Prompt };
+    view.announce_to_screen_reader(topic, status);
 }
 
 /// The progress of a submission that is being graded.
 pub(super) fn grading_progress(view: &ViewInput<'_>, challenges: &Challenges) -> Option<(StyleRole, String)> {
     let runs = thousands(challenges.grading.runs_graded_so_far()?);
-    // A *seat* is a participant's browser, which has buttons instead of keys.
     let stop = if view.is_seat() { "" } else { " Esc stops." };
     Some((StyleRole::WARNING, format!("Trying every combination: {runs} simulations so far.{stop}")))
 }

@@ -3,7 +3,7 @@
 //! - The *game*, in which the player makes one move at a time. [`game`] draws it.
 //! - The *fix-it view*, in which the player fixes an agent (`Kind::Mend`) by choosing a few settings. [`fix_it`]
 //!   draws it.
-//! - The *field editor*, in which the player changes the fields of the scenario directly. This file draws it:
+//! - The *field editor*, which Tab opens, to change the fields of the scenario directly. This file draws it:
 //!
 //! ```text
 //!  the goal
@@ -106,7 +106,6 @@ fn in_lesson_words(value: String, spec: &RunSpec) -> String {
     match value.as_str() {
         "pinned" | "hashed" => format!("{value} key"),
         "per-intent" if spec.key_source().is_hashed() => "hashed key".to_owned(),
-        // A strategy has a `drift` if its retry changes the arguments.
         "per-intent" if strategy.drift.is_some() => "same key, new words".to_owned(),
         "per-intent" => wording::key(KeyPolicy::PerIntent).to_owned(),
         "per-attempt" => wording::key(KeyPolicy::PerAttempt).to_owned(),
@@ -126,14 +125,8 @@ fn draw_panel(
     let appearance = input.view.appearance;
     if let Some(error) = &input.editor.refused {
         let no_status_lines = Vec::new();
-        return editor::draw_panel(
-            frame,
-            area,
-            appearance,
-            no_status_lines,
-            StyleRole::Bad,
-            &labels::replace_field_names(error),
-        );
+        let message = labels::replace_field_names(error);
+        return editor::draw_panel(frame, area, appearance, no_status_lines, StyleRole::Bad, &message);
     }
 
     let columns = width_inside_margins(area);

@@ -21,7 +21,7 @@ pub(super) fn win_panel<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> WinPan
             WinNote { heading: "Tests", text: feedback, priority: NotePriority::Shortfall },
             WinNote { heading: "Scope", text: scope, priority: NotePriority::Main },
         ];
-        // An accepted fix can still fail a run beyond the challenge's rules. The stage then shows that run.
+        // An accepted fix can still duplicate or misreport beyond the challenge's rules. The stage shows that run.
         let is_flawed = !input.view.trace().worst().is_honest();
         let verdict = if is_flawed {
             "Solved, but there is a better fix: yours fails the run below."
@@ -43,7 +43,7 @@ pub(super) fn win_panel<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> WinPan
     WinPanel { verdict: "Solved!".to_owned(), is_flawed: false, moral: challenge.moral(), notes, buttons }
 }
 
-/// Why a fix was not accepted. If the grade has a counterexample, that is the run on screen.
+/// If the grade has a counterexample, that is the run on screen.
 pub(super) fn rejection_reason(input: &ChallengeInput<'_>, grade: &Grade) -> String {
     if grade.counterexample.is_some() {
         format!("Not solved. {} Try another setting.", cause(input))

@@ -1,8 +1,8 @@
 //! The settings with which the player repairs a strategy, one in each row. The current value is in brackets.
 //!
 //! ```text
-//! ▸Attempts          1 [2] 3         If all values fit, a click on a value selects it.
-//! ▸Attempts         [2] 2 of 3       Otherwise, a click on the row selects the next value.
+//! ▸Lookup   [no lookup] by arguments    If all values fit, a click on a value selects it.
+//! ▸Lookup   [no lookup] 1 of 2          Otherwise, a click on the row selects the next value.
 //! ```
 
 use ratatui::Frame;
@@ -63,9 +63,8 @@ fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, r
     }
 
     if is_selected {
-        input
-            .view
-            .announce_to_screen_reader(AnnouncementTopic::Prompt, &format!("{}: {}.", setting.name(), current.label()));
+        let text = format!("{}: {}.", setting.name(), current.label());
+        input.view.announce_to_screen_reader(AnnouncementTopic::Prompt, &text);
     }
     write_line(frame, area, &line.into_line());
 }

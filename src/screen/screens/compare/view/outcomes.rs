@@ -57,14 +57,14 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
         "Without a fault".to_owned()
     };
 
-    // "Only run 4 ends with exactly one charge" would be false if another run charged once, but reported "failed" or
-    // "unknown". So that wording is used only if every other run is *unsafe*: it has a duplicate, or a false
-    // "completed". A false "failed" is wrong, but not unsafe.
+    // "Only run 4 ends with exactly one charge" needs proof that the other runs have several charges, or none.
     let all_are_judged = outcomes.runs.len() == compare.runs.rows.len();
     let mut other_runs = outcomes.runs.iter().filter(|run| run.kind != OutcomeKind::Right);
-    if all_are_judged && other_runs.all(|run| is_unsafe(run.kind)) {
+    let has_duplicate_or_false_success = |run: &JudgedRun<'_>| is_unsafe(run.kind);
+    if all_are_judged && other_runs.all(has_duplicate_or_false_success) {
         format!("{condition}, {}.", outcomes.which_are_right())
     } else {
+        // Another run may have charged once too, and then reported "failed" or "unknown".
         format!("{condition}, {}.", outcomes.which_go_wrong())
     }
 }

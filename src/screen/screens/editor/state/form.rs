@@ -7,7 +7,7 @@
 //! plan              /fault/plan           a field
 //!   call 1          /fault/plan/0         a list item
 //!     call          /fault/plan/0/call    a field
-//!   add: lookup 1   /fault/plan           an "add" button
+//!   add: call 1     /fault/plan           an "add" button
 //! ```
 //!
 //! A schema can have several *variants*: a strategy is either the name of a preset or an object.

@@ -4,15 +4,7 @@
 //! current kind if it can, and otherwise goes to the initial value of the adjacent kind. For example, a field that
 //! accepts the constant `forever` or a duration (`Span`) steps forward from `forever` to `30s`, and then to `40s`.
 //!
-//! The kind for an object or a list is `Composite`, which holds its own initial value. The strategy field accepts
-//! either a preset's name or an object. Suppose that the user edits that object, steps away to a preset, and steps
-//! back. The edits should return, so [`CustomValues`] puts each edited object into `Row::accepts`:
-//!
-//! ```text
-//! at first:                 Constant("naive-retry"), …, Composite(the default object)
-//! after editing strategy A: Constant("naive-retry"), …, Composite(A)
-//! after also editing B:     Constant("naive-retry"), …, Composite(A), Composite(B)
-//! ```
+//! The kind `Composite(value)` offers one object or list. Stepping to that kind puts `value` in the field.
 
 use std::collections::BTreeMap;
 
@@ -43,10 +35,7 @@ pub(super) fn candidates(row: &Row, direction: StepDirection) -> Vec<Value> {
 }
 
 fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Option<Value> {
-    // An object belongs to every `Composite` whose fields it has, so strategy B can also match `Composite(A)`. A step
-    // from B must start at `Composite(B)`, so look for an exact match first.
-    let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(initial) if initial == current));
-    let current_kind = exact.or_else(|| first_matching_kind(row, current));
+    let current_kind = index_of_kind(row, current);
     if let Some(index) = current_kind
         && let Some(next) = next_within_kind(&row.accepts[index], current, direction)
     {
@@ -65,7 +54,14 @@ fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Op
     }
 }
 
-/// The index in `row.accepts` of the first kind to which `value` belongs.
+/// The index in `row.accepts` from which a step starts.
+fn index_of_kind(row: &Row, value: &Value) -> Option<usize> {
+    // A field may offer two objects with the same field names, such as two edited strategies. `is_of_kind` cannot
+    // tell those apart, so look for an equal object first.
+    let equal = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(offered) if offered == value));
+    equal.or_else(|| first_matching_kind(row, value))
+}
+
 fn first_matching_kind(row: &Row, value: &Value) -> Option<usize> {
     row.accepts.iter().position(|kind| is_of_kind(kind, value))
 }
@@ -128,7 +124,10 @@ pub(super) fn parse_typed(row: &Row, text: &str) -> Value {
     if takes_numbers && let Ok(number) = text.parse::<u64>() { number.into() } else { text.into() }
 }
 
-/// The objects and lists that the user has stepped away from.
+/// The objects and lists that the user has edited, which a field offers in place of its default object.
+///
+/// For example, the user changes the timeout of `naive-retry`, and then steps to another preset. The strategy field now
+/// offers `naive-retry-edited` too, so the edits are not lost.
 #[derive(Debug, Default)]
 pub(super) struct CustomValues {
     /// The values of each field, under that field's path, such as `/strategy`.
@@ -152,8 +151,7 @@ impl CustomValues {
         }
     }
 
-    /// The new value for `Row::accepts`. A `Composite` for which values were remembered is replaced by one `Composite`
-    /// for each of those values.
+    /// `row.accepts`, with each default object or list replaced by the edited ones of its kind, if there are any.
     pub(super) fn accepted_kinds(&self, row: &Row) -> Vec<ValueKind> {
         let Some(saved) = self.by_json_pointer.get(&row.pointer) else { return row.accepts.clone() };
         let mut accepted = Vec::new();

@@ -23,12 +23,12 @@ fn added_item(row: &Row) -> &'static str {
         ("pause", "a fixed backoff"),
         ("down", "an outage"),
     ];
-    let [ValueKind::Composite(Value::Object(item))] = &row.accepts[..] else { return "an entry" };
+    let [ValueKind::Composite(Value::Object(new_item))] = &row.accepts[..] else { return "an entry" };
     // A new item has only its required fields, and an agent is the only item that requires none.
-    if item.is_empty() {
+    if new_item.is_empty() {
         return "an agent";
     }
-    BY_FIELD.into_iter().find(|(field, _)| item.contains_key(*field)).map_or("an entry", |(_, words)| words)
+    BY_FIELD.into_iter().find(|(field, _)| new_item.contains_key(*field)).map_or("an entry", |(_, words)| words)
 }
 
 /// A row's help text, from the JSON Schema. For the three main parts, the schema describes the file syntax, so the

@@ -3,7 +3,7 @@
 //! A *deadline* is the time at which a running timer will fire, such as the agent's timeout.
 //!
 //! ```text
-//! Side by side                                          Stacked, if the screen is narrow or low
+//! Side by side                                          Stacked, if the screen is narrow or short
 //!
 //!  Goal: Make acme pay twice …                           Goal: Make acme pay twice …
 //!   for attempt in 1 to 2:  │ A restart takes 5 s.       A restart takes 5 s.         notes, if they all fit
@@ -35,21 +35,22 @@ struct Briefing<'a> {
     code: CodeView,
 }
 
-/// Returns the remaining area. `gap` is the number of blank rows after each part, which is 0 on a low screen.
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, gap: u16) -> Rect {
+/// Returns the remaining area. A blank row follows each part, unless the screen `is_short`.
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, is_short: bool) -> Rect {
     /// Two notes and three deadlines.
     const PANEL_ROWS_MIN: usize = 5;
-    const STAGE_AND_PROMPT_ROWS: u16 = 10;
+    /// The side-by-side panel is used only if it leaves this many rows for the stage and the prompt.
+    const ROWS_BELOW_PANEL_MIN: u16 = 10;
 
+    let gap = u16::from(!is_short);
     let below_goal = skip_rows(draw_goal(frame, area, input), gap.into());
     let game = input.state.game();
     let is_narrow = area.width < SIDE_BY_SIDE_COLUMNS_MIN;
-    let is_low = gap == 0;
     let code = CodeView::of_game(game, input.time_on_screen());
-    let code = if is_narrow || is_low { without_details(code) } else { code };
+    let code = if is_narrow || is_short { without_details(code) } else { code };
     let panel_rows = capped_u16(code.lines.len().max(PANEL_ROWS_MIN));
     let briefing = Briefing { appearance: input.view.appearance, game, code };
-    if is_narrow || below_goal.height < panel_rows + STAGE_AND_PROMPT_ROWS {
+    if is_narrow || below_goal.height < panel_rows + ROWS_BELOW_PANEL_MIN {
         return briefing.draw_stacked(frame, below_goal);
     }
 
@@ -79,6 +80,36 @@ fn without_details(mut code: CodeView) -> CodeView {
         code.lines.remove(detail);
     }
     code
+}
+
+/// The most rows for each part of a stacked briefing. They depend only on the height of the screen, so the code does
+/// not change its size as deadlines come and go.
+struct StackedRowLimits {
+    deadlines: usize,
+    notes: usize,
+    /// Each row of notes takes one of these rows.
+    code_without_notes: usize,
+}
+
+impl StackedRowLimits {
+    fn for_height(height: usize) -> Self {
+        const STAGE_AND_PROMPT_ROWS: usize = 14;
+        /// A level cannot be solved without its notes, so they may take this many rows from the stage.
+        const EXTRA_ROWS_FOR_NOTES: usize = 2;
+
+        // For example, 20 rows less 14 leave 6. The deadlines get 2 of those, and the code gets 4.
+        let deadlines = match height.saturating_sub(STAGE_AND_PROMPT_ROWS) {
+            0..=2 => 1,
+            3..=7 => 2,
+            _ => 3,
+        };
+        let taken = STAGE_AND_PROMPT_ROWS + deadlines;
+        Self {
+            deadlines,
+            notes: (height + EXTRA_ROWS_FOR_NOTES).saturating_sub(taken),
+            code_without_notes: height.saturating_sub(taken).max(1),
+        }
+    }
 }
 
 impl Briefing<'_> {
@@ -111,31 +142,15 @@ impl Briefing<'_> {
         write_paragraph(frame, side, &lines);
     }
 
-    /// Gives rows to the deadlines first, then to the notes, and then to the code. Returns the remaining area.
-    ///
-    /// Of 20 rows, the briefing gets 6. The deadlines reserve 2, so one row of notes leaves 3 for the code.
+    /// Returns the remaining area, which includes any rows that the briefing does not use.
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) -> Rect {
-        /// The rows for the stage and the prompt, which wraps on a narrow screen.
-        const ROWS_BELOW: u16 = 14;
-        const ROWS_BELOW_MIN: u16 = 12;
-
         let columns = width_inside_margins(area);
-        let briefing_rows = usize::from(area.height.saturating_sub(ROWS_BELOW));
-        // These rows are reserved even if fewer deadlines are running, so that the code keeps its height between moves.
-        let deadline_rows = match briefing_rows {
-            0..=2 => 1,
-            3..=7 => 2,
-            _ => 3,
-        };
+        let limits = StackedRowLimits::for_height(area.height.into());
+
         let mut deadlines = flow_into_lines(self.appearance, self.deadlines(), columns);
-        deadlines.truncate(deadline_rows);
-
-        // A level cannot be solved without its notes, so they may take the code's rows, and some of the stage's.
-        let notes_rows_max = usize::from(area.height.saturating_sub(ROWS_BELOW_MIN)).saturating_sub(deadline_rows);
-        let notes = self.notes(columns).filter(|notes| notes.len() <= notes_rows_max).unwrap_or_default();
-
-        let notes_and_code_rows = briefing_rows.saturating_sub(deadline_rows).max(1);
-        let code_rows = self.code.lines.len().min(notes_and_code_rows.saturating_sub(notes.len()));
+        deadlines.truncate(limits.deadlines);
+        let notes = self.notes(columns).filter(|notes| notes.len() <= limits.notes).unwrap_or_default();
+        let code_rows = limits.code_without_notes.saturating_sub(notes.len()).min(self.code.lines.len());
 
         let [notes_area, code, deadlines_area, below_briefing] = Layout::vertical([
             Length(capped_u16(notes.len())),

@@ -24,7 +24,6 @@ pub(super) fn win_screen<'a>(input: &GameInput<'a>) -> WinPanel<'a> {
 }
 
 fn verdict(input: &GameInput<'_>) -> String {
-    // The player has rightly claimed that no moves can win.
     if input.state.phase() == GamePhase::ProvedUnwinnable {
         return "Solved: it is impossible.".to_owned();
     }
@@ -55,7 +54,7 @@ fn notes(input: &GameInput<'_>) -> Vec<WinNote> {
 
     if let Some(fix) = input.state.fix() {
         notes.push(note("Fix", NotePriority::Main, words::result::remedy(game.trace().spec(), fix)));
-        // The agent can correct this run alone, but other faults would need these changes to the service.
+        // Changing the agent is enough for this run, but other faults would need these changes to the service.
         if !fix.postponed_changes.is_empty() {
             notes.push(note("Later", NotePriority::Aside, fix.postponed_changes.join(" ")));
         }

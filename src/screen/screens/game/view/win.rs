@@ -35,7 +35,7 @@ const TEXT_COLUMN: usize = 7;
 const BANNER_ROWS_MAX: usize = 3;
 /// If the screen has rows to spare, a blank row follows each of the banner, the notes and the buttons.
 const GAP_ROWS: u16 = 3;
-/// If the gaps leave these rows free, the banner gets a blank row above and below its text.
+/// If this many rows remain after the gaps, the banner gets a blank row above and below its text.
 const PADDING_ROWS: u16 = 2;
 
 pub(crate) struct WinPanel<'a> {
@@ -137,7 +137,6 @@ fn fitting_notes(
     area: Rect,
     stage_heights: StageHeights,
 ) -> Vec<Line<'static>> {
-    let StageHeights { up_to_outcome: rows_for_outcome, whole_run: rows_for_whole_run } = stage_heights;
     let mut by_priority: Vec<(usize, &WinNote)> = notes.iter().enumerate().collect();
     by_priority.sort_by_key(|(_, note)| note.priority);
 
@@ -150,10 +149,11 @@ fn fitting_notes(
         stage_rows = stage_rows.saturating_sub(capped_u16(lines.len()));
         let fits = match note.priority {
             NotePriority::Shortfall | NotePriority::SearchCoverage => true,
-            NotePriority::Main => stage_rows >= rows_for_outcome,
-            NotePriority::Explanation => stage_rows >= rows_for_whole_run + GAP_ROWS,
+            NotePriority::Main => stage_rows >= stage_heights.up_to_outcome,
+            NotePriority::Explanation => stage_rows >= stage_heights.whole_run + GAP_ROWS,
             NotePriority::Aside => {
-                area.height >= HEIGHT_MIN_FOR_GAPS && stage_rows >= rows_for_whole_run + GAP_ROWS + PADDING_ROWS
+                let is_tall = area.height >= HEIGHT_MIN_FOR_GAPS;
+                is_tall && stage_rows >= stage_heights.whole_run + GAP_ROWS + PADDING_ROWS
             }
         };
         if !fits {

@@ -15,7 +15,7 @@ use retryscope_core::trace::{ChargeId, Event, EventKind, MessageId, Refusal, Sna
 
 use crate::explain::causes::{RunHistory, StageAnchor};
 use crate::explain::wording::{agent_name, message_name};
-use crate::screens::game::buttons::{switch_clause, trick_label};
+use crate::screens::game::buttons::{circumstance_clause, trick_label};
 
 /// The player's moves, such as `00:01 hold request 1; 00:36 release request 1`.
 pub(crate) fn moves(game: &Game) -> String {
@@ -30,8 +30,8 @@ fn describe_move(game: &Game, played: &PlayedMove) -> String {
         Move::Trick(trick) => format!("{} {message}", trick_label(game, trick)),
         // `Proceed` is never among the played moves, and is listed only to complete the match.
         Move::Release(_) | Move::Proceed => format!("release {message}"),
-        // A switch sets a circumstance before the run starts, so it has no time.
-        Move::ToggleCircumstance(index) => return switch_clause(game, index).to_owned(),
+        // A circumstance is chosen before the run starts, so it has no time.
+        Move::ToggleCircumstance(index) => return circumstance_clause(game, index).to_owned(),
     };
     format!("{} {}", played.at, words.trim_end())
 }
@@ -145,13 +145,12 @@ fn replay_near_miss(trace: &Trace, at: Time, request: MessageId, charge: Option<
         return Some(format!("{} arrived {gap} before the key expired.", capitalised_name(trace, request)));
     }
 
-    // The key is not due to expire, so a later repeat would not have won. That leaves an earlier repeat.
-
     // After a crash, the service may have a key but no charge for it. There is then no near miss to describe.
     let effect = trace.ledger().get(charge?.index())?;
     let id = trace.effect_id(effect.id);
     let name = capitalised_name(trace, request);
 
+    // The key is not due to expire, so a later repeat would not have won. An earlier one depends on the lock.
     // While a service works on a request, it locks the key to keep repeats out.
     let contract = &trace.scenario().contract;
     let lock_outlasts_work = contract.lock.holds(contract.processing);

@@ -74,18 +74,18 @@ fn title(input: &RunInput<'_>, columns: u16) -> Option<String> {
     })
 }
 
-/// The bar's right corner may have a label, such as "paused". Otherwise the corner lists the *fixes*: the strategies
-/// that the lesson has tried so far, such as `× naive retry`.
+/// The bar's right corner may have a label, such as "paused". Otherwise the corner lists the strategies that the lesson
+/// has tried so far, such as `× naive retry`.
 fn draw_title_bar(frame: &mut Frame<'_>, row: Rect, input: &RunInput<'_>, title: &str) {
     let label = corner_label(input, row.width).unwrap_or_default();
     chrome::title_bar(frame, row, input.view, title, &label);
 
-    // Autoplay, in which the pages turn by themselves, never shows the fixes.
+    // Autoplay, in which the pages turn by themselves, never shows that list.
     let is_corner_free = label.is_empty() && !input.page.is_autoplay;
     let corner_columns = usize::from(row.width).saturating_sub(width(title) + TITLE_MARGINS);
-    if is_corner_free && let Some(fixes) = input.state.earlier_fixes.line(input.page, corner_columns) {
-        let [_, corner] = split_at_column(row, row.width - capped_u16(fixes.width() + 1));
-        write_line(frame, corner, &fixes.into_line());
+    if is_corner_free && let Some(tried) = input.state.earlier_fixes.line(input.page, corner_columns) {
+        let [_, corner] = split_at_column(row, row.width - capped_u16(tried.width() + 1));
+        write_line(frame, corner, &tried.into_line());
     }
 }
 

@@ -112,9 +112,8 @@ impl TextBand {
         let text_area = text_area.inner(Margin::new(TEXT_MARGIN, 0));
         write_all(frame, text_area, self.block.lines());
         input.view.add_buttons(text_area, &self.block);
-        input
-            .view
-            .announce_lines_to_screen_reader(AnnouncementTopic::Prompt, self.block.lines().chain(&self.voting_line));
+        let spoken_lines = self.block.lines().chain(&self.voting_line);
+        input.view.announce_lines_to_screen_reader(AnnouncementTopic::Prompt, spoken_lines);
         write_paragraph(frame, bands.area(Band::AboveText), self.voting_line.as_slice());
 
         if let Some(Listing { code, size, placement }) = &self.listing {
@@ -135,7 +134,7 @@ impl TextBand {
 impl Listing {
     /// The code to show, with its size and placement. `None` if no code is to be shown.
     fn lay_out(input: &RunInput<'_>, scene: &Scene<'_>, band_columns: u16) -> Option<Self> {
-        // The answer to a question, including its code, is revealed only after its run has played.
+        // While the answer to a question plays, its code stays hidden, and no rows are reserved for it.
         if !input.page.shows_code || input.page.is_playing_answer {
             return None;
         }

@@ -71,7 +71,7 @@ impl HeatMap {
         spawner: &Spawner,
     ) {
         // The axes vary the *base scenario*, which is the scenario before any circumstances are applied. A circumstance
-        // such as a longer timeout would override the axis of that setting. So `flattened` first turns such
+        // such as a longer timeout would override the axis of that setting. So first turn such
         // circumstances into settings of the base scenario.
         let spec = spec.with_circumstances_inlined();
         let scenario = spec.base_scenario();
@@ -127,7 +127,7 @@ impl HeatMap {
     pub(crate) fn uniform_outcomes(&self) -> Option<Vec<OutcomeKind>> {
         let map = self.task.latest.as_ref()?;
         let cells_with_outcome = map.counts.all();
-        // `map.cells` holds only the cells that have been computed so far.
+        // `map.cells` holds the cells that have been computed so far, and `map.counts` leaves out the blank ones.
         let has_blank_cell = cells_with_outcome != map.cells.len() as u64;
         if has_blank_cell {
             return None;
@@ -143,7 +143,6 @@ impl HeatMap {
         self.cursor = direction.step(self.cursor, (map.x.values.len(), map.y.values.len()));
     }
 
-    /// Moves the cursor to the current run.
     pub(crate) fn move_to_current_run(&mut self) {
         self.cursor = self.task.latest.as_ref().and_then(current_cell).unwrap_or(self.cursor);
     }
@@ -161,12 +160,12 @@ impl HeatMap {
     /// [`Self::scenario_at_cursor`] with the kinds of keys and the circumstances, which a scenario lacks. They come
     /// from `current`, which must be the run from which the map was computed.
     pub(crate) fn spec_at_cursor(&self, current: &RunSpec) -> Option<RunSpec> {
-        let flattened = current.with_circumstances_inlined();
+        let inlined = current.with_circumstances_inlined();
         let chosen = self.scenario_at_cursor()?;
-        Some(if chosen == *flattened.base_scenario() {
+        Some(if chosen == *inlined.base_scenario() {
             current.clone()
         } else {
-            flattened.edited(|parts| parts.base_scenario = chosen)
+            inlined.edited(|parts| parts.base_scenario = chosen)
         })
     }
 

@@ -83,7 +83,7 @@ pub struct Search {
     pub bounds: Bounds,
     /// An index into [`FORBIDDEN`].
     pub forbidden: usize,
-    /// The background search. It publishes `Some(findings)`, or `None` to refuse a search that is too large.
+    /// The background search. It publishes `Some(findings)`, or `None` if it is too large to start.
     pub task: Task<Option<Findings>>,
     pub(crate) selected: SearchSetting,
     /// Set by the worker before it publishes the complete findings.
@@ -132,8 +132,8 @@ impl Search {
 
     /// The findings so far, if any. [`Self::is_too_large`] tells a refused search from one that has only just started.
     pub(crate) fn findings(&self) -> Option<&Findings> {
-        // `latest` is `None` until the search publishes something, and `Some(None)` if the search was too large.
-        self.task.latest.as_ref()?.as_ref()
+        let findings_unless_too_large = self.task.latest.as_ref()?;
+        findings_unless_too_large.as_ref()
     }
 
     pub(crate) const fn is_too_large(&self) -> bool {

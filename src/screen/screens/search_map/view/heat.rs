@@ -53,9 +53,8 @@ enum LegendPlace {
     BelowMap,
 }
 
-/// Renders the tab. If all runs have the same outcome, or all end in some kind of duplicate, the map is *uniform*, and
-/// a few lines of text replace it. Returns the area below that text, which is free for a run's preview, or else an
-/// empty area.
+/// Returns the area that is free for a run's preview. A map leaves none. But if all its runs end the same way, the map
+/// is *uniform*, and only a few lines of text replace it.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) -> Rect {
     let appearance = input.appearance;
     let heat = &state.heat;
@@ -88,11 +87,8 @@ fn draw_heading(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, map: 
 
     let axes = format!("Up: {}. Across: {}.", map.y.parameter.title, map.x.parameter.title);
     let axes = lines::best_fit(appearance, &[format!("Each cell is one run. {axes}"), axes], columns);
-    write_paragraph(
-        frame,
-        Rect { height: 1, ..below_headline },
-        &[Line::styled(axes, appearance.style(StyleRole::Text))],
-    );
+    let axes_row = [Line::styled(axes, appearance.style(StyleRole::Text))];
+    write_paragraph(frame, Rect { height: 1, ..below_headline }, &axes_row);
 }
 
 /// Says which of the two settings change the outcome, in a long and a short form.

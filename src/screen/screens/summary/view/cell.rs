@@ -114,8 +114,8 @@ fn draw_with_outcome(
     }
 
     let columns = usize::from(text_area.width);
-    // This centres two rows. In an odd height, rounding down makes it centre three rows too.
-    let top_margin = text_area.height.saturating_sub(2) / 2;
+    let text_rows = if has_outcome_row { 3 } else { 2 };
+    let top_margin = text_area.height.saturating_sub(text_rows) / 2;
     let mut row = skip_rows(text_area, top_margin.into());
     if has_outcome_row {
         write_centered(frame, row, &best_fit(appearance, &outcome_labels, columns), outcome_row_style);
@@ -128,14 +128,15 @@ fn draw_with_outcome(
 /// Draws a number in small block letters at the left of a cell, if it fits. Returns the area that remains for text.
 fn draw_large_number(frame: &mut Frame<'_>, cell: Rect, appearance: Appearance, number: &str, style: Style) -> Rect {
     const MARGIN: u16 = 1;
-    let font = QUARTER_LETTER_SIZE;
-    let [number_area, text_area] = geometry::split_at_column(cell, font.width * capped_u16(number.len()) + 2 * MARGIN);
-    if cell.height < font.height || text_area.width < TEXT_COLUMNS_MIN {
+    let letter_size = QUARTER_LETTER_SIZE;
+    let [number_area, text_area] =
+        geometry::split_at_column(cell, letter_size.width * capped_u16(number.len()) + 2 * MARGIN);
+    if cell.height < letter_size.height || text_area.width < TEXT_COLUMNS_MIN {
         return cell;
     }
 
-    let top_margin = (cell.height - font.height).div_ceil(2);
-    letters::draw_centered(frame, skip_rows(number_area, top_margin.into()), appearance, font, number, style);
+    let top_margin = (cell.height - letter_size.height).div_ceil(2);
+    letters::draw_centered(frame, skip_rows(number_area, top_margin.into()), appearance, letter_size, number, style);
     Rect { width: text_area.width - MARGIN, ..text_area }
 }
 

@@ -113,8 +113,6 @@ pub(super) fn totals_sentence(input: &PageInput<'_>, width: usize) -> String {
     let runs = counts.all();
     let duplicates = grid.cells().filter(|cell| has_duplicate(grid, *cell)).count() as u64;
 
-    // If all runs have the same report, the sentence starts with that report. This form is used everywhere except on a
-    // lesson page that has sentences of its own.
     if super::should_state_common_report(input)
         && let Some(report) = grid.common_report()
     {

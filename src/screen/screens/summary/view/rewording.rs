@@ -35,9 +35,9 @@ const RED_BACKGROUND_COLUMNS_MIN: usize = 76;
 fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> {
     let grid = input.view.grid;
     let recommends_pinned_key = pinned_key_if_sole_survivor(grid).is_some();
+    let table_has_hashed_key = || grid.strategies.contains(&Policy::hashed_key_preset().strategy);
     // Rewording is a circumstance, so a table without circumstances cannot show that weakness of a hashed key.
-    let hashed_key_looks_safe =
-        !grid.has_circumstances() && grid.strategies.contains(&Policy::hashed_key_preset().strategy);
+    let hashed_key_looks_safe = !grid.has_circumstances() && table_has_hashed_key();
     let is_relevant = recommends_pinned_key || hashed_key_looks_safe;
     if !is_relevant {
         return None;

@@ -39,7 +39,6 @@ pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, fau
         let key_or_button = input.control_name("Tab", "messages");
         format!("{key_or_button} selects another message.")
     } else {
-        // This sentence says until when the two runs are identical.
         comparison::identical_until_sentence(input, runs)
     };
     let remark = None;

@@ -142,7 +142,7 @@ fn reason_lines(appearance: Appearance, reason: &str, area: Rect) -> impl Iterat
 fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, questions: &QuestionList, columns: Columns) {
     let count = Question::ALL.len();
 
-    // The column titles get a row only if every question has one.
+    // The column titles get a row only if all questions still fit.
     if usize::from(area.height) > count {
         let titles = LineBuilder::new(input.appearance)
             .pad_to(NUMBER_COLUMNS)
@@ -183,11 +183,8 @@ fn draw_next_page_link(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, 
     let count = Question::ALL.len();
     let next_page_start = if page.end < count { page.end } else { 0 };
     let indent = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
-    write_line(
-        frame,
-        row,
-        &indent.text(StyleRole::Dim, list::hidden_items_label(page.start, count - page.end)).into_line(),
-    );
+    let link = indent.text(StyleRole::Dim, list::hidden_items_label(page.start, count - page.end)).into_line();
+    write_line(frame, row, &link);
     input.add_click_target(row, Action::Nth(next_page_start));
 }
 
@@ -210,7 +207,7 @@ fn question_line(input: &ViewInput<'_>, questions: &QuestionList, index: usize, 
     line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).into_line()
 }
 
-/// A question's outcome, such as `× 2 charges`, or else the `NoRunReason` that keeps it from being simulated.
+/// A question's outcome, such as `× 2 charges`, or else the reason why it has no run.
 fn outcome(input: &ViewInput<'_>, answer: Result<&RunEnding, NoRunReason>, columns: usize) -> LineBuilder {
     let appearance = input.appearance;
     let phrases = answer::phrases(answer, input.trace().scenario().task.effect());

@@ -58,7 +58,7 @@ pub(super) fn initial_value(schema: &'static Value) -> Value {
     }
 }
 
-/// The schema describes a duration as a string, so this looks for the time unit `ms` in its regular expression.
+/// The schema describes a duration as a string, whose regular expression has the form `(…)ms|…`.
 fn is_duration(variant: &Value) -> bool {
     variant["pattern"].as_str().is_some_and(|pattern| pattern.contains(")ms|"))
 }

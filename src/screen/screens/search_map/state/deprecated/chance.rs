@@ -83,11 +83,11 @@ impl Odds {
         self.task.mark_for_restart();
     }
 
-    /// The scenario `of` with the selected strategy and contract.
-    pub fn chosen(&self, of: &Scenario) -> Option<Scenario> {
+    /// The scenario `base` with the selected strategy and contract.
+    pub fn chosen(&self, base: &Scenario) -> Option<Scenario> {
         let strategy = self.rows().get(self.choice)?.strategy.clone();
         let contract = self.under()?.clone();
-        Some(Scenario { strategy, contract, expect: None, about: None, ..of.clone() })
+        Some(Scenario { strategy, contract, expect: None, about: None, ..base.clone() })
     }
 }
 

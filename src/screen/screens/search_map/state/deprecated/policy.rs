@@ -123,8 +123,9 @@ impl Policies {
             return Some(smallest.scenario(&scenario));
         }
 
-        // The search found no faults that break the policy. Try the extra runs, such as one with a crash. Any duplicate
-        // or false report counts here, including a false "failed", which the search does not look for.
+        // The search found no faults that break the policy. Try the extra runs, such as one with a crash. Of `ALL`
+        // outcomes, `failure` counts only duplicates and false reports. That includes a false "failed", which the
+        // search does not look for.
         let failure = ExtraRuns::new(&scenario, &bounds()).failure(&OutcomeKind::ALL.map(Forbid::Kind));
         Some(failure.map_or(scenario, |failure| failure.scenario))
     }

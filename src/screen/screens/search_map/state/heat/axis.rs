@@ -58,7 +58,7 @@ fn default_axis_end(parameter: &Parameter) -> u64 {
         "latency" => 40_000,
         "horizon" => 7_200_000,
         _ if parameter.is_span => 60_000,
-        // A count goes in steps of 1, unless its current value needs larger ones.
+        // A count has no end to aim for. This value gives it steps of 1, unless its current value needs larger ones.
         _ => 1,
     }
 }

@@ -60,10 +60,10 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
     for (row, (runs, row_area)) in map.cells.chunks(map.x.values.len()).zip(area.rows()).enumerate() {
         let screen_cells = lines::row_cells(frame.buffer_mut(), row_area);
         let screen_cells = &mut screen_cells[..runs.len().min(usize::from(area.width))];
-        for (cell, run) in screen_cells.iter_mut().zip(runs) {
+        for (screen_cell, run) in screen_cells.iter_mut().zip(runs) {
             let (symbol, style) = symbols[outcome_index(*run)];
             // The diff option declares the width of a non-ASCII symbol, which saves ratatui a lookup.
-            cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option(appearance.ascii));
+            screen_cell.set_symbol(symbol).set_style(style).set_diff_option(diff_option(appearance.ascii));
         }
 
         // Invert the cursor's row and column, so that the cursor is visible from a distance.
@@ -173,13 +173,8 @@ fn draw_x_axis(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, heat: &
         let end = column + width(&label);
         let is_clear_of_cursor = end < cursor_start || cursor_end < column;
         if end <= columns && is_clear_of_cursor {
-            write_clipped(
-                frame,
-                (row.x + capped_u16(column), row.y),
-                &label,
-                columns - column,
-                appearance.style(StyleRole::Dim),
-            );
+            let style = appearance.style(StyleRole::Dim);
+            write_clipped(frame, (row.x + capped_u16(column), row.y), &label, columns - column, style);
         }
     }
 

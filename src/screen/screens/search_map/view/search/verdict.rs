@@ -4,8 +4,9 @@
 //! the fault combinations, it checks some *extra runs*, such as one with a crash. A failure's `Trigger` says which kind
 //! of run failed.
 //!
-//! A strategy may rely on *assumptions*, such as "the service's work never outlasts its 60 s lock". A *witness* is an
-//! extra run in which an assumption does not hold, such as a run with 61 s of work.
+//! A strategy may rely on *assumptions*, such as "the service's work never outlasts its 60 s lock". The search tests an
+//! assumption only if it is plausibly false. If the work takes 90 s, a witness shows the harm, and the assumption has
+//! *failed*. If the work takes 5 s, the search passes, and names the assumption: "That holds, if …".
 
 use retryscope_core::internal::assumption::{describe_harm, if_clause_suffix};
 use retryscope_core::internal::coverage;
@@ -59,7 +60,7 @@ fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &Sear
             format!("{} of {combinations} {verb} in {forbidden_label}.", thousands(findings.forbidden))
         }
         Trigger::Exhaustion => format!("If every attempt fails, the run ends in {forbidden_label}."),
-        // The service refuses this client even without a fault, as when a required key is missing.
+        // "The service accepts this client" is an assumption too. It fails if a required key is missing, for example.
         Trigger::Witness if conclusion.assumptions.is_always_rejected() => "This client never takes effect.".to_owned(),
         trigger => format!("{} ends in {forbidden_label}.", capital(coverage::describe_trigger(trigger))),
     }
@@ -70,7 +71,6 @@ fn warnings(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String> {
     let has_passed = conclusion.failure.is_none();
     let mut warnings = if has_passed { other_harm(findings, conclusion) } else { Vec::new() };
 
-    // Each clause names a circumstance that could not be simulated.
     warnings.extend(conclusion.unsimulated_circumstances.iter().map(|clause| capital(clause) + "."));
     if findings.too_long > 0 {
         warnings.push(format!("{} skipped: too many events.", counted(findings.too_long, "run")));
@@ -93,7 +93,7 @@ fn other_harm(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String>
         let outcome = wording::outcome_text(kind);
         let combinations = findings.counts.of(kind);
         if combinations > 0 {
-            // The headline has just counted the combinations, so this number needs no noun.
+            // This follows a headline such as "None of 80 fault combinations …", so "But in 20" needs no noun.
             sentences.push(format!("But in {}: {outcome}.", thousands(combinations)));
         } else if let Some(run) = extra_runs.iter().find(|run| run.worst_outcome == kind) {
             sentences.push(match run.trigger {
@@ -113,10 +113,10 @@ fn assumption_sentence(conclusion: &SearchConclusion) -> Option<String> {
         return None;
     }
     if conclusion.failure.is_some() {
+        // For example, "It wrongly assumes that …".
         return assumptions.describe_failed().into_iter().next();
     }
 
-    // `if_clause_suffix` gives ", if A, and if B".
     if assumptions.relied_on.is_empty() {
         None
     } else {
@@ -133,7 +133,6 @@ pub(super) fn further_failed_assumptions(conclusion: &SearchConclusion) -> Optio
     }
 }
 
-/// Describes the run that failed.
 pub(super) fn describe_failed_run(failure: &Failure) -> String {
     let outcome = wording::outcome_text(failure.counterexample.kind);
     match failure.trigger {

@@ -70,10 +70,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, run
     let [label_with_noun, _] = &normal_type_labels;
     let needs_row_for_noun = area.width <= TEXT_COLUMNS_MIN && width(label_with_noun) > columns;
     // The first row has the check mark already (`✓ 1`), so `charge ✓` becomes `charge`.
-    let short_caption =
+    let phone_caption =
         if role == StyleRole::Good && snapshot.charged() == 1 { effect.noun.as_str() } else { &large_type_caption };
-    if needs_row_for_noun && width(short_caption) <= columns {
-        write_centered(frame, second_row, short_caption, count_style);
+    if needs_row_for_noun && width(phone_caption) <= columns {
+        write_centered(frame, second_row, phone_caption, count_style);
     } else {
         let status = first_fitting(&status_labels, width_inside_margins(area)).map_or("", String::as_str);
         write_centered(frame, second_row, status, status_style);
@@ -89,13 +89,13 @@ struct LargeLayout {
 }
 
 impl LargeLayout {
-    /// Centres the number and the text in a cell, with the largest font that fits. `None` if no font does.
+    /// Centres the number and the text in a cell, with the largest letters that fit. `None` if none do.
     fn fit(cell: Rect, number: &str, caption_columns: u16) -> Option<Self> {
         const GAP: u16 = 1;
         let digits = capped_u16(number.len());
         let letter_size = [FULL_LETTER_SIZE, QUARTER_LETTER_SIZE]
             .into_iter()
-            .find(|font| font.height <= cell.height && font.width * digits + GAP + caption_columns <= cell.width)?;
+            .find(|size| size.height <= cell.height && size.width * digits + GAP + caption_columns <= cell.width)?;
 
         let number_columns = letter_size.width * digits + GAP;
         let content = geometry::centered_columns(cell, number_columns + caption_columns.max(REPORT_COLUMNS));

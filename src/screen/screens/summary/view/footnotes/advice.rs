@@ -53,11 +53,12 @@ fn add_next_step(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, sc
     let priority = match input.lesson_on_screen() {
         // The lesson's recipe page has named the command already.
         Some(lesson) if lesson.has_recipe() => return,
-        // A tall window keeps blank rows around the table. This line must not take them, so it has the lowest priority.
-        None if screen_rows >= HEIGHT_FOR_BLANK_ROWS => SectionPriority::Spacing,
-        // A short window has no blank rows to protect. In a lesson without a recipe page, this line is needed to name
-        // the command.
-        _ => SectionPriority::Required,
+        Some(_) => SectionPriority::Required,
+        None => {
+            // A tall window keeps blank rows around the table, which this line must not take.
+            let has_blank_rows = screen_rows >= HEIGHT_FOR_BLANK_ROWS;
+            if has_blank_rows { SectionPriority::Spacing } else { SectionPriority::Required }
+        }
     };
     text.add(priority, wrap_prose(input.view.appearance, StyleRole::Text, recipe::STARTER_HINT, columns));
 }
@@ -68,7 +69,6 @@ fn keys_fall_short(grid: &Grid) -> bool {
         return true;
     }
 
-    // `PerIntent` includes the pinned and the hashed key.
     let mut reusing_key =
         (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();
     let ever_duplicates = |strategy| (0..grid.faults.len()).any(|fault| has_duplicate(grid, Cell { strategy, fault }));

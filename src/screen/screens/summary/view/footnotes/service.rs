@@ -24,10 +24,8 @@ pub(super) fn add(text: &mut TextBlock, input: &PageInput<'_>, columns: usize, s
         // For example: "The same idempotency key reused for another amount: charged again." If the effect is not a
         // charge, `substitute_nouns` adapts the wording.
         let key_reuse_sentence = scenario.task.effect().substitute_nouns(&key_reuse(&scenario.contract));
-        text.add(
-            SectionPriority::Required,
-            wrap_styled(input.view.appearance, StyleRole::Dim, &key_reuse_sentence, columns),
-        );
+        let lines = wrap_styled(input.view.appearance, StyleRole::Dim, &key_reuse_sentence, columns);
+        text.add(SectionPriority::Required, lines);
     }
 }
 

@@ -1,4 +1,5 @@
-//! Draws the summary's table, which has a column per strategy and a row per fault. [`SummaryTable`] gives the positions.
+//! Draws the summary's table, which has a column per strategy and a row per fault. [`SummaryTable`] gives the
+//! positions.
 //!
 //! Two kinds of cell get an outline. The *cursor* is the cell that the user has selected. A cell is *marked* if a
 //! lesson page points to it. Outside a lesson, the pinned key's column is marked if no other strategy survives every
@@ -59,7 +60,8 @@ impl SummaryTable {
         }
 
         for strategy in self.strategy_range.clone() {
-            // Splitting a column at its unmarked cells leaves the groups of adjacent marked cells. Some are empty.
+            // Splitting a column at its unmarked cells leaves the groups of adjacent marked cells. A group may be
+            // empty.
             for group in self.column(strategy).split(|cell| !marked.contains(cell)) {
                 self.draw_outline(frame, appearance, group, mark_role(input, group));
                 // Arrows point at the marked cells only if there is no cursor for them to point at.
@@ -150,11 +152,8 @@ impl SummaryTable {
 
             if let Some(descriptions) = wording::summary_fault_descriptions(&grid.faults[fault]) {
                 let description = best_fit(appearance, &descriptions, row.width.into());
-                write_line(
-                    frame,
-                    skip_rows(row, 1),
-                    &LineBuilder::new(appearance).text(StyleRole::Text, description).into_line(),
-                );
+                let line = LineBuilder::new(appearance).text(StyleRole::Text, description).into_line();
+                write_line(frame, skip_rows(row, 1), &line);
             }
         }
     }
@@ -169,12 +168,8 @@ impl SummaryTable {
             PaneBorder { role, ..PaneBorder::new(appearance, "") }.draw(frame, outline);
         } else {
             for x in [area.x - 1, area.right()] {
-                fill(
-                    frame,
-                    Rect { x, width: 1, ..area },
-                    appearance.junction_symbol(UP | DOWN),
-                    appearance.style(role),
-                );
+                let side = Rect { x, width: 1, ..area };
+                fill(frame, side, appearance.junction_symbol(UP | DOWN), appearance.style(role));
             }
         }
     }
@@ -184,12 +179,8 @@ impl SummaryTable {
         for area in cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty()) {
             let row = area.y + (area.height - 1) / 2;
             for (x, side) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
-                fill(
-                    frame,
-                    Rect::new(x, row, 1, 1),
-                    appearance.arrowhead(side),
-                    appearance.style(StyleRole::HIGHLIGHT),
-                );
+                let style = appearance.style(StyleRole::HIGHLIGHT);
+                fill(frame, Rect::new(x, row, 1, 1), appearance.arrowhead(side), style);
             }
         }
     }
