@@ -1,7 +1,7 @@
 //! Simulate how retries cause duplicates, and check that idempotency keys prevent them.
 //!
 //! An agent calls a tool, the call times out, the agent retries, and a customer is charged twice while the agent
-//! reports "completed". This library is the deterministic model behind the `retryscope` program.
+//! reports "completed". This library is the deterministic simulator behind the `retryscope` program.
 //!
 //! Load a [`ScenarioFile`](sim::ScenarioFile), and simulate it. The result is a [`Trace`](trace::Trace). In this
 //! scenario a response is lost, and the language model rewords the retry:
@@ -33,12 +33,12 @@
 //!
 //! // A `Belief` is the agent's conclusion from the responses so far. The ledger lists the real charges.
 //! // At 40 s they agree: the agent believes that the customer was charged, and there is one charge.
-//! let world = Snapshot::at(&trace, Time::from_ms(40_000));
-//! assert_eq!((world.belief(), world.ledger.len()), (Belief::Done, 1));
+//! let snapshot = Snapshot::at(&trace, Time::from_ms(40_000));
+//! assert_eq!((snapshot.belief(), snapshot.ledger.len()), (Belief::Done, 1));
 //!
 //! // At 90 s the request that timed out arrives. The agent does not learn of the second charge.
-//! let world = Snapshot::at(&trace, Time::from_ms(90_000));
-//! assert_eq!((world.belief(), world.ledger.len()), (Belief::Done, 2));
+//! let snapshot = Snapshot::at(&trace, Time::from_ms(90_000));
+//! assert_eq!((snapshot.belief(), snapshot.ledger.len()), (Belief::Done, 2));
 //!
 //! assert_eq!(trace.tally().verdict(), Verdict::Duplicate);
 //! // Each agent has an outcome, and `worst` picks the worst. This run has one agent.

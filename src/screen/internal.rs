@@ -1,7 +1,6 @@
 //! Items that retryscope's own crates and tests share. They are not part of the API, and can change in any release.
 //!
-//! Most functions only forward to a crate-private method, which would become API if it were `pub`. A *room* is an
-//! audience that joins by phone. A `RunSpec` is a `Scenario` plus any circumstances, and any hashed or pinned key.
+//! Most functions only forward to a crate-private method, which would become API if it were `pub`.
 
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -52,10 +51,9 @@ pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, termin
 /// Like [`run`], for the walkthrough. Each new page redraws even the unchanged cells, and headlines are in double size
 /// if the terminal supports that.
 pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
-    // If the user's strategy crashes or rewords its retry, the preset strategies do too, so that the comparison is
-    // fair.
+    // If the user's scenario has a crash or a reworded retry, apply it to every strategy, for a fair comparison.
     runtime.app_mut().share_crash_and_rewording();
-    runtime.app_mut().start_motion();
+    runtime.app_mut().enable_animation();
     terminal::run_with(runtime, choice, &Runtime::EXTENSIONS)
 }
 
@@ -63,14 +61,14 @@ pub const fn app_of(runtime: &mut Runtime) -> &mut App {
     runtime.app_mut()
 }
 
-/// Like [`Runtime::with_watched_file`], for a file that may have more than a `Scenario`.
+/// Like [`Runtime::with_watched_file`], for a file that holds a `RunSpec`.
 pub fn with_watched_spec(runtime: Runtime, file: &Path, read: fn(&Path) -> Result<RunSpec, String>) -> Runtime {
     runtime.with_file_reader(file, FileReader::Spec(read))
 }
 
 /// Turns on animation, so that the first page and the moves of a game play by themselves.
 pub fn enable_animation(app: &mut App) {
-    app.start_motion();
+    app.enable_animation();
 }
 
 /// Like [`App::key`]. `repeated_after` is the time since the previous key, if that was the same one.
@@ -88,8 +86,9 @@ pub fn start_hosting(app: &mut App, audience: Audience) {
 /// Like [`Phones::new`], for a room whose address can change. `find` returns the candidates, the best first.
 pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> Vec<JoinAddress> + 'static) -> Phones {
     let choice = AddressChoice::new(find);
-    let (url, reach) = choice.chosen().map(|address| (address.url.clone(), address.who_can_join)).unwrap_or_default();
-    Phones { address_choice: Some(choice), ..Phones::new(ballot, url, reach) }
+    let (url, who_can_join) =
+        choice.chosen().map(|address| (address.url.clone(), address.who_can_join)).unwrap_or_default();
+    Phones { address_choice: Some(choice), ..Phones::new(ballot, url, who_can_join) }
 }
 
 /// A flag that tells the server to offer the lesson as a file, the *handout*. It is set once the talk has reached its
@@ -130,7 +129,8 @@ pub fn set_join_notice(app: &mut App, notice: JoinNotice) {
     app.set_join_notice(notice);
 }
 
-/// Gives a workshop the results with which to compare its second quiz, if nobody takes the first.
+/// Sets the results of a first quiz that an earlier session has saved. If this session skips the first quiz, the second
+/// quiz is compared with those results.
 pub fn set_earlier_quiz(app: &mut App, quiz: Option<EarlierQuiz>) {
     app.set_saved_first_quiz(quiz);
 }
@@ -140,7 +140,7 @@ pub fn is_workshop_over(app: &App) -> bool {
     app.is_workshop_over()
 }
 
-/// The confirmation or the error of the save that Ctrl-C has caused.
+/// Ctrl-C saves a quiz's results before it quits. This is the confirmation or the error of that save.
 pub fn result_of_interrupt_save(app: &App) -> Option<&Result<String, String>> {
     app.result_of_interrupt_save()
 }
@@ -177,7 +177,7 @@ pub fn show_position(app: &mut App, position: Option<PlaybackPosition>) {
     app.show_position(position);
 }
 
-/// Whether the open page of a lesson leads to the recipe and the tools.
+/// Whether the open page is the lesson's last summary, which points the reader to the recipe and the tools.
 pub fn offers_next_steps(lesson: &LessonState) -> bool {
     lesson.is_on_last_summary()
 }
@@ -192,7 +192,7 @@ pub fn summary_sentences(app: &App) -> Vec<String> {
     app.with_page_input(summary::exported_sentences)
 }
 
-/// Whether a summary states the reported status once, above its table, and not in each cell.
+/// Whether the summary says `All 16 runs report "completed"` above its table, instead of repeating that in each cell.
 pub fn should_state_common_report(app: &App) -> bool {
     app.with_page_input(summary::should_state_common_report)
 }
@@ -211,7 +211,7 @@ pub fn tried_fixes(app: &App) -> Option<String> {
 
 // The game and the other screens
 
-/// Like [`Challenges::new`], for files that may have more than a `Scenario`.
+/// Like [`Challenges::new`], for challenges whose run is a `RunSpec`.
 pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
     Challenges::of_specs(own, progress)
 }
@@ -243,7 +243,7 @@ pub fn advice_to_save(app: &App) -> Option<retryscope_core::internal::advise::Sp
     app.advice_state()?.advice_for_real_client()
 }
 
-/// Gives a finding the location that a narrow column shows.
+/// Says where in a log `retryscope import` made a finding, in a form that fits a narrow column, such as `app.log:12`.
 pub fn set_short_location(entry: &mut FindingEntry, location: String) {
     entry.short_location = Some(location);
 }

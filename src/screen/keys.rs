@@ -3,7 +3,7 @@
 //! The table lists keys by name. [`action()`] names the pressed key, converts that name to the one in the table, and
 //! looks it up among the bindings of the current [`Context`], which is a screen or a mode. On the run screen:
 //!
-//! | Pressed | [`pressed_name`] | [`table_name`] | Action |
+//! | Pressed | [`pressed_name`] | [`name_in_key_table`] | Action |
 //! |---|---|---|---|
 //! | `й` on a Russian layout | `q` | `q` | `Quit` |
 //! | `q` with Caps Lock | `Q` | `q` | `Quit` |
@@ -86,7 +86,7 @@ pub(crate) fn action(context: Context, event: &KeyEvent) -> Option<Action> {
     Some(binding.action)
 }
 
-/// The bindings that apply in a context, its own and those that it shares, in display order.
+/// The bindings that apply in a context, in display order. They include shared groups, such as `Context::Anywhere`.
 pub(crate) fn bindings(context: Context) -> impl Iterator<Item = &'static Binding> {
     context
         .with_shared_groups()

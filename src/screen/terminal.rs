@@ -149,6 +149,7 @@ pub(crate) fn run_with<P: Program>(
     let inbox = Inbox::open().map_err(context(CANNOT_START))?;
     output::restore_on_panic();
 
+    // `Screen::open` also sends the start-up queries.
     let opened = Screen::open().and_then(|screen| inbox.start_reading_input().map(|()| screen));
     let queried_at = Instant::now();
     // The closure drops `screen` when it returns, which restores the terminal.

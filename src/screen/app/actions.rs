@@ -13,7 +13,9 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        self.restore_usual_keys_if_exploring(action);
+        // Esc on a lesson page opens the page's run. In case that was an accident, PgDn returns to the page, until the
+        // speaker does something with the run, such as playing it.
+        self.end_return_to_page_if_run_is_used(action);
 
         // A run that is observed from a real client gives some keys another meaning.
         if self.act_on_observed(action) {
@@ -23,7 +25,7 @@ impl App {
             return self.handle_escape();
         }
 
-        // The summary shows its cursor only once its runs have finished playing.
+        // Selecting a run needs the summary's cursor, which appears only once the runs have finished playing.
         let selects_run = matches!(action, Action::Move(_) | Action::Nth(_) | Action::Open);
         if self.shows_summary() && selects_run {
             self.finish_playback();
@@ -46,6 +48,7 @@ impl App {
     fn apply_shared_action(&mut self, action: Action) {
         let at = self.time_on_screen();
         match action {
+            // `played_runs` are the runs that share the clock: all 16 on the summary, and the visible runs elsewhere.
             Action::StepClock(StepDirection::Forward) => self.seek(clock::next_stop(&self.played_runs(), at)),
             Action::StepClock(StepDirection::Back) => self.seek(clock::stop_before(&self.played_runs(), at)),
             Action::JumpToEvent(StepDirection::Forward) => {

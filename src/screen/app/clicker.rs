@@ -3,7 +3,7 @@
 //! A clicker may have only `PgDn` and `PgUp`, or only two arrows. So those keys lead back to the lesson's page from:
 //!
 //! - a popup over the page, such as the help;
-//! - the page's run, which the speaker may have opened by pressing Esc accidentally;
+//! - the page's run, which Esc opens, perhaps by accident;
 //! - a *side screen*, such as "Why", that was opened from the page.
 
 use crossterm::event::KeyCode;
@@ -47,9 +47,8 @@ impl App {
         }
     }
 
-    /// Esc on a lesson page opens the page's run. That may be an accident, so at first `PgDn` leads back to the page.
-    /// A speaker who starts exploring the run has left on purpose, so the keys get their usual meaning back.
-    pub(super) fn restore_usual_keys_if_exploring(&mut self, action: Action) {
+    /// A speaker who starts exploring the run has pressed Esc on purpose, so `PgDn` and `PgUp` stop leading back.
+    pub(super) fn end_return_to_page_if_run_is_used(&mut self, action: Action) {
         // An arrow steps the run's clock, but in the middle of a talk the speaker probably meant to turn the page.
         let may_mean_page_turn = matches!(action, Action::StepClock(_)) && self.is_mid_talk();
         if self.place.origin.is_escape_from_page() && action.explores_run() && !may_mean_page_turn {
@@ -57,8 +56,8 @@ impl App {
         }
     }
 
-    /// Whether only side screens are open over a lesson page. That holds for the stack `Page, Why`. It does not hold
-    /// for `Page, Run, Why`, because a run uses `PgDn` and `PgUp` itself.
+    /// Whether only side screens are open over a lesson page. That holds for the stack `LessonPage, Why`. It does not
+    /// hold for `LessonPage, Run, Why`, because a run uses `PgDn` and `PgUp` itself.
     pub(super) fn is_side_screen_of_page(&self) -> bool {
         use PlaceView::{Advice, Incidents, LessonPage, Levels, Search, WhatIf, Why};
 

@@ -1,7 +1,6 @@
 //! Predicts which screens a command would close, so that the app can ask before it discards edits or votes.
 //!
-//! The open screens, or *places*, form a stack whose bottom has depth 0. A place has a `PlaceView`, which names the screen,
-//! and an `PlaceOrigin`, which says how it was opened. Suppose that the stack is:
+//! A place's *depth* is its index in the stack. Suppose that the stack is:
 //!
 //! ```text
 //! 2  a quiz's page (on screen)
@@ -9,8 +8,8 @@
 //! 0  the lesson's page
 //! ```
 //!
-//! `Action::Quiz` starts a new quiz, and first closes the old quiz. The highest place that stays open then has depth
-//! 1. `Action::Lesson` returns to depth 0, so it would also discard the edit.
+//! `Action::Quiz` starts a new quiz, and first closes the old quiz. Depth 1 is then the highest that stays open.
+//! `Action::Lesson` returns to depth 0, so it would also discard the edit.
 //!
 //! A *prepared answer* is an advanced chapter of the lesson, for a question from the audience. Like a quiz, it opens
 //! as a place of its own.

@@ -92,8 +92,8 @@ impl App {
         }
     }
 
-    /// On a lesson page, the first press of Home usually jumps to the first page, and offers to restart the lesson.
-    /// A second press accepts the offer.
+    /// On a lesson page, the first press of Home is usually `FirstPage`, which jumps to that page, and offers to
+    /// restart the lesson. A second press accepts the offer.
     fn resolve_home_key(&self) -> Command {
         if self.is_awaiting_confirmation_of(Command::RestartLesson) {
             return Command::RestartLesson;

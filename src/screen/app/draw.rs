@@ -1,6 +1,7 @@
 //! Rendering, as a pure function of the state.
 //!
-//! Everything is first drawn in normal size. Some terminals can then show the headline in double size.
+//! Everything is first drawn in normal size. A view marks the cells of its headline in the buffer, and some terminals
+//! can then show those cells in double size.
 
 use std::cell::RefCell;
 
@@ -61,7 +62,7 @@ fn draw_in_normal_size(frame: &mut Frame<'_>, app: &App, view: &ViewInput<'_>) -
     }
     replace_non_ascii_if_needed(frame, appearance);
 
-    // The view has marked the cells of its headline. This removes the marks, and returns their area.
+    // This also removes the marks.
     double::take_headline_area(frame.buffer_mut())
 }
 

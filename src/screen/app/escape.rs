@@ -6,7 +6,7 @@
 //! 1. If a list such as the menu is open, Esc closes the list.
 //! 2. If the previous key jumped to another page of the lesson, as `End` does, Esc undoes the jump.
 //! 3. If the screen has a use for Esc, such as stopping a search, Esc does that.
-//! 4. If the screen was opened from another screen, Esc returns there. Open screens form a stack of [`Place`]s.
+//! 4. If the screen was opened from another screen, Esc returns there.
 //! 5. On a lesson page, Esc opens the page's run for exploring.
 //! 6. If the run was opened from the list of findings of `retryscope import`, Esc returns to that list.
 //! 7. Otherwise the screen stays open.
@@ -56,7 +56,7 @@ impl App {
         self.status_message().is_some() || shows_notes
     }
 
-    /// Removes the prompt or the message or, if there is none, the notes.
+    /// Cancels any prompt, and clears the message. If there is no message, this hides the notes instead.
     pub(super) fn dismiss_notice(&mut self) {
         self.prompt = None;
         if self.status_message().is_some() {
@@ -71,7 +71,6 @@ impl App {
         if let Some(modal) = self.modal {
             return Some(EscapeEffect::CloseList(modal));
         }
-        let was_screen_set_by_library_caller = self.active_view() != self.place.view();
         match (self.active_view(), self.place_below()) {
             (PlaceView::LessonPage, _) if self.talk.lesson_before_jump.is_some() => Some(EscapeEffect::UndoJump),
             (PlaceView::Search, _) if self.search_screen().task().is_running() => Some(EscapeEffect::StopSearch),
@@ -84,7 +83,7 @@ impl App {
             (PlaceView::LessonPage, None) => Some(EscapeEffect::ExplorePage),
             // Rule 4 again. A caller of the library can open a screen by assigning to `App::screen`. The new screen is
             // not on the stack yet, so Esc returns to the top of the stack.
-            (_, None) if was_screen_set_by_library_caller => Some(EscapeEffect::Back(self.place.view())),
+            (_, None) if self.active_view() != self.place.view() => Some(EscapeEffect::Back(self.place.view())),
             (_, None) => (self.opener == Opener::Findings).then_some(EscapeEffect::BackToFindings),
         }
     }

@@ -34,7 +34,7 @@ impl App {
                 self.save_before_interrupt();
                 self.exit = Some(Exit::Interrupt { saves_quiz: self.save_request == Some(SaveRequest::Quiz) });
             }
-            // Callers do these: the event loop suspends the program, and `submit` dismisses a notice.
+            // Callers do these: the event loop suspends the program, and `submit_command` dismisses a notice.
             Command::Perform(Action::Suspend) | Command::DismissNotice => {}
             Command::Perform(action) => self.act(action),
             Command::OpenTarget(target) => self.go_to(target),
@@ -46,7 +46,6 @@ impl App {
             Command::Seek(at) => self.seek(at),
             Command::OpenRun(cell) => self.open_clicked_run(cell),
         }
-        // Keep the earlier page for Esc. `lesson_for_jump_undo` returns `None` if the page has not changed.
         self.talk.lesson_before_jump = earlier_position.and_then(|position| self.lesson_for_jump_undo(position));
 
         command.action().map_or(ControlFlow::Continue, Action::control_flow)

@@ -47,8 +47,8 @@ impl App {
         }
 
         self.pause_at(clock_time.min(self.trace().end()));
-        // Esc returns to earlier screens, which still show the old scenario. Replace those screens, unless they belong
-        // to a lesson or a challenge.
+        // Esc returns to earlier screens, which still show the old scenario. Replace those screens, unless a user of
+        // the library has forced the reload during a lesson or a challenge.
         if self.follows_file() {
             self.make_escape_lead_to_reloaded_run();
         }
@@ -63,9 +63,8 @@ impl App {
         self.update_background_tasks();
     }
 
-    /// Simulates the reloaded scenario, and shows its run. Returns an error message if the run has too many events.
-    ///
-    /// The run is one cell of a [`Grid`], the table of every strategy under every fault. That table is rebuilt too.
+    /// Simulates the reloaded scenario, and shows its run in a new grid. Returns an error message if the run has too
+    /// many events.
     fn show_reloaded_run(&mut self, spec: RunSpec) -> Result<(), String> {
         // The editor keeps its undo history even after its screen has closed. If that history is about the run on
         // screen, add the reload as one more edit, so that the user can undo the reload.

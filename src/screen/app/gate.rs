@@ -32,17 +32,6 @@ use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection::{Back, Forward};
 use crate::keys::{self, Action, Context};
 
-// A held key sends one press, then nothing for a while, and then fast repeats. These limits apply to the time since
-// the same key last arrived.
-
-/// The fast repeats of a held key arrive within this time.
-const HELD_WITHIN: Duration = Duration::from_millis(140);
-/// A deliberate double press arrives within this time, which is too soon for the first repeat of a held key.
-/// [`ConfirmationTiming`] explains how the later, fast repeats are told from a double press.
-const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
-/// The first repeat comes after 500 ms on macOS and GNOME, and after 660 ms on X11. A later key is a new press.
-const RELEASED_AFTER: Duration = Duration::from_millis(700);
-
 const TOO_SOON: &str = "That press came too soon, so wait a second.";
 
 /// How a command was given.
@@ -72,30 +61,40 @@ impl CommandSource {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Prompt {
     pub(super) command: Command,
-    pub(super) confirmation: ConfirmationTiming,
+    confirmation: ConfirmationTiming,
+    /// Whether the prompt already says that a press came too soon.
+    has_shown_reminder: bool,
 }
 
-/// Which second press of a key confirms a prompt, by the time since the first:
-///
-/// | | Under 400 ms | 400 to 699 ms | From 700 ms |
-/// |---|---|---|---|
-/// | `AnyPress` | confirms | confirms | confirms |
-/// | `SeparatePress` | confirms | too soon | confirms |
-/// | `AfterPause`, `AfterReminder` | too soon | too soon | confirms |
-///
-/// A held key never passes for a double press. Suppose that `q` is held. The press opens the prompt. The first repeat
-/// comes 500 ms later, which is too soon. The prompt then switches to `AfterReminder`, and so rejects the fast repeats
-/// that follow.
+impl Prompt {
+    pub(super) const fn new(command: Command, confirmation: ConfirmationTiming) -> Self {
+        Self { command, confirmation, has_shown_reminder: false }
+    }
+}
+
+/// Which second press of a key confirms a prompt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ConfirmationTiming {
     AnyPress,
-    /// A double press confirms, but the repeat of a held key does not.
-    SeparatePress,
-    /// Only a press after the key has been released for long enough to read the prompt.
+    /// A quick double press or a press after a pause confirms, but a held key does not. If `q` is held:
+    ///
+    /// | Time | Input | Result |
+    /// |---|---|---|
+    /// | 0 ms | The press | The prompt opens. |
+    /// | 500 ms | The first repeat | This is neither a double press nor a pause, so the rule becomes `AfterPause`. |
+    /// | 530 ms, 560 ms, … | Fast repeats | `AfterPause` rejects them. |
+    DoublePressOrPause,
+    /// Only a press after a pause confirms, which gives the user time to read the prompt.
     AfterPause,
-    /// Like `AfterPause`, but the prompt already says that a press came too soon.
-    AfterReminder,
 }
+
+/// A double press is quicker than this. The first repeat of a held key is slower: it takes 500 ms on macOS and GNOME,
+/// and 660 ms on X11.
+const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
+/// A gap this long is a pause. It is too long for any repeat, so the key has been released.
+const PAUSE_MIN: Duration = Duration::from_millis(700);
+/// The fast repeats of a held key are less than this apart.
+const FAST_REPEAT_WITHIN: Duration = Duration::from_millis(140);
 
 #[derive(Debug)]
 pub(super) enum GateDecision {
@@ -149,11 +148,12 @@ impl App {
     /// Adds the reason for an ignored press to the prompt, once.
     pub(super) fn say_press_came_too_soon(&mut self) {
         let Some(prompt) = &mut self.prompt else { return };
-        if prompt.confirmation == ConfirmationTiming::AfterReminder {
+        if prompt.has_shown_reminder {
             return;
         }
+        prompt.has_shown_reminder = true;
         // From now on, only a pause confirms. Otherwise the fast repeats of a held key would pass for a double press.
-        prompt.confirmation = ConfirmationTiming::AfterReminder;
+        prompt.confirmation = ConfirmationTiming::AfterPause;
 
         let reminder = match self.status_message() {
             Some(question) => format!("{TOO_SOON} {}", question.text()),
@@ -165,19 +165,19 @@ impl App {
     /// Whether the input repeats a key so soon that the user cannot have read the prompt or the page that it would
     /// skip.
     fn is_repeated_too_soon(&self, command: Command, source: CommandSource) -> bool {
-        if !source.repeats_within(RELEASED_AFTER) {
+        if !source.repeats_within(PAUSE_MIN) {
             return false;
         }
         if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
             let confirms = match prompt.confirmation {
                 ConfirmationTiming::AnyPress => true,
-                ConfirmationTiming::SeparatePress => source.repeats_within(DOUBLE_PRESS_WITHIN),
-                ConfirmationTiming::AfterPause | ConfirmationTiming::AfterReminder => false,
+                ConfirmationTiming::DoublePressOrPause => source.repeats_within(DOUBLE_PRESS_WITHIN),
+                ConfirmationTiming::AfterPause => false,
             };
             return !confirms;
         }
 
-        let is_held = source.repeats_within(HELD_WITHIN);
+        let is_held = source.repeats_within(FAST_REPEAT_WITHIN);
         match command {
             Command::Perform(Action::PageForward | Action::Chapter(Forward)) => self.must_not_rush_past_page(),
             // Going back reveals no answer, but it would disturb an audience's vote.
@@ -194,13 +194,15 @@ impl App {
         }
     }
 
-    /// Whether quick presses must not turn the page. This protects a question that is about to be answered. In a
-    /// workshop, it protects every page of a quiz, including the results, until the review of the answers begins.
-    ///
-    /// A page whose run is still playing is not protected, so quick presses can skip to the end of that run.
+    /// Whether quick presses must not turn the page.
     fn must_not_rush_past_page(&self) -> bool {
+        // While the page's run plays, quick presses may skip to the end of that run.
+        if self.is_page_unfinished() {
+            return false;
+        }
+        // A workshop's quiz is protected on its results page too, and not only on its questions.
         let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.is_quiz_hiding_answers();
-        (self.awaits_answers() || is_taking_workshop_quiz) && !self.is_page_unfinished()
+        self.awaits_answers() || is_taking_workshop_quiz
     }
 
     fn works_while_locked(&self, command: Command) -> bool {
@@ -231,7 +233,7 @@ impl App {
             CommandSource::Key { .. } | CommandSource::Click | CommandSource::Program => None,
         };
         let again = key.map_or_else(|| "Do it again".to_owned(), |key| format!("Press {key} again"));
-        let prompt = Prompt { command, confirmation: self.confirmation_for(risk) };
+        let prompt = Prompt::new(command, self.confirmation_for(risk));
         GateDecision::Ask(prompt, key_bar_message(risk.confirmation_prompt(&again)))
     }
 }

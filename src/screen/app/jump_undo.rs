@@ -26,7 +26,8 @@ impl App {
         Some(PositionBeforeJump { lesson: self.lesson_on_screen()?.clone(), return_page })
     }
 
-    /// Called after the command. Returns the new value of `talk.lesson_before_jump`: `None` if there is nothing to undo.
+    /// Called after the command. Returns the new value of `talk.lesson_before_jump`: `None` if there is nothing to
+    /// undo.
     pub(super) fn lesson_for_jump_undo(&self, start: PositionBeforeJump) -> Option<Box<LessonState>> {
         let now = self.lesson_on_screen()?;
         let mut before = start.lesson;

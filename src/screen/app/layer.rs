@@ -5,8 +5,8 @@
 //!
 //! A [`Context`] names a set of key bindings. Three methods return a context, and they usually agree:
 //!
-//! - `context` says what the user is working with. If the help covers the menu, that is still the menu.
-//! - `context_of_listed_keys` says which keys the key bar and the help list. It differs from `context` only on the
+//! - `layer_key_context` says what the user is working with. If the help covers the menu, that is still the menu.
+//! - `context_of_listed_keys` says which keys the key bar and the help list. It differs only on the
 //!   lesson's title page, which has extra keys.
 //! - `context_for_input` says which keys work right now. If the help is open, those are the help's own keys.
 

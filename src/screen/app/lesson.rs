@@ -1,7 +1,7 @@
 //! The actions on a page of the lesson or of a quiz, such as turning it, answering its question, and restarting.
 //!
 //! A quiz has the same type as the lesson, and can open over the lesson. The field `lesson_or_quiz` then holds the
-//! quiz. `main_lesson()` always returns the lesson.
+//! quiz. `main_lesson()` returns the lesson below it.
 //!
 //! The talk goes through the lesson's main chapters. After those come the *advanced* chapters, which open only on
 //! request. Each advanced chapter is a *prepared answer* to a likely question from the audience.
@@ -171,7 +171,7 @@ impl App {
     fn go_to_first_page(&mut self) {
         self.lesson_or_quiz.go_to_first_page();
         let risk = Risk::ClearsVotes;
-        self.prompt = Some(Prompt { command: Command::RestartLesson, confirmation: self.confirmation_for(risk) });
+        self.prompt = Some(Prompt::new(Command::RestartLesson, self.confirmation_for(risk)));
         if self.lesson_or_quiz.has_any_vote() {
             self.show_hint(risk.confirmation_prompt("Press Home again"));
         }
@@ -212,8 +212,8 @@ impl App {
         self.was_lesson_ever_shown() && (has_left_first_page || shows_summary_of_talk)
     }
 
-    /// Whether the user has opened the lesson, at startup or later. A program that was started with a quiz has that
-    /// quiz in place of a lesson, which does not count.
+    /// Whether the user has opened the lesson, at startup or later. If the program was started with a quiz, no lesson
+    /// is below that quiz, and `main_lesson()` is the quiz itself.
     fn was_lesson_ever_shown(&self) -> bool {
         let lesson = self.main_lesson();
         lesson.begun && !lesson.is_quiz_in_any_phase()

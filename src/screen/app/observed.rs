@@ -3,14 +3,14 @@
 //! An *observed* run was recorded from a real client, and not simulated. It is *live* while the lab still adds events.
 //! The grid of runs keeps it in `seen`. To *arm* a fault is to have the lab inject it into the next call.
 //!
-//! A live run has two times: the lab's present, `live.now`, and the time on the screen's clock. `live.follows_traffic` decides
-//! whether the clock keeps up with the present:
+//! A live run has two times: the lab's present, `live.now`, and the time on the screen's clock. `live.follows_traffic`
+//! decides whether the clock keeps up with the present:
 //!
-//! | What happens                   | `live.follows_traffic` | `live.now` | The clock |
-//! |--------------------------------|----------------|------------|-----------|
-//! | the user watches for 5 s       | true           | 00:05      | 00:05     |
-//! | the user pauses, and 3 s pass  | false          | 00:08      | 00:05     |
-//! | the user plays again           | true           | 00:08      | 00:08     |
+//! | What happens | `live.follows_traffic` | `live.now` | The clock |
+//! |---|---|---|---|
+//! | the user watches for 5 s | true | 00:05 | 00:05 |
+//! | the user pauses, and 3 s pass | false | 00:08 | 00:05 |
+//! | the user plays again | true | 00:08 | 00:08 |
 
 use std::sync::Arc;
 

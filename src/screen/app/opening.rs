@@ -1,10 +1,7 @@
-//! Opens screens.
+//! Opens a screen, by pushing a new place onto the stack or by returning to an open place.
 //!
-//! The open screens, or *places*, form a stack. A place has a `PlaceView`, which names the screen, a clock, and a *grid* of
-//! runs: every strategy under every fault. One cell of the grid holds the *current* run.
-//!
-//! A new place usually starts on the run that the user is looking at, the *focused* run. On most screens, that is the
-//! current run. But the summary and "Compare" also have a cursor, and there the run under the cursor is focused.
+//! A new screen usually starts on the *focused* run, the run that the user is looking at. For example, "Why" explains
+//! the run under the cursor if it is opened from the summary.
 
 mod focus;
 mod levels;
@@ -19,7 +16,7 @@ use super::{App, Place, PlaceOrigin, PlaceView};
 use crate::runs::grid::Grid;
 
 impl App {
-    /// Opens a view of the focused run, or returns to that view if it is open already.
+    /// Opens the screen that `view` names, or returns to that screen if it is open already.
     pub(super) fn open_view(&mut self, view: PlaceView) {
         let place = match view {
             // Every place needs a grid. These two lists are not about the focused run, so any grid will do.
@@ -34,11 +31,7 @@ impl App {
         self.prepare_screen_state();
     }
 
-    /// Finds an open place that already shows the current run of `grid` in this view, and returns its index in the
-    /// stack.
-    ///
-    /// Returning to a place closes every place above it. If the user has edited the scenario in one of those places,
-    /// the edits would be lost, so the place is usually not reused.
+    /// The stack index of a place that already shows this screen about the same run.
     fn depth_of_reusable_place(&self, view: PlaceView, grid: &Grid) -> Option<usize> {
         // These screens have one state for the whole app. Others, such as "Why", can be open twice, about two runs.
         let is_same_for_any_run =
@@ -46,13 +39,16 @@ impl App {
         let depth = self.places().rposition(|open| {
             open.view() == view && (is_same_for_any_run || open.grid.current_spec() == grid.current_spec())
         })?;
-        // The list of levels must never be open twice, so it is reused even if edits are lost. The user has already
-        // confirmed that loss.
-        let may_discard_edits = view == PlaceView::Levels;
-        (may_discard_edits || !self.has_edits_above(depth)).then_some(depth)
+
+        // Returning closes the places above, so do not return if they have edits. The list of levels is the exception,
+        // because it must never be open twice. In that case, the user has already confirmed the loss of the edits.
+        if view != PlaceView::Levels && self.has_edits_above(depth) {
+            return None;
+        }
+        Some(depth)
     }
 
-    /// Opens a view, or closes it if it is on top.
+    /// Opens a screen, or closes it if it is on top.
     pub(super) fn toggle_view(&mut self, view: PlaceView) {
         if self.active_view() == view { self.close_screen() } else { self.open_view(view) }
     }
@@ -62,21 +58,19 @@ impl App {
         // The new place starts with a copy of the current grid.
         self.push_place(Place::new(view, self.grid().clone(), Time::ZERO));
         match self.grid().cell_of(run) {
+            // Keep the copy if it has the run. The exception is a contract that the user has picked with `p`: the copy
+            // treats that contract as a temporary change, whereas a new grid starts from it.
             Some(cell) if !self.grid().is_contract_switched() => self.switch_run_keeping_clock(cell),
-            // The copy lacks the run, or the user has switched it to another contract. Build a new grid, in which
-            // every strategy gets this run's timeout, crash and rewording.
             _ => self.replace_grid_and_rewind(Grid::with_presets_adapted_to(run)),
         }
-        // Whichever way the run was found, show it from its start.
         self.pause_at(Time::ZERO);
     }
 
     /// Opens the run under the cursor of the "Compare" screen or the summary.
     pub(super) fn open_run_under_cursor(&mut self) {
         // A run from the summary starts at zero, unless the user returns to the run that they left midway.
-        let current_cell = self.grid().chosen;
-        let is_cursor_on_current_run = self.grid().cursor() == current_cell;
-        let was_left_midway = is_cursor_on_current_run && self.clock_time() < self.end_of_run();
+        let last_opened_cell = self.grid().chosen;
+        let was_left_midway = self.grid().cursor() == last_opened_cell && self.clock_time() < self.end_of_run();
         let restarts = self.shows_summary() && !was_left_midway;
 
         // A cell has no run if its simulation has exceeded the event limit.
@@ -109,7 +103,7 @@ impl App {
         }
     }
 
-    /// Makes a view the only open screen, with the current runs.
+    /// Makes this screen the only open one, with the current runs.
     pub(super) fn reset_stack_to(&mut self, view: PlaceView) {
         let root = Place::new(view, self.grid().clone(), self.clock_time());
         self.close_screens_above(0);

@@ -1,13 +1,13 @@
 //! The stack of open screens, through which Esc returns to each screen as the user left it.
 //!
-//! A *place* is one open screen, with its own runs and clock. The top place is `self.place`, and `self.stack` holds
-//! only the places that it covers. The command line chooses the first place, the *root*, which is never popped.
+//! The top place is `self.place`, and `self.stack` holds only the places that it covers. The command line chooses the
+//! first place, the *root*, which is never popped.
 //!
 //! | The speaker | Call | `self.stack` | `self.place` |
 //! |---|---|---|---|
 //! | starts the lesson | | empty | `LessonPage` |
-//! | explores the page's run | `push` | `LessonPage` | `Run` |
-//! | opens the "Why" screen | `push` | `Page, Run` | `Why` |
+//! | explores the page's run | `push_place` | `LessonPage` | `Run` |
+//! | opens the "Why" screen | `push_place` | `LessonPage, Run` | `Why` |
 //! | presses Esc | `close_screen` | `LessonPage` | `Run` |
 //!
 //! A covered [`Place`] keeps its fields. Some state of a screen is outside its place: see [`SavedPublicFields`].
@@ -60,7 +60,7 @@ pub(super) enum PlaceView {
 #[derive(Debug)]
 pub(super) enum PlaceOrigin {
     Ordinary,
-    /// Opened by Esc on a page. That may be an accident, so `PgDn` and `PgUp` lead back until the user explores.
+    /// Opened by Esc on a lesson page. That may be an accident, so `PgDn` and `PgUp` return to the page.
     EscapeFromPage,
     /// Opened by a question on the "What if" screen. Esc returns to the unchanged run.
     WhatIfQuestion,
@@ -70,7 +70,7 @@ pub(super) enum PlaceOrigin {
     Replay,
     /// Opened by a step past the end of a run, which leads to the summary. `←` returns to the run.
     EndOfRun,
-    /// Opened to answer the audience with an advanced chapter. Closing it turns the lesson back to `return_page`.
+    /// An optional chapter, opened for a question from the audience. Closing it turns the lesson back to `return_page`.
     PreparedAnswer {
         return_page: usize,
     },
@@ -143,7 +143,7 @@ pub(super) struct PlaceStack(Vec<CoveredPlace>);
 #[derive(Debug)]
 struct CoveredPlace {
     place: Place,
-    public_state: SavedPublicFields,
+    public_fields: SavedPublicFields,
 }
 
 impl App {
@@ -158,7 +158,7 @@ impl App {
         self.stack.0.len()
     }
 
-    /// The root is at depth 0, and the top place is at [`Self::depth`].
+    /// The root is at depth 0, and the top place is at [`Self::stack_depth`].
     pub(super) fn place_at(&self, depth: usize) -> &Place {
         self.stack.0.get(depth).map_or(&self.place, |entry| &entry.place)
     }
@@ -174,12 +174,18 @@ impl App {
 
     /// Opens a place over the top one.
     pub(super) fn push_place(&mut self, mut place: Place) {
-        let public_state = self.save_public_state();
+        let public_fields = self.save_public_fields();
+        // A question page hides the events after its clock, which would give the answer away. A screen that opens over
+        // a page must hide the same events, so the page's choice replaces the user's setting for now.
+        if self.place.view == PlaceView::LessonPage {
+            self.future = self.shows_future();
+        }
+
         // The app may be showing a run that `retryscope lab` is still recording. Only the top place receives the new
         // events, so every new top place takes over the recorded run.
         place.grid.inherit_recorded_run(&self.place.grid);
         let covered = mem::replace(&mut self.place, place);
-        self.stack.0.push(CoveredPlace { place: covered, public_state });
+        self.stack.0.push(CoveredPlace { place: covered, public_fields });
 
         if self.stack_depth() > DEPTH_MAX {
             self.drop_oldest_expendable_place();
@@ -204,7 +210,7 @@ impl App {
     pub(super) fn close_screen(&mut self) {
         let Some(below) = self.stack.0.pop() else { return };
         self.replace_top(below.place);
-        self.restore_public_state(below.public_state);
+        self.restore_public_fields(below.public_fields);
     }
 
     /// Closes the top place, and makes `place` the top one. The places below do not change.
@@ -249,11 +255,11 @@ impl App {
 /// State that belongs to one place, but is stored in public fields of [`App`] for API compatibility.
 ///
 /// All places share those fields. In the stack `Compare, Run, Compare`, the second comparison overwrites the first.
-/// So `push` saves the fields, and `close_screen` restores them.
+/// So `push_place` saves the fields, and `close_screen` restores them.
 #[derive(Debug)]
 struct SavedPublicFields {
-    /// The user's setting for drawing the *future*: the events that the clock has not reached yet.
-    future_setting: bool,
+    /// Whether to draw the events that the clock has not reached yet.
+    shows_future: bool,
     why: Option<Why>,
     /// The faults of a single message, if the "What if" screen lists those instead of its questions.
     message_faults: Option<MessageFaults>,
@@ -263,21 +269,11 @@ struct SavedPublicFields {
 }
 
 impl App {
-    /// Called before the top place is covered. The next place starts without the state of the "Why" screen, and
-    /// without a challenge's edit. It inherits the other fields.
-    fn save_public_state(&mut self) -> SavedPublicFields {
-        let future_setting = self.future;
-        if self.place.view == PlaceView::LessonPage {
-            // A lesson page ignores the user's setting. For example, a question hides the future, which would give the
-            // answer away. A screen that opens over the page must do the same, so override the setting while
-            // that screen is open.
-            let page_shows_future = self.shows_future();
-            self.future = page_shows_future;
-        }
-
+    /// Called before the top place is covered. The next place inherits a copied field, and starts without a taken one.
+    fn save_public_fields(&mut self) -> SavedPublicFields {
         let is_challenge = matches!(self.place.view, PlaceView::Game | PlaceView::Fix);
         SavedPublicFields {
-            future_setting,
+            shows_future: self.future,
             why: self.analysis.why.take(),
             message_faults: self.analysis.what_if.clone(),
             compare: self.analysis.compare.clone(),
@@ -286,8 +282,8 @@ impl App {
     }
 
     /// Called once the covered place is on top again.
-    fn restore_public_state(&mut self, saved: SavedPublicFields) {
-        self.future = saved.future_setting;
+    fn restore_public_fields(&mut self, saved: SavedPublicFields) {
+        self.future = saved.shows_future;
         self.analysis.why = saved.why;
         self.analysis.what_if = saved.message_faults;
         self.analysis.compare = saved.compare;
@@ -295,8 +291,8 @@ impl App {
         if saved.challenge_edit.is_some() {
             self.analysis.edit = saved.challenge_edit;
         } else if self.place.view == PlaceView::Editor {
-            // The editor's state was not saved, and a challenge above it, as in `Editor, Levels, Fix`, overwrites
-            // that state. This call rebuilds it if it is missing or about another run.
+            // Challenges use `analysis.edit` too, so in the stack `Editor, Levels, Fix` the editor has lost its state.
+            // This call rebuilds that state if necessary.
             self.prepare_editor();
         }
     }

@@ -7,7 +7,7 @@
 //!
 //! | Method | Says | On a question page that shows a run |
 //! |---|---|---|
-//! | `view()` | Which screen is open | `PlaceView::Page` |
+//! | `active_view()` | Which screen is open | `PlaceView::LessonPage` |
 //! | `drawn_view()` | What the screen looks like | `PlaceView::Run` |
 //! | `layer_key_context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
 

@@ -2,8 +2,8 @@
 //!
 //! For example, Esc on an edited run shows "Press Esc again to leave and discard your edits."
 //!
-//! The open screens form a stack, whose entries are called *places*. A quiz has three phases: the audience votes on
-//! every question, a results page shows the score, and only then are the right answers shown.
+//! A quiz has three phases: the audience votes on every question, a results page shows the score, and only then are the
+//! right answers shown.
 
 use super::command::Command;
 use super::gate::ConfirmationTiming;
@@ -71,7 +71,6 @@ impl App {
         if command.action() == Some(Action::Autoplay) && self.has_voting_audience() && lesson.has_any_vote() {
             return Some(Risk::AutoplayClearsVotes);
         }
-        // `is_quiz_hiding_answers` is true in the first two phases of a quiz: on the questions and on the results page.
         let hides_right_answer =
             lesson.is_quiz_hiding_answers() || (self.has_voting_audience() && lesson.has_open_question());
         if hides_right_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
@@ -80,8 +79,8 @@ impl App {
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
         let quiz = &self.lesson_or_quiz;
         if quiz.workshop_quiz.is_none() {
-            let has_shown_every_right_answer = !quiz.is_quiz_hiding_answers() && quiz.is_at_end();
-            return (quiz.has_any_vote() && !has_shown_every_right_answer).then_some(Risk::DiscardsQuiz);
+            let has_answers_left_to_show = quiz.is_quiz_hiding_answers() || !quiz.is_at_end();
+            return (quiz.has_any_vote() && has_answers_left_to_show).then_some(Risk::DiscardsQuiz);
         }
 
         // A workshop's quiz keeps its votes, so ask only if leaving may be an accident.
@@ -119,25 +118,22 @@ impl App {
             Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_quiz_hiding_answers(),
             // The key that opens the lesson is safe if the lesson is already open.
             Action::Lesson => self.is_on_screen_of(action),
-            // This action shows or hides the speaker's note, which may state the answer.
+            // This action toggles the speaker's note, which may state the answer. Hiding the note is safe.
             Action::Notes => are_notes_shown || lesson.presenter_note().is_none(),
             _ => action.keeps_answer_hidden(),
         };
         if is_safe { None } else { Some(Risk::RevealsRightAnswer) }
     }
 
-    /// How the user must press the key again in order to confirm:
-    ///
-    /// - `AnyPress`: in any way, even by holding the key down.
-    /// - `SeparatePress`: with a separate press. Holding the key down does not count.
-    /// - `AfterPause`: only after enough time to read the prompt. This protects the vote of an audience.
+    /// How the user must press the key again in order to confirm. Only `AnyPress` accepts a held key. `AfterPause`
+    /// leaves time to read the prompt, which protects the vote of an audience.
     pub(super) fn confirmation_for(&self, risk: Risk) -> ConfirmationTiming {
         match risk {
             Risk::RevealsRightAnswer | Risk::LeavesQuiz | Risk::ReopensVote if self.has_voting_audience() => {
                 ConfirmationTiming::AfterPause
             }
-            Risk::DiscardsQuiz | Risk::DiscardsEdits => ConfirmationTiming::SeparatePress,
-            _ if self.has_voting_audience() || self.has_edits() => ConfirmationTiming::SeparatePress,
+            Risk::DiscardsQuiz | Risk::DiscardsEdits => ConfirmationTiming::DoublePressOrPause,
+            _ if self.has_voting_audience() || self.has_edits() => ConfirmationTiming::DoublePressOrPause,
             _ => ConfirmationTiming::AnyPress,
         }
     }

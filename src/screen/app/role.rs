@@ -1,6 +1,4 @@
 //! Whether this app runs alone, hosts a workshop, or is a player's seat.
-//!
-//! A *seat* is one browser's own instance of the app. It runs on the computer of the *host*, who presents.
 
 use retryscope_core::model::Text;
 
@@ -64,7 +62,7 @@ impl App {
         if !self.is_seat() {
             return None;
         }
-        // A level and the help use the page keys themselves. Elsewhere, those lead to the lesson, which a seat lacks.
+        // A level and the help use PgDn and PgUp themselves. Elsewhere, those lead to the lesson, which a seat lacks.
         let uses_page_keys =
             matches!(self.top_layer(), Layer::Screen(PlaceView::Game | PlaceView::Fix) | Layer::Help { .. });
         let leads_to_lesson = matches!(action, Action::PageForward | Action::PageBack) && !uses_page_keys;

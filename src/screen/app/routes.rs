@@ -1,4 +1,5 @@
-//! Connects each screen's module to the app. A [`PlaceView`] names a screen. A new screen needs an arm in each match here.
+//! Connects each screen's module to the app. A [`PlaceView`] names a screen. A new screen needs an arm in each match
+//! here.
 //!
 //! For example, the user presses `↓` on the Why screen, which is `PlaceView::Why`:
 //!
@@ -6,8 +7,8 @@
 //! 2. `reply_of_view` gives that action to `why::actions::act`, which selects the next cause.
 //! 3. `draw_view` calls `why::view::draw`.
 //!
-//! Each screen gets only the state that it needs. `self.place` is the open screen, with its clock and its `grid` of
-//! runs: every strategy under every fault. Most screens have further state in a field of `self.analysis`.
+//! Each screen gets only the state that it needs. `self.place` is the open screen. Most screens have further state in a
+//! field of `self.analysis`.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -50,7 +51,6 @@ impl App {
     /// the library switches screens by assigning to `App::screen`.
     pub(super) fn reply_of_view(&mut self, view: PlaceView, action: Action) -> Option<ScreenReply> {
         let terminal_size = self.terminal_size_if_known();
-        // The open screens form a stack. `place_below` is the screen from which the current screen was opened.
         let clock_of_previous_screen = self.place_below().unwrap_or(&self.place).clock_time;
         let Analysis { cases: incidents, why, what_if: message_faults, compare, edit, challenges, advising, .. } =
             &mut self.analysis;
@@ -80,6 +80,7 @@ impl App {
                 search_map::actions::act(search_screen, action, self.place.grid.current_spec())
             }
             PlaceView::Editor => editor::actions::act(edit.as_mut()?, action),
+            // A level keeps its scenario, with the player's changes, in the editor's state.
             PlaceView::Game | PlaceView::Fix => {
                 challenges::actions::act(challenges, edit.as_mut()?, action, &self.spawner)
             }
@@ -141,7 +142,6 @@ impl App {
             Context::Why => why.as_ref().map(|why| why.links.len()),
             Context::WhatIf => match self.message_faults() {
                 Some(message_faults) => Some(message_faults.alternative_count()),
-                // Each question has one answer.
                 None => self.place.what_if_questions.as_ref().map(|questions| questions.variations.len()),
             },
             Context::Compare => compare.as_ref().map(|compare| compare.runs.rows.len()),

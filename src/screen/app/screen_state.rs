@@ -1,6 +1,7 @@
 //! The state of the screens, and the questions that other modules ask about it.
 //!
-//! Four methods of `App` say where the user is. Suppose that the menu is open over a lesson page with the summary:
+//! Four methods from `places` and `layer` say where the user is. Suppose that the menu is open over a lesson page with
+//! the summary:
 //!
 //! | Method | Names | In the example |
 //! |---|---|---|

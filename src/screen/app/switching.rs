@@ -1,7 +1,6 @@
 //! Switches the runs on screen: to another cell, contract or grid, or to the edited run.
 //!
-//! A *grid* holds every strategy under every fault, and a *cell* is one of those runs. Each *place*, an entry in the
-//! stack of open screens, has its own grid. `self.place` is the top one, and `place.clock_time` is its clock.
+//! A *cell* is one run of a grid. Each place has its own grid, and `self.place` is the top place.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Contract, Time};

@@ -1,4 +1,5 @@
-//! Enlarges two pieces of text, so that an audience can read them. One key switches large type on and off for both.
+//! Enlarges two pieces of text, so that an audience can read them. Pressing `g` switches both between large and normal
+//! text.
 //!
 //! - A run's verdict is drawn in a [`LetterSize`]. `Normal` is ordinary text, and `Large` and `Huge` letters are built
 //!   from block characters.

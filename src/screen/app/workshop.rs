@@ -228,7 +228,7 @@ impl App {
     }
 
     /// Whether the list of levels is open, and no page has been opened over it. This holds while the host plays a
-    /// level, when the stack of open screens is `Page, Levels, Game`.
+    /// level, when the stack of open screens is `LessonPage, Levels, Game`.
     fn is_in_levels(&self) -> bool {
         let mut open_views = self.places().map(Place::view);
         open_views.rfind(|view| matches!(view, PlaceView::Levels | PlaceView::LessonPage)) == Some(PlaceView::Levels)

@@ -32,7 +32,7 @@ const TITLE_PADDING: usize = 3;
 const HEADLINE_PADDING: usize = 2;
 /// The width from which a list and its description are side by side.
 pub(crate) const SIDE_BY_SIDE_COLUMNS_MIN: u16 = 76;
-/// The width of a list beside its description is 9/20 of the area, up to this limit.
+/// The greatest width of a list beside its description.
 const LIST_COLUMNS_MAX: u16 = 50;
 const HEADLINE_ROWS_MAX: usize = 3;
 /// The least height of a list that is stacked above its description.

@@ -1,7 +1,6 @@
 //! The input of every view, apart from the state of its own screen.
 //!
-//! A frame is drawn for the local terminal or for a *seat*, which is an audience member's browser. A *target* is an
-//! area that can be clicked or tapped.
+//! A *target* is an area that can be clicked or tapped.
 
 use std::cell::RefCell;
 use std::time::Duration;
@@ -127,7 +126,7 @@ pub(crate) struct Clock {
     /// The exact time during playback, which moves the arrows. It may be 12.4 s while `at` is still 12 s.
     pub(crate) animated_at: Time,
     /// How far the animation has got, with its caption and the playing time that is left. It is set while the run
-    /// plays, is paused, or waits at a lesson page's stop.
+    /// plays, is paused, or waits for the speaker.
     pub(crate) playback_position: Option<PlaybackPosition>,
     /// The end of the longest run on screen.
     pub(crate) end: Time,
@@ -197,7 +196,7 @@ pub enum StatusMessage {
     Problem(String),
     /// A confirmation. It replaces the caption.
     News(String),
-    /// A hint about the key that was just pressed. It replaces the key bar. The variant's name is released.
+    /// A hint about the key that was just pressed. It replaces the key bar. The name is released, and cannot change.
     Elsewhere(String),
 }
 

@@ -43,7 +43,7 @@ pub(crate) fn contract_label(input: &ViewInput<'_>, columns: u16) -> Option<Stri
     Some(format!("{prefix}{}", truncate(input.appearance, &wording::service_name(contract), name_columns_max)))
 }
 
-/// The state of playback, such as `▮▮ paused`. The time is on the stage's axis.
+/// The state of playback, such as `▮▮ paused`.
 pub(crate) fn playback_label(input: &ViewInput<'_>) -> String {
     let glyph = |glyph| input.appearance.glyph(glyph);
     let playing = glyph(Glyph::Playing);

@@ -1,4 +1,4 @@
-//! The buttons of each screen in a seat, which is a workshop player's instance of the program in a browser.
+//! The buttons of each screen in a seat.
 //!
 //! They replace the footer's list of keys. Tapping a button presses its key: `("u", "undo")` presses `u`.
 

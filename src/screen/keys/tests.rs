@@ -13,7 +13,7 @@ fn action_of_char(context: Context, key: char, modifiers: KeyModifiers) -> Optio
 }
 
 /// The actions that a key in [`SCREEN_DEPENDENT_KEYS`] may have.
-fn equivalent_actions(key: &str) -> Vec<Action> {
+fn allowed_actions(key: &str) -> Vec<Action> {
     match key {
         "→" => vec![Action::StepClock(Forward), Action::PageForward, Action::Move(Right)],
         "←" => vec![Action::StepClock(Back), Action::PageBack, Action::Move(Left)],
@@ -40,8 +40,8 @@ fn a_key_has_one_action_unless_a_convention_lists_it() {
     for binding in BINDINGS {
         for key in binding.keys.split(' ') {
             let first = BINDINGS.iter().find(|row| row.has_key(key)).unwrap();
-            // Any other key has the same action everywhere.
-            let allowed = if depends_on_screen(key) { equivalent_actions(key) } else { vec![first.action] };
+            // A key that does not depend on the screen has the same action everywhere.
+            let allowed = if depends_on_screen(key) { allowed_actions(key) } else { vec![first.action] };
             assert!(allowed.contains(&binding.action), "{key} is {:?} in {:?}", binding.action, binding.contexts);
         }
     }

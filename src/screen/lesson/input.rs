@@ -36,7 +36,7 @@ pub(crate) struct PageInput<'a> {
     pub(crate) shows_code: bool,
     /// The presenter's note, if notes are switched on.
     pub(crate) presenter_note: Option<String>,
-    /// The most votes that came from one IP address.
+    /// The most votes that came from one IP address. A high number may mean that someone votes repeatedly.
     pub(crate) most_votes_from_one_address: usize,
     /// The confirmation or the error of the latest attempt to save the quiz.
     pub(crate) quiz_save_result: Option<&'a Result<String, String>>,

@@ -1,7 +1,6 @@
 //! The text of a lesson page: headline, sentences, links and presenter notes.
 //!
-//! `lesson.beat()` is the page's entry in the lesson file, and `lesson.staging()` says how it looks: its headline, its
-//! slide and the parts of the stage that it hides. A page's *stop* is a point at which its run waits for the speaker.
+//! A page's *stop* is a point at which its run waits for the speaker.
 
 mod comparison;
 mod question;
@@ -67,16 +66,16 @@ pub(crate) fn voting_line(input: &PageInput<'_>, columns: usize) -> Option<Line<
     if line.width() == 0 { None } else { Some(line) }
 }
 
-/// The sentence that replaces the page's text while its run plays. `is_tall` allows a headline of three rows.
+/// The sentence that replaces the page's text while its run plays. A tall headline has three rows.
 pub(crate) fn text_while_playing(
-    is_tall: bool,
+    allows_tall_headline: bool,
     input: &PageInput<'_>,
     scene: &Scene<'_>,
     columns: usize,
 ) -> Option<TextBlock> {
     let sentence = input.sentence_while_playing?;
     let mut text = TextBlock::default();
-    text.allows_tall_headline = is_tall;
+    text.allows_tall_headline = allows_tall_headline;
     let appearance = input.view.appearance;
     // The sentence has no background before the stop, is a full headline at the stop, and is grey afterwards.
     match input.stop {

@@ -1,6 +1,6 @@
 //! The *slides* of a lesson, which are the pages that show no run.
 //!
-//! `lesson.staging()` is the lesson file's description of the page. Its slide and its other contents decide the layout:
+//! The page's staging decides the layout:
 //!
 //! | Slide | Drawn as |
 //! |---|---|
@@ -92,6 +92,7 @@ fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> Strin
 
 /// Draws the page's listing. A recipe shows its steps instead, until the speaker asks for the code.
 fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
+    // A slide does not draw its run, but its code may be generated from that run.
     let trace = input.view.trace();
     let Some(code) = input.lesson.page_code(trace, &Snapshot::at(trace, input.view.clock.at)) else { return };
     let recipe_steps = input.lesson.staging().code.as_ref().map(code_steps).unwrap_or_default();
@@ -134,8 +135,7 @@ fn draw_at_top(frame: &mut Frame<'_>, area: Rect, text: &TextBlock) -> Rect {
 /// Draws the page's headline and sentences, and returns the area below them. Optional lines are dropped to leave
 /// `figure_rows` for the checklist or the listing.
 fn draw_narration(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, figure_rows: u16) -> Rect {
-    // A recipe shows its steps first, together with the headline. Its code comes afterwards, and can do without the
-    // headline if there are too few rows.
+    // The audience has seen a recipe's headline before the speaker opens the code, so a short screen can drop it.
     if input.lesson.is_on_recipe() && figure_rows > area.height {
         return area;
     }

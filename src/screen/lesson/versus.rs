@@ -49,14 +49,14 @@ fn draw_run(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, trace: &Tr
     let bottom_row = skip_rows(area, usize::from(area.height.saturating_sub(1)));
     let has_title_row = area.height >= MIN_ROWS_FOR_TITLE;
     let stage_area = if has_title_row { skip_rows(area, 1) } else { area };
-    let title_area = if has_title_row { area } else { bottom_row };
+    let title_rows = if has_title_row { area } else { bottom_row };
 
     let stage = Stage::new(stage_area, &scene);
     stage.draw(frame);
 
     let columns = stage.columns();
     let title_indent = columns.agent.x + 1 - area.x;
-    let [_, title_area] = split_at_column(title_area, title_indent);
+    let [_, title_area] = split_at_column(title_rows, title_indent);
     write_line(frame, title_area, &Line::styled(format!(" {title} "), scene.appearance.style(StyleRole::Title)));
 
     let count_area = Rect { y: bottom_row.y, height: 1, ..columns.ledger }.inner(Margin::new(1, 0));

@@ -3,9 +3,8 @@
 //! The server implements [`Ballot`]. [`Phones::sync`] sends it the current page, and copies its votes into the lesson.
 //!
 //! A question has two *rounds* of voting: 0 before a discussion, and 1 after it. The server knows each round by a
-//! number, made from the question's *beat*, the index of its entry in the lesson file. The number is 2 × beat + round,
-//! so beat 3 has the numbers 6 and 7. A workshop's quizzes add an offset each, so that their numbers differ from the
-//! lesson's.
+//! number, made from the index of the question's beat. The number is 2 × beat + round, so beat 3 has the numbers
+//! 6 and 7. A workshop's quizzes add an offset each, so that their numbers differ from the lesson's.
 
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -64,13 +64,12 @@ impl Checkpoint {
         self.lesson.has_same_option_counts_as(lesson)
     }
 
-    /// Checks that `questions` lists the position of every question that had been asked when the workshop was saved.
+    /// Whether the positions that were inferred from an old save file can be trusted.
     ///
     /// An old save file does not say where in the lesson its questions were. [`QuestionBeats::of_rounds`] infers the
-    /// positions from the saved votes, and so misses any question on which nobody voted. If this returns `false`, the
-    /// inferred positions cannot be trusted.
+    /// positions from the saved votes, and so misses any question on which nobody voted.
     pub fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
-        self.lesson.matches_asked_questions(questions)
+        questions.has_every_asked_question(&self.lesson)
     }
 
     /// Finds the saved page again after pages were added to `lesson` or removed from it. `saved` has the positions of
@@ -80,7 +79,7 @@ impl Checkpoint {
     }
 }
 
-/// The text about saved workshops on the first screen, which tells the audience how to join.
+/// The text about saved workshops on the screen with the room's address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JoinNotice {
     /// Whether a saved workshop has resumed. The screen then offers to start afresh.

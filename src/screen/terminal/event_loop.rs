@@ -1,10 +1,11 @@
 //! The event loop: draws a frame, waits for input or the next animation step, and passes it to the [`Program`].
 //!
-//! For example, the user presses a key that quits. The [`Inbox`] delivers a `InboxMessage::Key`, the program answers
+//! For example, the user presses a key that quits. The [`Inbox`] delivers an `InboxMessage::Key`, the program answers
 //! `ControlFlow::Quit(0)`, and the loop returns the exit status 0.
 //!
 //! The inbox also delivers signals, and the terminal's replies to the *start-up queries*, such as whether its
-//! background is light. [`ProgramExtensions`] holds further methods of the program, which the released trait cannot gain.
+//! background is light. [`ProgramExtensions`] holds further methods of the program, which the released trait cannot
+//! gain.
 
 use std::time::{Duration, Instant};
 
@@ -59,7 +60,8 @@ pub(super) fn event_loop<P: Program>(
             let frame_interval = requested_interval.max(FRAME_INTERVAL_MIN);
             let start = last_advance.unwrap_or_else(Instant::now);
             // Drawing has used up part of the time until the next frame.
-            let messages = inbox.wait(Some(frame_interval.saturating_sub(start.elapsed()).max(FRAME_INTERVAL_MIN)));
+            let time_to_wait = frame_interval.saturating_sub(start.elapsed()).max(FRAME_INTERVAL_MIN);
+            let messages = inbox.wait(Some(time_to_wait));
 
             let now = Instant::now();
             program.advance((now - start).min(frame_interval + LATE_MAX));

@@ -14,7 +14,7 @@ use crate::screens::findings::state::{FindingEntry, FindingListState};
 use crate::screens::findings::{actions, view};
 use crate::theme::Appearance;
 
-/// A program that lists findings. `F` opens the run of the finding at an index.
+/// A program that lists findings. `open_run` opens the run of the finding at an index.
 pub struct FindingList<F> {
     state: FindingListState,
     open_run: F,

@@ -20,7 +20,8 @@ const BYTES_MAX: u64 = 1 << 20;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Publication {
     pub(crate) notes: PresenterNotes,
-    /// The page's place in the schedule. The notes view compares it with the timer, which runs on between updates.
+    /// The page's place in the schedule. The notes view compares it with the timer, which keeps running between
+    /// updates.
     pub(crate) slot: Option<Slot>,
 }
 

@@ -61,9 +61,8 @@ pub fn lines(notes: Option<&PresenterNotes>, columns: usize) -> Vec<(StyleRole, 
 
     // The information that the main screen does not show comes first.
     let mut sections = Vec::new();
-    if let Some(now) = &notes.now {
-        // A warning about the projector, such as "The screen is blank."
-        sections.push(("Now", StyleRole::Bad, vec![now.to_string()]));
+    if let Some(projector_warning) = &notes.now {
+        sections.push(("Now", StyleRole::Bad, vec![projector_warning.to_string()]));
     }
     let note = notes.note.as_deref().unwrap_or("No note for this page.");
     sections.push(("Your note", StyleRole::Text, vec![note.to_owned()]));

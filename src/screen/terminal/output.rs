@@ -58,14 +58,14 @@ pub(crate) fn restore() {
     let _ = system::leave_raw_mode();
 
     // On a terminal without an alternate screen, the shell would inherit the line in double size.
-    let normal_size = DOUBLED_ROW.lock().take().map(double_lines::reset_and_clear).unwrap_or_default();
+    let reset_size_sequence = DOUBLED_ROW.lock().take().map(double_lines::reset_and_clear).unwrap_or_default();
     let mut bytes = Vec::new();
     // A frame may have been cut short, so end its synchronized update and reset its colours.
     let _ = queue!(
         bytes,
         EndSynchronizedUpdate,
         SetAttribute(Attribute::Reset),
-        Print(normal_size),
+        Print(reset_size_sequence),
         DisableBracketedPaste,
         LeaveAlternateScreen,
         Show
@@ -99,9 +99,9 @@ thread_local! {
 ///
 /// The caller must discard whatever `work` was changing.
 pub fn contain_panic<T>(work: impl FnOnce() -> T) -> Result<T, String> {
-    let was_containing = IS_CATCHING_PANICS.replace(true);
+    let was_catching = IS_CATCHING_PANICS.replace(true);
     let result = panic::catch_unwind(panic::AssertUnwindSafe(work));
-    IS_CATCHING_PANICS.set(was_containing);
+    IS_CATCHING_PANICS.set(was_catching);
     result.map_err(|payload| {
         let formatted = payload.downcast_ref::<String>().map(String::as_str);
         formatted.or(payload.downcast_ref::<&str>().copied()).unwrap_or("a panic without a message").to_owned()
@@ -165,7 +165,8 @@ impl Screen {
             // crossterm skips entering raw mode if it believes that the mode is still on, so leave the mode first.
             system::leave_raw_mode()?;
         }
-        // Enter raw mode before writing. A background process is stopped here, and so never draws over the shell.
+        // Enter raw mode before writing. The OS stops a background process here (SIGTTOU), so that it never draws over
+        // the shell.
         system::enter_raw_mode()?;
         *active = true;
         drop(active);

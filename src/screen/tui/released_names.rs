@@ -86,13 +86,13 @@ impl LessonState {
         self.page_number_and_count()
     }
 
-    /// The pane to highlight on an answer page. The page explains one of the question's options, and this pane has the
-    /// evidence about that option.
+    /// The stage's column to highlight on an answer page. The page explains one of the question's options, and this
+    /// column has the evidence about that option.
     pub fn pane(&self) -> Option<Pane> {
         self.evidence_pane()
     }
 
-    /// The option to explain at the reveal: the user's pick or the room's latest favourite, otherwise the right one.
+    /// The option to explain with the answer: the user's pick or the room's latest favourite, otherwise the right one.
     pub fn reply<'a>(&self, question: &'a ResolvedQuestion) -> Option<&'a Choice> {
         self.option_to_explain(question)
     }

@@ -1,7 +1,7 @@
 //! The released constructors and methods that need threads for background tasks, such as a search.
 //!
-//! Screens do not start threads themselves. Their methods take a `Spawner`, and [`thread_spawner`] returns the spawner that
-//! starts real threads. The methods here were released without that parameter, so they supply it.
+//! Screens do not start threads themselves. Their methods take a `Spawner`, and [`thread_spawner`] returns the spawner
+//! that starts real threads. The methods here were released without that parameter, so they supply it.
 
 use ratatui::layout::Size;
 use retryscope_core::internal::spec::RunSpec;

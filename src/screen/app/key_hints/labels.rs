@@ -48,16 +48,20 @@ fn forward_label(app: &App, context: Context, default: Option<&'static str>) -> 
     }
 }
 
-/// `]` goes to the next chapter. A lesson page advertises it only at the end of the talk, where the advanced chapters
-/// come next. The label calls those chapters "questions" if all their titles end in a question mark.
+/// `]` goes to the next chapter. The bar shows it only if it leads to the *advanced chapters*, which are optional
+/// chapters after the end of the talk.
 fn chapter_label(app: &App, default: Option<&'static str>) -> Option<&'static str> {
-    if let Some(lesson) = app.lesson_on_screen()
-        && !lesson.leads_to_advanced_chapters()
-    {
+    let leads_to_advanced_chapters = match app.lesson_on_screen() {
+        Some(lesson) => lesson.leads_to_advanced_chapters(),
+        // On the summary screen, `]` always lists them.
+        None => true,
+    };
+    if !leads_to_advanced_chapters {
         return None;
     }
-    let chapters_are_questions = app.lesson_state().has_questions_as_advanced_titles();
-    relabel_if_shown(default, if chapters_are_questions { "questions" } else { "advanced" })
+    // A title may be a question, such as "Does my SDK retry?".
+    let label = if app.lesson_state().has_questions_as_advanced_titles() { "questions" } else { "advanced" };
+    relabel_if_shown(default, label)
 }
 
 /// The default label of Esc is "back".
@@ -69,8 +73,8 @@ fn escape_label(app: &App, context: Context, default: Option<&'static str>) -> O
         _ => {}
     }
 
-    let effect_of_escape = app.escape_effect()?;
-    match effect_of_escape {
+    let effect = app.escape_effect()?;
+    match effect {
         // The user opened this run by picking a change on the "What if" screen, so going back takes that change back.
         EscapeEffect::Back(_) if matches!(app.place.origin, PlaceOrigin::WhatIfQuestion) => Some("undo"),
         // The user opened this run from the list of findings of `retryscope import`.
@@ -80,7 +84,7 @@ fn escape_label(app: &App, context: Context, default: Option<&'static str>) -> O
         _ => {
             // The bar of a run is crowded too, so there Esc appears only as a player's way back to the game.
             let is_on_run = matches!(context, Context::Run | Context::Recorded | Context::Live);
-            let returns_to_game = effect_of_escape == EscapeEffect::Back(PlaceView::Game);
+            let returns_to_game = effect == EscapeEffect::Back(PlaceView::Game);
             if is_on_run && !returns_to_game { None } else { default }
         }
     }
@@ -93,9 +97,9 @@ fn screen_specific_label(
     default: Option<&'static str>,
 ) -> Option<&'static str> {
     match (context, action) {
-        // "What if" opens on a list of questions. Tab switches from that list to the run's individual messages.
+        // "What if" opens on a list of changes, such as a restart. Tab switches from that list to the run's messages.
         (Context::WhatIf, Action::Tab(Forward)) if app.question_list().is_some() => Some("messages"),
-        // A speaker who takes questions can also press `A`, which lists the lesson's advanced chapters.
+        // `A` lists the advanced chapters, which the bar offers only in a talk.
         (Context::WhatIf, Action::PreparedAnswers) if app.started_with_lesson() => Some("prepared answers"),
 
         // The menu lists screens on the left and chapters on the right. Show only the arrow to the other list.
@@ -109,26 +113,24 @@ fn screen_specific_label(
             if left_arrow_turns_page { default } else { None }
         }
 
-        // Advice is a questionnaire. Its result page hides the keys that change an answer or the service. On that
-        // page, `Check` (the key `=`) applies the advice.
+        // Advice is a questionnaire. Its result page hides the keys that change an answer or the service.
         (Context::Advice, Action::Move(_) | Action::Contract(_)) if app.shows_advice_result() => None,
         (Context::Advice, Action::Check) if app.shows_advice_result() => Some("apply"),
 
         // A game already shows a button for undoing.
         (Context::Game | Context::GameOver, Action::Undo) => None,
 
-        // In the editor, `=` usually submits a solution. But a challenge to break a strategy is won without submitting.
-        // There, `=` claims that the strategy cannot be broken.
-        (Context::Edit, Action::Check) => match app.challenges().opened() {
-            Some((challenge, progress)) if challenge.kind == Kind::Break => {
-                if progress.is_solved() {
-                    None
-                } else {
-                    Some("impossible")
-                }
-            }
-            _ => default,
-        },
+        (Context::Edit, Action::Check) => submit_label(app, default),
         _ => default,
     }
+}
+
+/// A player can work on a challenge in the scenario editor, where `=` has the default label "submit".
+fn submit_label(app: &App, default: Option<&'static str>) -> Option<&'static str> {
+    let Some((challenge, progress)) = app.challenges().opened() else { return default };
+    if challenge.kind != Kind::Break {
+        return default;
+    }
+    // A player who breaks the strategy wins without submitting. Until then, `=` claims that nothing can break it.
+    if progress.is_solved() { None } else { Some("impossible") }
 }

@@ -95,6 +95,7 @@ fn shortlist(app: &App) -> Option<&'static [Action]> {
         PageForward, Play, Quit, Replay, StepClock, Summary, WhatIf, Why,
     };
 
+    // `LockKeyboard` comes first, but has a hint only while the keyboard is locked.
     let wanted: &[Action] = match app.context_of_listed_keys() {
         Context::FirstPage => &[PageForward, ANY_DIGIT, Summary, Menu, Help, Quit],
         // These two arms are for a lesson page that shows the summary: while its runs play, and afterwards.

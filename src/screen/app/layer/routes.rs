@@ -5,7 +5,7 @@
 //! ```text
 //! top      the help          stored in `App::overlay`    Layer::Help { page: 0 }
 //!          the menu          stored in `App::modal`      Layer::Modal(Modal::Menu { .. })
-//! bottom   the lesson page   stored in `App::place`      Layer::Screen(View::Page)
+//! bottom   the lesson page   stored in `App::place`      Layer::Screen(PlaceView::LessonPage)
 //! ```
 //!
 //! A [`Layer`] is only a copy of what is stored. So when `→` turns the help to page 1, that page is written back.
@@ -48,6 +48,7 @@ impl App {
                 self.modal = Some(modal);
                 reply
             }
+            // This page shows the table of all runs, with a cursor for picking a run.
             Layer::Screen(PlaceView::LessonPage) if self.is_on_selectable_summary() => {
                 ScreenReply::handled_if(self.act_on_summary_page(action))
             }

@@ -47,7 +47,7 @@ impl App {
             self.start_or_resume_playback();
         } else if self.lesson_or_quiz.is_at_end() {
             self.lesson_or_quiz.restart();
-            // Showing the first page loads its runs, which can then play.
+            // A page always loads at its end, and `play_page` rewinds it.
             self.load_page_at_end();
             self.play_page();
         } else {

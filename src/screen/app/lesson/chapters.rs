@@ -25,7 +25,6 @@ impl App {
             self.return_to_lesson();
         }
         self.lesson_or_quiz.open_chapter(chapter);
-        // A page normally plays its run as an animation. A jump skips that animation.
         self.load_page_at_end();
     }
 
@@ -37,7 +36,7 @@ impl App {
             return;
         }
 
-        // Closing the answer's screen turns the lesson back to page 5, so first note where the key has led.
+        // Closing the answer turns back to the page that the speaker came from, so first note where the key has led.
         let reached_page = lesson.page_index();
         let has_reached_closing_page = lesson.is_on_closing_page();
         self.close_screen();
@@ -51,7 +50,7 @@ impl App {
         }
 
         // `→` or `←`: the lesson itself does not know where the speaker came from. Past either end of an answer, it
-        // turns to the talk's closing page. The speaker did not ask for that page, so stay on page 5.
+        // turns to the talk's closing page. The speaker did not ask for that page, so ignore the turn.
         if has_reached_closing_page {
             return;
         }

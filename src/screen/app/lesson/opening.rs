@@ -1,9 +1,6 @@
 //! Opens the lesson, or returns to it.
 //!
-//! A *place* is an open screen. Places form a stack, and `place_at(0)` is the screen on which the program started.
-//! The lesson's screen is `PlaceView::LessonPage`, whichever page it shows.
-//!
-//! A page can play its run as an animation. A *fully played* page shows the last picture of that animation.
+//! The lesson has one place for all its pages. `place_at(0)` is the screen on which the program started.
 
 use crate::app::{App, Place, PlaceOrigin, PlaceView};
 
@@ -37,8 +34,8 @@ impl App {
         let was_on_workshop_quiz = self.is_on_workshop_quiz();
         self.close_quiz();
 
-        // A workshop begins with a quiz, which covers the lesson's title page. The audience has yet to see that page's
-        // run, so play it now. Any other page reappears as the host left it.
+        // A workshop begins with a quiz, which is drawn over the lesson's title page. The audience has yet to see that
+        // page's run, so play it now. Any other page reappears as the host left it.
         if was_on_workshop_quiz {
             self.uncover_or_open_page();
             if self.is_on_title_page_with_run() {

@@ -44,7 +44,7 @@ impl App {
         }
 
         let has_answers_worth_keeping = self.has_answers_worth_keeping();
-        // A workshop stores its answers automatically, so warn only about the room.
+        // A workshop resumes with its answers at the next start, so warn only about the room.
         if self.workshop.is_some() && (has_answers_worth_keeping || self.is_mid_talk()) {
             return Some(QUIT_CLOSES_ROOM);
         }

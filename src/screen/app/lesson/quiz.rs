@@ -1,7 +1,7 @@
 //! Opens a quiz over the lesson. This serves both the menu's quiz and the two quizzes of a workshop.
 //!
 //! A quiz has the same type as the lesson, and replaces it in `App::lesson_or_quiz`. The lesson waits in the quiz's
-//! *place*, its entry in the stack of open screens. Closing that place puts the lesson back.
+//! place. Closing that place puts the lesson back.
 
 use retryscope_core::internal::lesson::quiz_about;
 

@@ -1,6 +1,6 @@
 //! Keeps the phones of a room in step with the lesson.
 //!
-//! A *room* is an audience that votes, by hand or by phone. The *join screen* shows the address that the phones open.
+//! The *join screen* shows the address that the phones open.
 
 use crate::app::{App, Overlay};
 use crate::lesson::state::PageKind;
@@ -65,8 +65,7 @@ impl App {
     fn may_phones_show_page(&self) -> bool {
         // A page may withhold its question until its run has ended. In a replay, the audience has already seen the
         // question.
-        let is_first_play = !self.has_page_shown_its_end();
-        let is_question_unseen = is_first_play && self.is_page_text_withheld();
+        let is_question_unseen = self.is_page_on_first_play() && self.is_page_text_withheld();
         if !self.is_on_lesson_page() || is_question_unseen {
             return false;
         }
@@ -92,7 +91,7 @@ impl App {
 
     /// Phones show the result only once the answer has finished playing.
     fn sync_phone_results(&mut self) {
-        let is_revealed = self.lesson_or_quiz.page().kind == PageKind::Answer && self.has_page_shown_its_end();
+        let is_revealed = self.lesson_or_quiz.page().kind == PageKind::Answer && !self.is_page_on_first_play();
         if let Some(phones) = &mut self.analysis.phones {
             phones.show_answer(&self.lesson_or_quiz, is_revealed);
         }

@@ -15,12 +15,12 @@ use crate::screens::reply::SaveRequest;
 impl App {
     /// Takes the runtime's confirmation or error message, tells the user, and keeps it for the results page.
     /// The confirmation is empty if the user has named no file.
-    pub(crate) fn record_quiz_save(&mut self, outcome: Result<String, String>) {
-        let has_no_file_to_save_to = outcome.as_ref().is_ok_and(String::is_empty);
+    pub(crate) fn record_quiz_save(&mut self, save_result: Result<String, String>) {
+        let has_no_file_to_save_to = save_result.as_ref().is_ok_and(String::is_empty);
         if has_no_file_to_save_to {
             return;
         }
-        if outcome.is_ok() {
+        if save_result.is_ok() {
             self.lesson_or_quiz.mark_saved();
             // In a workshop, one save covers both quizzes, including a quiz that the host has already closed.
             if let Some(workshop) = &mut self.workshop {
@@ -30,17 +30,17 @@ impl App {
             self.sync_workshop();
         }
 
-        let page_shows_outcome =
+        let page_shows_save_result =
             !self.has_popup() && self.lesson_on_screen().is_some_and(|lesson| lesson.page().kind == PageKind::Results);
         if self.is_asking_to_quit() {
-            match &outcome {
+            match &save_result {
                 Ok(_) => self.show_hint("The answers so far are saved. Press q again to quit."),
                 Err(problem) => self.show_problem(format!("Press q again to quit and discard all answers. {problem}")),
             }
-        } else if self.workshop.is_some() && !page_shows_outcome {
-            self.show_save_result(outcome.clone());
+        } else if self.workshop.is_some() && !page_shows_save_result {
+            self.show_save_result(save_result.clone());
         }
-        self.last_quiz_save = Some(outcome);
+        self.last_quiz_save = Some(save_result);
     }
 
     /// Saves the answers so far, because the user is quitting.
@@ -62,10 +62,10 @@ impl App {
         }
     }
 
-    /// The outcome of the latest attempt to save. If a workshop has received more votes since a successful save, the
+    /// The result of the latest attempt to save. If a workshop has received more votes since a successful save, the
     /// confirmation is out of date, and this returns `None`.
     pub(crate) fn current_quiz_save(&self) -> Option<&Result<String, String>> {
-        self.last_quiz_save.as_ref().filter(|outcome| outcome.is_err() || !self.has_unsaved_workshop_quiz())
+        self.last_quiz_save.as_ref().filter(|save_result| save_result.is_err() || !self.has_unsaved_workshop_quiz())
     }
 
     pub(super) fn has_unsaved_workshop_quiz(&self) -> bool {

@@ -1,8 +1,8 @@
 //! Keyboard handling in the summary, the table of runs with a column for each strategy and a row for each fault.
 //!
-//! The summary is a screen of its own, on which the arrows move a cursor. A lesson page can show the summary too. Such
-//! a page is *selectable* if it also has the cursor. Only two pages can be selectable: the last summary in the
-//! lesson's main chapters, and the last summary in its optional advanced chapters.
+//! The table appears on the *summary screen*, which `s` opens, and on some lesson pages. The screen always has a
+//! cursor. A page has a cursor only if it is the last summary of the talk, or of the optional chapters after the talk.
+//! Such a page is *selectable*.
 //!
 //! Some speakers have a remote control that sends only arrows. So on a selectable page, the arrows must also be able
 //! to turn the page:
@@ -11,12 +11,11 @@
 //! |---|---|---|
 //! | `←` | back | has not moved yet, or is in the first column |
 //! | `→` | forward | has not moved yet, or is in the last column |
-//! | `↑` | back | is in the first or the last cell of the top row |
+//! | `↑` | back | is in a top corner |
 //! | `↓` | forward | is in the last row |
 //!
-//! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor.
-//!
-//! Open screens form a stack. `self.place` is the top screen, and `place_below()` is the screen that it covers.
+//! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor. The corners are enough for a remote
+//! with only `↑` and `↓`, provided that the cursor starts in an outer column, as it does in the built-in lesson.
 
 use super::Progress;
 use crate::app::{App, Layer, Place, PlaceOrigin, PlaceView};
@@ -35,26 +34,23 @@ impl App {
     pub(in crate::app) fn left_arrow_leaves_summary(&self) -> bool {
         let is_unmoved = !self.place.has_moved_summary_cursor;
         let is_leftmost = self.grid().cursor().strategy == 0;
-        self.summary_has_previous_step() && (is_unmoved || is_leftmost)
+        let can_go_back = self.is_on_lesson_page() || self.can_left_arrow_close_summary_screen();
+        can_go_back && (is_unmoved || is_leftmost)
     }
 
-    /// Whether the summary follows a page or a run, to which `←` can go back.
-    fn summary_has_previous_step(&self) -> bool {
-        if self.is_on_lesson_page() {
-            return true;
-        }
-        // `→` at the end of a run has opened the summary screen, so `←` returns to that run.
+    fn can_left_arrow_close_summary_screen(&self) -> bool {
+        // `→` at the end of a run has opened the screen, so `←` returns to that run.
         if matches!(self.place.origin, PlaceOrigin::EndOfRun) {
             return true;
         }
-        let was_opened_from_page = self.place_below().is_some_and(|below| below.view() == PlaceView::LessonPage);
-        if !was_opened_from_page {
-            return false;
+        match self.place_below().map(Place::view) {
+            // The page below has the table too, and the user has opened the screen by changing that table, for example
+            // by adding strategies. It looks as if they never left the page, so there is nothing to go back to.
+            Some(PlaceView::LessonPage) if self.lesson_or_quiz.is_on_last_summary() => false,
+            // The user has come from another page, for example with `s`, so `←` returns there.
+            Some(PlaceView::LessonPage) => true,
+            _ => false,
         }
-        // `←` usually returns to the page. But if the user adds strategies on a selectable page, a larger copy of the
-        // table opens as a screen over that page. To the user, this is still the same table, so `←` must not close it.
-        let is_copy_of_page = self.lesson_or_quiz.is_on_last_summary();
-        !is_copy_of_page
     }
 
     /// Handles an action on the summary screen, or one that the selectable page has passed on to its table.
@@ -96,7 +92,7 @@ impl App {
             Action::Summary if self.lesson_or_quiz.is_on_main_summary() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");
             }
-            // These change the runs, so the page's text would be wrong. They open a separate summary over the page.
+            // These change the runs, so the page's text would be wrong. They open the summary screen over the page.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
                 self.push_place(Place::new(PlaceView::Summary, self.grid().clone(), self.clock_time()));
                 return self.offer_to_layer(Layer::Screen(PlaceView::Summary), action);

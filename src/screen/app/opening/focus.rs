@@ -1,9 +1,10 @@
 //! Finds the *focused* run, the one that the user is looking at. Screens such as "Why" open on that run.
 //!
-//! Each open screen, or *place*, has a grid of runs: every strategy under every fault. Usually the grid's current run,
-//! `trace()`, is focused. On a screen with a cursor, such as the summary, the run under the cursor is focused instead.
+//! Usually the grid's current run, `trace()`, is focused. On a screen with a cursor, such as the summary, the run under
+//! the cursor is focused instead.
 //!
-//! A lesson page can embed the summary. `view()` then returns `LessonPage`, and `drawn_view()` returns `Summary`.
+//! A lesson page can embed the summary. `active_view()` then returns `LessonPage`, and `drawn_view()` returns
+//! `Summary`.
 
 use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::HasSpec as _;
@@ -31,6 +32,11 @@ impl App {
             PlaceView::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
             _ => None,
         }
+    }
+
+    /// A game's run is not in the game screen's own grid, so use the grid that a screen opened from the game would get.
+    pub(super) fn grid_for_game_run(&self) -> Grid {
+        self.new_place_for_focused_run(PlaceView::Summary).grid
     }
 
     /// A new place whose current run is the focused run.

@@ -2,9 +2,8 @@
 //!
 //! State in `place` ends when the screen closes. The other fields of the app, such as `analysis`, can outlast it.
 //!
-//! `grid()` has a run for every strategy under every fault. The screen's run is `trace()`, which ends at
-//! `end_of_run()`. The screens "Compare" and "What if" have several runs, the longest of which ends at
-//! `end_of_visible_runs()`.
+//! The screen's run is `trace()`, which ends at `end_of_run()`. The screens "Compare" and "What if" have several runs,
+//! the longest of which ends at `end_of_visible_runs()`.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Snapshot;

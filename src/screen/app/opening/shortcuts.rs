@@ -33,8 +33,7 @@ impl App {
             }
 
             _ => match view_opened_by(action) {
-                // The summary has rules of its own for choosing its runs. The origin says how it was opened: by its
-                // key, and not by stepping past the end of a run.
+                // `Ordinary` says that the summary was opened by its key, and not by stepping past the end of a run.
                 Some(PlaceView::Summary) if self.active_view() != PlaceView::Summary => {
                     self.open_summary(PlaceOrigin::Ordinary);
                 }

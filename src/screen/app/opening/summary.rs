@@ -1,11 +1,10 @@
-//! Opens the summary when the user presses `s`. The summary shows a *grid* of runs: every strategy under every fault.
+//! Opens the summary when the user presses `s`, and chooses the grid that it shows.
 //!
-//! Each open screen, or *place*, has a grid of its own, so this file has to choose one. Usually the summary copies the
-//! grid of the screen on which `s` was pressed. But suppose that a speaker leaves the lesson, tries another service
-//! contract, and then presses `s`. The audience should see the talk's 16 runs, so the lesson supplies the grid.
+//! Usually the summary copies the grid of the screen on which `s` was pressed. But suppose that a speaker leaves the
+//! lesson, tries another service contract, and then presses `s`. The audience should see the talk's 16 runs, so the
+//! lesson supplies the grid.
 //!
-//! Places form a stack, in which an index is a *depth*. If the stack already has the wanted summary, the app goes back
-//! to that place instead of opening a second one.
+//! If the wanted summary is already open lower in the stack, the app goes back to it instead of opening a second one.
 
 use retryscope_core::internal::spec::RunSpec;
 
@@ -15,7 +14,8 @@ use crate::runs::grid::{Cell, Grid, Sets};
 impl App {
     /// Opens the summary, with its cursor on the run that the user was looking at.
     pub(in crate::app) fn open_summary(&mut self, origin: PlaceOrigin) {
-        let previous_grid = self.grid_with_current_run();
+        let is_in_game = self.active_view() == PlaceView::Game;
+        let previous_grid = if is_in_game { self.grid_for_game_run() } else { self.grid().clone() };
         let talk_spec = self.spec_of_talk_summary();
 
         // Going back closes every place above the summary, which would discard any edits in those places.
@@ -36,16 +36,7 @@ impl App {
         self.move_summary_cursor_to(cell_of_previous_run);
     }
 
-    fn grid_with_current_run(&self) -> Grid {
-        if self.active_view() == PlaceView::Game {
-            // A game's run comes from the player's moves, and is not in the game screen's grid. A place that is opened
-            // from a finished game gets a grid with that run, so take the grid of such a place.
-            return self.new_place_for_focused_run(PlaceView::Summary).grid;
-        }
-        self.grid().clone()
-    }
-
-    /// The spec of the lesson's summary page. A grid varies its strategy and fault to get the talk's runs.
+    /// The talk's 16 runs are this spec with each strategy and each fault. It comes from the lesson's summary page.
     /// `None` outside a talk, or if the lesson has no such page.
     fn spec_of_talk_summary(&self) -> Option<RunSpec> {
         // The lesson was the program's first screen, or the user has opened it since and is on one of its pages.
@@ -53,7 +44,8 @@ impl App {
         if is_talk { self.main_lesson().summary_run() } else { None }
     }
 
-    /// Finds the topmost summary that has the talk's runs or, without a `talk_spec`, the user's current run.
+    /// The stack index of the topmost summary that has the talk's runs or, without a `talk_spec`, the user's current
+    /// run.
     fn depth_of_open_summary(&self, talk_spec: Option<&RunSpec>, previous_grid: &Grid) -> Option<usize> {
         for (depth, place) in self.places().enumerate().rev() {
             if place.view() != PlaceView::Summary {
@@ -68,7 +60,7 @@ impl App {
             }
         }
 
-        // The lesson's place is always a `PlaceView::LessonPage`. If the lesson is on its own summary page, that place will do.
+        // The lesson also counts as an open summary if it is on its summary page.
         if self.lesson_or_quiz.is_on_main_summary() { self.depth_of(PlaceView::LessonPage) } else { None }
     }
 

@@ -1,14 +1,16 @@
-//! Keeps the public field `App::screen` consistent with the stack of open screens, which are called *places*.
+//! Keeps the public field `App::screen` consistent with the top place, `self.place`.
 //!
-//! The app names its screens with [`View`]. The released API has the coarser enum [`Screen`]: for example, the editor
-//! and an open challenge are both `Screen::Edit`. The field `screen` mirrors the view of the top place, `self.place`.
+//! | Type | Says | For the editor | For a game |
+//! |---|---|---|---|
+//! | [`PlaceView`] | Which kind of place is open | `Editor` | `Game` |
+//! | [`Screen`] | The same, in the coarser terms of the released API | `Edit` | `Edit` |
 //!
 //! A program that uses the library may also write `screen`. Suppose that it sets `app.screen = Screen::Summary` while
 //! a run is open. The summary is drawn at once, although the top place is still the run. At the next input,
 //! [`App::sync_stack_with_screen_field`] pushes a place for the summary.
 
 use retryscope_core::challenge::Kind;
-use retryscope_core::lesson::View as PageScreen;
+use retryscope_core::lesson;
 
 use super::{Place, PlaceView};
 use crate::app::{App, Screen};
@@ -21,10 +23,11 @@ impl App {
 
     fn screen_of_place(&self) -> Screen {
         match self.place.view {
+            // `Screen` has no variant for a lesson page, so it names the picture that the lesson file asks for.
             PlaceView::LessonPage => match self.lesson_or_quiz.beat().screen {
-                PageScreen::Run => Screen::Run,
-                PageScreen::Summary => Screen::Summary,
-                PageScreen::CompareStrategies | PageScreen::CompareFaults => Screen::Compare,
+                lesson::View::Run => Screen::Run,
+                lesson::View::Summary => Screen::Summary,
+                lesson::View::CompareStrategies | lesson::View::CompareFaults => Screen::Compare,
             },
             PlaceView::Run => Screen::Run,
             PlaceView::Summary => Screen::Summary,
@@ -39,7 +42,7 @@ impl App {
         }
     }
 
-    /// The view that gets the keys. On a lesson page, this is always `View::LessonPage`.
+    /// The view that gets the keys. On a lesson page, this is always `LessonPage`.
     pub(in crate::app) fn active_view(&self) -> PlaceView {
         if self.place.view == PlaceView::LessonPage {
             return PlaceView::LessonPage;
@@ -48,10 +51,10 @@ impl App {
         if was_screen_overwritten { self.view_of_screen_field() } else { self.place.view }
     }
 
-    /// The view that is drawn. This differs from [`Self::view`] only on a lesson page, which is drawn as a run, a
-    /// summary or a comparison.
+    /// The view that is drawn. This differs from [`Self::active_view`] only on a lesson page.
     pub(in crate::app) fn drawn_view(&self) -> PlaceView {
         match self.active_view() {
+            // On a lesson page, the field `screen` holds the page's picture: a run, a summary or a comparison.
             PlaceView::LessonPage => self.view_of_screen_field(),
             view => view,
         }
@@ -81,7 +84,7 @@ impl App {
     /// If a program has overwritten `screen`, opens that screen as the top place. The new place gets the current grid
     /// of runs and the current time.
     ///
-    /// On a lesson page this does nothing, because `view()` ignores `screen` there.
+    /// On a lesson page this does nothing, because `active_view()` ignores `screen` there.
     pub(in crate::app) fn sync_stack_with_screen_field(&mut self) {
         let view = self.active_view();
         if view == self.place.view {
@@ -94,10 +97,12 @@ impl App {
         let why_from_program = self.analysis.why.take();
         let playback_from_program = self.player;
         match self.depth_of(view) {
-            // The places of the game stay as they are. Replacing a challenge's place would close the challenge.
+            // This screen of the game is already open, so only uncover it. Replacing a challenge's place would close
+            // the challenge.
             Some(depth) if matches!(view, PlaceView::Levels | PlaceView::Game | PlaceView::Fix) => {
                 self.close_screens_above(depth);
             }
+            // Any other screen that is already open is replaced.
             Some(depth) => {
                 self.close_screens_above(depth);
                 self.replace_top(place);

@@ -19,7 +19,7 @@ pub(in crate::app) enum AutoStart {
 
 impl App {
     /// Turns these animations on.
-    pub(crate) fn start_motion(&mut self) {
+    pub(crate) fn enable_animation(&mut self) {
         self.auto_start = AutoStart::On;
         if self.is_on_title_page_with_run() {
             self.play_page();

@@ -1,7 +1,7 @@
 //! Puts a playback at a given moment, without playing up to it.
 //!
-//! A playback's `PlaybackPosition` has the simulated time twice: `at` is rounded for the clock's
-//! label, and `exact_time` is exact, so that messages move smoothly.
+//! A playback's `PlaybackPosition` has the simulated time twice: `clock_time` is rounded for the clock's label, and
+//! `exact_time` is exact, so that messages move smoothly.
 
 use retryscope_core::model::Time;
 
@@ -11,7 +11,8 @@ use crate::runs::pace::Pace;
 use crate::runs::schedule::{PlaybackPosition, PlaybackSchedule, Span};
 
 impl App {
-    /// Pauses all runs of the summary at `at`. The summary's only clock is its playback, so this starts one first.
+    /// Pauses all runs of the summary at `clock_time`. The summary's only clock is its playback, so this starts one
+    /// first.
     pub(in crate::app) fn seek_in_summary(&mut self, clock_time: Time) {
         self.replay();
         self.player.pause();

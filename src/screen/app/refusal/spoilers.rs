@@ -3,8 +3,6 @@
 //! A lesson page stops a run at its timeout, and asks how often the customer will be charged. If the speaker pressed
 //! `w`, the "Why" screen would show both charges. So the app shows a message instead. Games, quizzes and lessons each
 //! have a function that lists the actions to refuse.
-//!
-//! The open screens form a stack, whose entries are called *places*. Esc returns to the place below the current one.
 
 use crate::app::{App, PlaceView};
 use crate::keys::Action::{

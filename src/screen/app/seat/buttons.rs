@@ -56,7 +56,7 @@ pub(super) fn for_screen(app: &App) -> Vec<SeatButton> {
 
     let mut buttons = match context {
         Context::FixIt => setting_buttons(app),
-        // The order is reversed so that "next" comes last, as after a game.
+        // The order is reversed so that "next" comes last, where `game_buttons` puts it to avoid a double tap.
         Context::FixSolved => game::buttons::after_fix().iter().rev().map(SeatButton::from_game_button).collect(),
         _ => app.visible_game_state().map(|state| game_buttons(state, groups.bottom_row)).unwrap_or_default(),
     };

@@ -59,6 +59,7 @@ impl App {
     }
 
     pub(in crate::app) fn save_results(&mut self) {
+        // An overlay, such as the help, would hide the message about the save.
         self.overlay = None;
         match self.reason_not_to_save() {
             Some(reason) => self.show_hint(reason),

@@ -15,7 +15,7 @@
 //! | An audience, whose hands the speaker counts | yes | no | From the start |
 //! | An audience with phones | yes | yes | With the answer, or on request |
 //!
-//! `lesson.beat()` is the page's entry in the lesson file. Its *premise*, `say`, is the text that sets the question up.
+//! A beat's *premise*, `say`, is the text that sets the question up. A short screen drops text of low priority first.
 
 use ratatui::text::Line;
 use retryscope_core::lesson::{Choice, ResolvedQuestion};
@@ -49,7 +49,7 @@ pub(super) fn add_above_stage(
     // Some questions are asked on a page of text, and the stage appears only afterwards, to play the answer. Their
     // premise is too long to stay above the stage, so keep only its last sentence.
     let sentences = match &input.lesson.beat().say[..] {
-        [.., last_sentence] if input.lesson.is_asked_on_text_page() => std::slice::from_ref(last_sentence),
+        [.., last_sentence] if input.lesson.question_hides_picture() => std::slice::from_ref(last_sentence),
         premise => premise,
     };
     add_sentences(text, input, sentences, StyleRole::Text, columns);
@@ -249,13 +249,8 @@ fn with_votes(row: LineBuilder, lesson: &LessonState, option_index: usize, colum
     for count in votes_by_option[option_index].into_iter().take(rounds) {
         let permille = (u64::from(count) * 1_000).checked_div(u64::from(highest_count)).unwrap_or(0);
         if bar_columns > 0 {
-            row = row.text(StyleRole::Text, " ").progress_bar(
-                StyleRole::Request,
-                bar_columns,
-                permille,
-                Glyph::Bar,
-                Glyph::Dot,
-            );
+            row = row.text(StyleRole::Text, " ");
+            row = row.progress_bar(StyleRole::Request, bar_columns, permille, Glyph::Bar, Glyph::Dot);
         }
         row = row.text(StyleRole::Text, format!(" {count:>digits$}"));
     }

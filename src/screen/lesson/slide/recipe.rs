@@ -213,7 +213,7 @@ struct Spacing {
 }
 
 impl Spacing {
-    /// Hands out the spare rows to the most useful places first.
+    /// Hands out the spare rows to the most useful places first. Some places get a further share later.
     fn within(spare_rows: usize, steps: usize, decisions: usize) -> Self {
         let mut spare = SpareRows(spare_rows);
         let step_gaps = steps.saturating_sub(1);

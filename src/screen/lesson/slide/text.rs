@@ -23,14 +23,13 @@ use crate::widgets::{geometry, headline, qr_code};
 
 /// The length of a line that is still easy to read.
 const COLUMNS_MAX: u16 = 76;
-/// The columns that the text keeps beside a QR code.
 const TEXT_COLUMNS_MIN_BESIDE_QR: u16 = 40;
 /// The most lines of a title in large type.
 const BANNER_LINES_MAX: usize = 3;
 
 /// A title in large type.
 struct Banner {
-    /// The size of one letter, in cells.
+    /// In cells.
     letter_size: Size,
     lines: Vec<String>,
 }
@@ -81,8 +80,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, page: Rect, input: &PageInput<'_>, tit
     // The title becomes a banner if that fits above the other text, with a row to spare. Otherwise it joins the text.
     let column = text_column(area);
     let untitled_text = text_block(input, None, link, column.width);
-    let banner_space = Size::new(area.width, area.height.saturating_sub(capped_u16(untitled_text.required_rows()) + 1));
-    let banner = title.and_then(|title| Banner::fitting(title, appearance, banner_space));
+    let free_rows = area.height.saturating_sub(capped_u16(untitled_text.required_rows()) + 1);
+    let banner = title.and_then(|title| Banner::fitting(title, appearance, Size::new(area.width, free_rows)));
+
     let banner_rows = banner.as_ref().map_or(0, Banner::rows);
     let mut text = if banner.is_some() { untitled_text } else { text_block(input, title, link, column.width) };
     text.fit_to_height(area.height - banner_rows);

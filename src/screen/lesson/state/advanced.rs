@@ -4,8 +4,6 @@
 //!
 //! The speaker can go through them in order, or pick one from a list. A picked chapter is a *detour*: paging out of it,
 //! in either direction, returns to the main lesson's summary.
-//!
-//! A page's *beat* is its entry in the lesson file, which holds the index of its chapter.
 
 use std::ops::Range;
 
@@ -45,7 +43,7 @@ impl LessonState {
     }
 
     /// Whether this page leads on to the advanced chapters. That is so in the main lesson's last chapter, and on
-    /// its summary. In a lesson without a summary, the last page takes its place.
+    /// its closing page, which is the summary if it has one.
     pub(crate) fn leads_to_advanced_chapters(&self) -> bool {
         let is_last_main_chapter = self.beat().chapter + 1 == self.advanced_chapters().start;
         self.first_advanced_page.is_some() && (is_last_main_chapter || self.is_on_closing_page())
@@ -61,7 +59,6 @@ impl LessonState {
         }
     }
 
-    /// Whether the advanced chapters are titled as questions.
     pub(crate) fn has_questions_as_advanced_titles(&self) -> bool {
         self.lesson.chapters[self.advanced_chapters()].iter().all(|chapter| chapter.title.ends_with('?'))
     }

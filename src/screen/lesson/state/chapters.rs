@@ -1,8 +1,7 @@
 //! Jumps between the chapters of a lesson, and describes each chapter for the menu.
 //!
-//! A page's *beat* is its entry in the lesson file, which holds the index of its chapter. The *advanced chapters*
-//! follow the main lesson. An advanced chapter that was picked from a list is a *detour*: paging out of it returns to
-//! the summary.
+//! The *advanced chapters* follow the main lesson. An advanced chapter that was picked from a list is a *detour*:
+//! paging out of it returns to the summary.
 
 use std::ops::Range;
 
@@ -17,7 +16,7 @@ impl LessonState {
 
     /// Goes to the start of the next chapter, if there is one. Any questions that this jumps over are closed.
     pub fn chapter_forward(&mut self) {
-        // Clear a flag that is left from an earlier detour.
+        // Leaving a detour does not clear its flag. Clear it now, because this jump may reach an advanced chapter.
         if !self.is_advanced() {
             self.has_started_detour = false;
         }

@@ -47,7 +47,7 @@ impl LessonCheckpoint {
         self.polls.len()
     }
 
-    /// The number of questions before the first one whose answer has not been shown.
+    /// The number of questions before the first open one. A question that a jump has closed counts as revealed too.
     pub(super) fn revealed_question_count(&self) -> usize {
         self.polls.iter().take_while(|poll| poll.is_closed).count()
     }
@@ -85,7 +85,7 @@ impl LessonState {
         self.locked = checkpoint.is_locked;
         self.saved_results.clone_from(&checkpoint.saved);
 
-        // The lesson has a poll for every beat (entry of its file), but the checkpoint only for those with a question.
+        // The lesson has a poll for every beat, but the checkpoint only for those with a question.
         let questions = self.lesson.beats.iter().zip(&mut self.polls).filter(|(beat, _)| beat.question.is_some());
         for ((_, poll), stored) in questions.zip(&checkpoint.polls) {
             if stored.hands.iter().flatten().any(|hands| *hands > HANDS_MAX) {

@@ -1,10 +1,10 @@
 //! Chooses the code that a lesson page shows.
 //!
-//! A *beat* is an entry of the lesson file. Its *staging* may ask for the speaker's own listing, or for code that is
-//! generated from the run: the harness's retry loop or the service's handler. The default is the harness.
+//! A beat's staging may ask for the speaker's own listing, or for code that is generated from the run: the harness's
+//! retry loop or the service's handler. The default is the harness.
 //!
 //! Generated code can be a diff from an earlier page. For example, if a naive retry is followed by a pinned key, the
-//! second page marks the lines that pin the key. A *policy* is a strategy together with its kind of key.
+//! second page marks the lines that pin the key.
 
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::lesson::Code;
@@ -37,7 +37,7 @@ impl LessonState {
             }
         };
 
-        // A flaw is a note beside a harmful line, such as `no key`. It must not mention keys before the lesson does.
+        // A note on a flaw, such as `no key`, must not mention keys before the lesson does.
         Some(if self.has_introduced_keys() { code } else { code.without_flaw_notes() })
     }
 

@@ -1,4 +1,5 @@
-//! Finds the page and the votes of a saved workshop in a lesson whose pages have moved since.
+//! Finds the page and the votes of a saved workshop in a lesson whose pages have moved since. A *checkpoint* holds the
+//! saved page and the state of each question.
 //!
 //! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, where that question now is.
@@ -14,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::{LessonCheckpoint, LessonState};
 use crate::lesson::voting::{beat_of_round, round_number};
 
-/// The index of each question among the *beats*, the entries of a lesson file.
+/// The index of each question among the lesson's beats.
 ///
 /// A beat normally has one page, but a question has a second page for its answer. For example, questions at beats 2 and
 /// 5 are at the page indices 2 and 6, because the first answer lies between them.
@@ -34,6 +35,28 @@ impl QuestionBeats {
         Self(beats.into_iter().collect())
     }
 
+    /// Whether a list from [`Self::of_rounds`] has every question that was asked before the checkpoint was saved.
+    ///
+    /// Such a list lacks any question on which nobody voted. If the questions are at beats 2 and 5 but the list is
+    /// `[5]`, beat 5 would be mistaken for the first question.
+    pub(crate) fn has_every_asked_question(&self, checkpoint: &LessonCheckpoint) -> bool {
+        let Self(beats) = self;
+        if beats.len() == checkpoint.question_count() {
+            return true;
+        }
+
+        // The checkpoint does not say whether a vote was open, so test whether its page is that of the last listed
+        // question. With `[2, 5]` and one revealed answer, that page is 5 + 1 = 6, and two questions were asked.
+        let revealed_answers = checkpoint.revealed_question_count();
+        let may_be_mid_vote = beats.last().is_some_and(|last_beat| checkpoint.page == last_beat + revealed_answers);
+        if may_be_mid_vote {
+            // This also rejects a complete list that was saved on an answer's page, which looks the same. Accepting
+            // both could move votes to the wrong question.
+            return beats.len() == revealed_answers + 1;
+        }
+        beats.len() == revealed_answers
+    }
+
     /// A round's new number after the questions have moved from `self` to `new_beats`. `None` if either list lacks
     /// the round's question.
     pub fn moved_round(&self, old_number: u32, new_beats: &Self) -> Option<u32> {
@@ -51,7 +74,6 @@ impl QuestionBeats {
     }
 }
 
-// A checkpoint is the saved progress of a lesson: its page, and the state of each question.
 impl LessonCheckpoint {
     /// Moves the saved page to its place in the edited `lesson`. `saved` has the questions' positions before the edit.
     pub(crate) fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
@@ -68,30 +90,6 @@ impl LessonCheckpoint {
         let first_unrevealed_question_page =
             current.pages().nth(self.revealed_question_count()).unwrap_or(last_main_page);
         self.page = moved_page.min(first_unrevealed_question_page).min(last_main_page);
-    }
-
-    /// Whether `questions` lists exactly as many questions as the speaker had asked.
-    ///
-    /// A list from [`QuestionBeats::of_rounds`] lacks any question on which nobody voted, and is then unusable. If the
-    /// questions are at beats 2 and 5 but the list is `[5]`, beat 5 would be mistaken for the first question.
-    pub(crate) fn matches_asked_questions(&self, questions: &QuestionBeats) -> bool {
-        let QuestionBeats(beats) = questions;
-        if beats.len() == self.question_count() {
-            return true;
-        }
-
-        // If the workshop was saved during a vote, the saved page shows the last question that was asked. That page's
-        // index is the question's beat, plus one for each earlier answer.
-        //
-        // An answer's page can look the same. With `[2]` and one revealed answer, page 3 shows either that answer, or
-        // the second question after a first without votes. A guess could move votes to the wrong question, so such a
-        // list does not match.
-        let revealed_answers = self.revealed_question_count();
-        let was_saved_during_vote = beats.last().is_some_and(|last_beat| self.page == last_beat + revealed_answers);
-
-        // Every asked question has had its answer revealed, except for a question whose vote is still open.
-        let asked_questions = if was_saved_during_vote { revealed_answers + 1 } else { revealed_answers };
-        beats.len() == asked_questions
     }
 }
 
@@ -115,13 +113,14 @@ mod tests {
         let voted = QuestionBeats(vec![2, 5]);
         for closed in [[true, true], [true, false]] {
             for page in 0..9 {
-                assert!(checkpoint(page, closed).matches_asked_questions(&voted), "{page} {closed:?}");
+                assert!(voted.has_every_asked_question(&checkpoint(page, closed)), "{page} {closed:?}");
             }
         }
     }
 
     #[test]
     fn votes_that_could_belong_to_either_question_do_not_match() {
-        assert!(!checkpoint(3, [true, false]).matches_asked_questions(&QuestionBeats(vec![2])));
+        // Page 3 shows either the first answer, or the second question after a first question without votes.
+        assert!(!QuestionBeats(vec![2]).has_every_asked_question(&checkpoint(3, [true, false])));
     }
 }

@@ -1,8 +1,7 @@
 //! How the current page plays: its start, its setup sentence, its stop and its progress bar.
 //!
 //! The *setup sentence* introduces the run while it plays. The *stop* is a point at which the run waits for the
-//! speaker. A *still* is a page on which nothing moves. The page's entry in the lesson file is its *beat*, and its
-//! *staging* says how it looks.
+//! speaker. A *still* is a page on which nothing moves.
 
 use std::time::Duration;
 

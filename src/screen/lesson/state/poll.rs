@@ -4,7 +4,7 @@
 //! two *rounds*, before and after a discussion, so each option has a pair of counts. For example, the hands
 //! `[[12, 4], [6, 14]]` mean that the first option fell from 12 to 4, and the second rose from 6 to 14.
 //!
-//! There is one [`Poll`] for each *beat*, an entry of the lesson file.
+//! There is one [`Poll`] for each beat.
 
 use retryscope_core::lesson::{Choice, Pane, ResolvedQuestion};
 

@@ -51,7 +51,7 @@ impl LessonState {
         self.page_index = 0;
     }
 
-    /// One page of this kind for each beat (entry of the lesson file) with a question, followed by the results page.
+    /// One page of this kind for each beat with a question, followed by the results page.
     fn quiz_pages(&self, kind: PageKind) -> Vec<Page> {
         let question_beats = self.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
         let mut pages: Vec<Page> = question_beats.map(|(index, _)| Page { beat: index, kind }).collect();
@@ -75,13 +75,12 @@ impl LessonState {
     }
 
     /// Whether a quiz has reached its results. Reaching them closes the poll of every question, so the quiz stays
-    /// finished if the host turns back to a question.
+    /// finished if the host turns back to a question. The result means nothing for an ordinary lesson.
     pub(crate) fn is_quiz_finished(&self) -> bool {
         self.page().kind != PageKind::Question || self.polls.iter().all(|poll| poll.is_closed)
     }
 
-    /// How many of the answers to each question were right. If one person has finished the quiz alone, a skipped
-    /// question counts as wrong.
+    /// How many of the answers to each question were right.
     pub(crate) fn quiz_scores(&self) -> Vec<QuestionScore> {
         question_scores(self.answer_counts(), self.is_quiz_finished())
     }

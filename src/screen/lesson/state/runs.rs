@@ -1,11 +1,11 @@
 //! The run that each page of a lesson shows.
 //!
-//! A *beat* is an entry of the lesson file. It names a run, and the simulated time at which its page ends. A beat with
-//! a question has a second page, which *reveals* the answer. That page has its own end time, and may show another run.
+//! A beat names a run, and the simulated time at which its page ends. A beat with a question has a second page, which
+//! *reveals* the answer. That page has its own end time, and may show another run.
 //!
-//! Each run is stored twice. The beat has it as a `Scenario`. The beat's *staging*, which says how its pages look, has
-//! the complete `RunSpec`. This module prefers the spec. But a user of the library can open a lesson without any
-//! staging, through `LessonState::new`, and then only the scenario exists.
+//! Each run is stored twice. The beat has it as a `Scenario`. The beat's staging has the complete `RunSpec`. This
+//! module prefers the spec. But a user of the library can open a lesson without any staging, through
+//! `LessonState::new`, and then only the scenario exists.
 
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::lesson::{self, fix_name};
@@ -75,7 +75,7 @@ impl LessonState {
         let mut runs_of_tool = (0..self.lesson.beats.len())
             .map(|beat| self.run_of_beat(beat))
             .filter(|run| run.base_scenario().task.tool == *tool);
-        // A rewording is either a circumstance of the run or a setting of its strategy.
+        // A rewording is either a circumstance of the run or a setting of its strategy, which `rewording_in` reads.
         runs_of_tool.find_map(|run| run.rewording().cloned().or_else(|| rewording_in(run.base_scenario())))
     }
 }

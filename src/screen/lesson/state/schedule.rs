@@ -57,7 +57,7 @@ impl LessonState {
     fn planned_ms(&self, index: usize) -> Option<u64> {
         let beat = self.pages[index].beat;
         let pages = self.pages_of_chapter(self.lesson.beats[beat].chapter).len();
-        // Each beat (entry of the lesson file) keeps a copy of its chapter's duration in its staging.
+        // Each beat keeps a copy of its chapter's duration in its staging.
         let staging = self.beat_stagings.get(beat)?;
         let duration = chapter_duration(staging)?;
         Some(duration.as_ms() / pages as u64)

@@ -1,7 +1,7 @@
 //! The presentation of the current page: its staging and its words.
 //!
-//! *Staging* is the part of a lesson file that says how a page looks, such as its headline, slide or hidden panes. A
-//! *beat* is one entry of that file, and has one page, or two if it asks a question.
+//! A beat with a question has two pages, `Question` and `Answer`, each with its own staging. Any other beat has one
+//! ordinary page, which usually shows a run. The released name of that kind of page is `PageKind::Text`.
 
 use std::sync::LazyLock;
 
@@ -41,16 +41,15 @@ impl LessonState {
 
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
     pub(crate) fn is_on_text_only_page(&self, medium: Medium) -> bool {
-        match self.page().kind {
-            // An export shows the text separately, so it draws the picture even if the page would hide it.
-            PageKind::Question => !medium.is_export() && self.is_asked_on_text_page(),
-            PageKind::Results => true,
-            PageKind::Text | PageKind::Answer => false,
-        }
+        let kind = self.page().kind;
+        // An export shows the text separately, so it draws the picture even if the question would hide it.
+        let is_question_without_picture =
+            kind == PageKind::Question && !medium.is_export() && self.question_hides_picture();
+        is_question_without_picture || kind == PageKind::Results
     }
 
-    /// Whether the current beat is a question whose own page has no picture.
-    pub(crate) fn is_asked_on_text_page(&self) -> bool {
+    /// Whether the current beat asks its question without a picture. The answer's page may still have a picture.
+    pub(crate) fn question_hides_picture(&self) -> bool {
         let is_hidden = self.beat_stagings.get(self.page().beat).is_some_and(|beat| lesson::hides_picture(&beat.page));
         is_hidden && self.beat().question.is_some()
     }
@@ -83,7 +82,8 @@ impl LessonState {
         texts
     }
 
-    /// A page's words in reading order: its headline, its slide and sentences, its source and its chat.
+    /// A page's words in reading order: its headline, its slide and sentences, the source that it cites, and any chat
+    /// between user and agent.
     pub(super) fn text_of(&self, page: Page) -> Vec<Text> {
         let staging = self.staging_of(page);
         let mut sentences = self.narration_of(page).to_vec();
@@ -93,19 +93,20 @@ impl LessonState {
         match &staging.slide {
             Some(Slide::Text { title, link }) => {
                 texts.extend(title.clone());
-                texts.extend(
-                    bars(staging).iter().map(|bar| Text::new(&format!("{}: {}.", bar.label, bar.value_text()))),
-                );
+                for chart_bar in bars(staging) {
+                    texts.push(Text::new(&format!("{}: {}.", chart_bar.label, chart_bar.value_text())));
+                }
                 texts.extend(sentences);
                 texts.extend(link.clone());
             }
-            Some(Slide::Diagram(roles)) => {
+            // This slide lists each party's job, such as "Model: proposes the call."
+            Some(Slide::Diagram(parties)) => {
                 texts.extend(sentences);
-                texts.extend(roles.each().map(|(name, provides)| Text::new(&format!("{name}: {provides}."))));
+                texts.extend(parties.each().map(|(party, job)| Text::new(&format!("{party}: {job}."))));
             }
             Some(Slide::Code) if sentences.is_empty() => {
                 let title = match &staging.code {
-                    Some(Code::Own(listing)) => listing.title.clone(),
+                    Some(Code::Own(speakers_listing)) => speakers_listing.title.clone(),
                     _ => None,
                 };
                 texts.push(title.unwrap_or_else(|| Text::new("A page of code.")));

@@ -1,7 +1,7 @@
 //! Finds a lesson's last *summary*, a page with the table of all runs.
 //!
 //! A lesson has up to two *parts*: the main lesson, and the advanced chapters after it. Each may have several summaries
-//! or none. A page's *beat* is its entry in the lesson file, which says whether the page is a summary.
+//! or none.
 
 use std::ops::Range;
 

@@ -1,7 +1,6 @@
 //! The released [`Action`] enum and the methods that take it, as adapters to `keys::Action`.
 //!
-//! *Released* means published in an earlier version, so other crates may use it and it cannot change. The program
-//! itself uses the *internal* enum, `keys::Action`.
+//! The program itself uses the *internal* enum, `keys::Action`.
 
 use retryscope_core::trace::Trace;
 
@@ -101,7 +100,8 @@ pub enum Action {
     Suspend,
 }
 
-/// Generates the conversions in both directions from pairs of a released and an internal variant.
+/// Generates the conversions in both directions from pairs of a released and an internal variant. For example,
+/// `Tick(step) = StepClock` gives the arm `Self::Tick(step) => keys::Action::StepClock(step)` and its reverse.
 macro_rules! conversions {
     ($($released:ident $(($value:ident))? = $internal:ident),* $(,)?) => {
         impl Action {

@@ -1,6 +1,6 @@
 //! The released [`KeyContext`] enum, as an adapter to `keys::Context`.
 //!
-//! *Released* means published in an earlier version, so it cannot change. The program itself uses the *internal* enum.
+//! The program itself uses the *internal* enum.
 
 use crate::app::App;
 use crate::keys::Context;

@@ -27,7 +27,7 @@ pub struct Binding {
     pub footer: Option<&'static str>,
 }
 
-/// Conventions that hold on every screen.
+/// The keys whose effect depends on the screen, each with its general meaning.
 #[deprecated(note = "key bindings are private; `?` lists them on each screen")]
 pub const RULES: &[(&str, &str)] = keys::SCREEN_DEPENDENT_KEYS;
 

@@ -111,7 +111,8 @@ impl Band {
         let offsets: &[u64] = if is_copy { &[0, COPY_OFFSET] } else { &[0] };
         for offset in offsets {
             line.for_each_point(axis, until, |point| {
-                // A line is dashed if only one end of its message was observed.
+                // A line is dashed if only one end of its message was observed. `x + y` stands in for the distance
+                // along the line.
                 let is_between_dashes = line.is_dashed && (point.x + point.y) % (2 * DASH_LENGTH) >= DASH_LENGTH;
                 if !is_between_dashes {
                     self.draw_point(line, Point { x: point.x + offset, ..point });
@@ -156,14 +157,16 @@ impl Cell {
     /// Updates the cell for a point that is about to be drawn in it.
     fn set_time_slope_and_colour(&mut self, line: &Line, point: &Point) {
         // A strong line overrides whatever weak lines have set, so only dots of the line's own strength count.
-        let dots_of_same_strength = if line.is_strong() { self.strong } else { self.dots & !self.strong };
-        let is_only_dot = dots_of_same_strength & !dot_bit(point) == 0;
+        let weak_dots = self.dots & !self.strong;
+        let dots_of_same_strength = if line.is_strong() { self.strong } else { weak_dots };
+        // A dot that is drawn a second time still counts as the first, if the cell has no other.
+        let is_first_dot = dots_of_same_strength == 0 || dots_of_same_strength == dot_bit(point);
 
         // A cell with several dots has the time of the earliest.
-        self.at = if is_only_dot { point.at } else { self.at.min(point.at) };
+        self.at = if is_first_dot { point.at } else { self.at.min(point.at) };
 
-        // The slope and the colour must come from the same line, so they change together.
-        if is_only_dot || self.role != Some(line.role) {
+        // The first dot sets the slope and the colour. A line of another colour replaces both.
+        if is_first_dot || self.role != Some(line.role) {
             self.slope = line.ascii_symbol(point.y % CELL_HEIGHT);
             self.role = Some(line.role);
         }

@@ -25,24 +25,24 @@ const RESERVE_PERCENT: u64 = 20;
 /// Widening one fold can put another out of order. A scale that is not in order after this many passes is given up.
 const PASSES_MAX: usize = 12;
 /// Differences in width up to this are rounding errors.
-const ROUNDING: u64 = 4;
+const ROUNDING_TOLERANCE: u64 = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Fold {
     pub(super) gap: Interval,
     pub(super) width: u64,
-    /// How much narrower it is than at full scale.
+    /// How much narrower it is than the unfolded gap.
     pub(super) saved: u64,
 }
 
 impl Fold {
-    /// Compresses a gap to `width`. `None` if the gap is already narrower than that at full scale.
+    /// Compresses a gap to `width`. `None` if the unfolded gap is already narrower than that.
     fn new(gap: Interval, width: u64, scale: Scale) -> Option<Self> {
         let saved = scale.units_of(gap.duration()).checked_sub(width)?;
         Some(Self { gap, width, saved })
     }
 
-    /// Widens the fold by up to `wanted`, but not beyond full scale. Returns how much it grew.
+    /// Widens the fold by up to `wanted`, but not beyond the unfolded gap. Returns how much it grew.
     fn widen(&mut self, wanted: u64) -> u64 {
         let added = wanted.min(self.saved);
         self.width += added;
@@ -112,7 +112,7 @@ fn widen_out_of_order(shortest_first: &[Interval], scale: Scale, folds: &mut [Fo
     let mut widest_so_far = 0;
     for interval in shortest_first {
         let width = folded_width(*interval, scale, folds);
-        if width + ROUNDING < widest_so_far {
+        if width + ROUNDING_TOLERANCE < widest_so_far {
             has_widened = true;
             let mut missing = widest_so_far - width;
             let mut inside: Vec<&mut Fold> = folds.iter_mut().filter(|fold| interval.contains(fold.gap)).collect();
@@ -127,7 +127,7 @@ fn widen_out_of_order(shortest_first: &[Interval], scale: Scale, folds: &mut [Fo
 }
 
 /// Shares `spare` among the folds, so that each regains the same fraction of the width that it saved. The intervals are
-/// in order now and at full scale, and their widths change linearly in between, so they stay in order.
+/// in order now, and also when fully unfolded. Their widths change linearly in between, so they stay in order.
 fn share_spare_width(spare: u64, folds: &mut [Fold]) {
     let saved: u64 = folds.iter().map(|fold| fold.saved).sum();
     for fold in folds {

@@ -71,11 +71,10 @@ impl Intervals {
         Self { end, typical_gap, foldable, drawn, ends_with_report }
     }
 
-    /// Uses only the run's longest gaps between events (`idle`), and folds at most one of them.
+    /// A cheap approximation for long runs, which folds at most the longest gap between events.
     ///
-    /// Suppose a run is busy for 10 s, idle for 90 s and busy for 5 s. If the gap is drawn wider than both busy sides,
-    /// it is also wider than any attempt within them. So the gap and its sides are the only intervals needed. A gap
-    /// that is not longer than both sides is not folded.
+    /// Suppose that a run is busy for 10 s, idle for 90 s and busy for 5 s. Only those three intervals are collected.
+    /// Even when folded, the gap stays at least as wide as each busy side, and so as any attempt within a side.
     pub(super) fn of_idle_periods(idle: &IdlePeriods, end: Time) -> Self {
         let mut gaps: Vec<_> = idle.longest_first().into_iter().map(|(from, until)| Interval { from, until }).collect();
         let last_event_at = idle.last();
@@ -87,7 +86,8 @@ impl Intervals {
         let mut intervals = Self { end, typical_gap, foldable: Vec::new(), drawn: Vec::new(), ends_with_report: false };
         if let Some(gap) = gaps.into_iter().max_by_key(|gap| gap.duration()) {
             let sides = [Interval { from: Time::ZERO, until: gap.from }, Interval { from: gap.until, until: end }];
-            if is_long(gap, typical_gap) && sides.iter().all(|side| side.duration() < gap.duration()) {
+            let is_longer_than_both_sides = sides.iter().all(|side| side.duration() < gap.duration());
+            if is_long(gap, typical_gap) && is_longer_than_both_sides {
                 intervals.foldable.push(gap);
                 intervals.drawn.extend(sides.into_iter().chain([gap]));
                 intervals.drawn.sort_unstable_by_key(|interval| interval.duration());
@@ -108,11 +108,12 @@ fn append_intervals(run: &Trace, drawn: &mut Vec<Interval>) {
     for event in run.events() {
         add(previous_event_at, event.at);
         previous_event_at = event.at;
-        // A sent message says when it arrives, and a pause when it ends. An attempt can end before its deadline, so it
-        // is added below.
-        if let Some(until) = event.what.until()
-            && !matches!(event.what, EventKind::AttemptStarted { .. })
-        {
+        // Skip an attempt, whose `until` is only a deadline. Its real end comes from `final_state`.
+        if matches!(event.what, EventKind::AttemptStarted { .. }) {
+            continue;
+        }
+        // A sent message says when it arrives, and a pause when it ends.
+        if let Some(until) = event.what.until() {
             add(event.at, until);
         }
     }

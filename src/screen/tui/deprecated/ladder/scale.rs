@@ -24,7 +24,7 @@ impl Scale {
         let columns_of = |step: SimDuration| (columns * step.as_ms()).checked_div(whole.as_ms()).unwrap_or(columns);
         let mut scales = round_steps(whole).map(|step| Self { step, columns: columns_of(step) });
         let fitting = scales.find(|scale| scale.columns >= label_columns(scale.step, Time::ZERO + whole));
-        // If two labels do not fit, use the full width for one step.
+        // If no round step is wide enough, use the full width for one step.
         fitting.unwrap_or(Self { step: whole, columns })
     }
 

@@ -97,7 +97,8 @@ impl Line {
 
             // Most lines of a long run are vertical, so one point covers a whole cell if it can.
             let leaves_cell_at = self.time_of_step(last_step);
-            let crosses_cell_vertically = leaves_cell_at <= end && (x == end_x || x == axis.dot(leaves_cell_at));
+            let has_left_cell = leaves_cell_at <= end;
+            let crosses_cell_vertically = has_left_cell && (x == end_x || x == axis.dot(leaves_cell_at));
             if crosses_cell_vertically && !self.is_dashed {
                 let at = self.time_of_step(first_step);
                 visit(Point { x, y: self.y_of_step(first_step), at, fills_cell_height: true });
@@ -109,7 +110,7 @@ impl Line {
                 if at > end {
                     break;
                 }
-                // Once `x` has reached `end_x`, the rest of the line is vertical.
+                // Once `x` has reached `end_x`, the rest of the line is vertical, which saves the lookup.
                 if x != end_x {
                     x = axis.dot(at);
                 }
