@@ -1,13 +1,13 @@
 //! The grid of runs: every strategy under every fault.
 //!
-//! Strategies are the columns, and faults are the rows. The standard grid has four of each, which gives the 16 runs. A
-//! grid is built *around* the user's *own* scenario: every cell takes that scenario's task, contract and network. If
-//! the scenario has a custom strategy or fault, the grid gets another column or row.
+//! Strategies are the columns, and faults are the rows. A grid is built *around* the user's scenario, which the code
+//! calls `own`. Every cell takes that scenario's task, contract and network. If the scenario has a custom strategy or
+//! fault, the grid gets another column or row.
 //!
 //! ```text
 //!             naive retry   …   pinned key   mine      `strategies`
 //! none             1                1          1
-//! lost-ack         2                1         [2]      `chosen`: the own scenario, "mine" under lost-ack
+//! lost-ack         2                1         [2]      `chosen`: the user has opened "mine" under lost-ack
 //! …
 //! ```
 //!
@@ -45,7 +45,7 @@ pub struct Cell {
     pub fault: usize,
 }
 
-/// The *presets*, or built-in strategies and faults, that a grid shows.
+/// The preset strategies and faults that a grid shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sets {
     pub strategies: Vec<Strategy>,
@@ -70,25 +70,25 @@ impl Default for Sets {
 /// The public fields are released, and cannot be renamed. Accessors such as `cursor()` give them clearer names.
 #[derive(Clone, Debug)]
 pub struct Grid {
-    /// Each cell copies this scenario, and replaces the strategy and the fault. At first this is the user's scenario,
-    /// but the user can switch it to another contract.
+    /// The settings that all cells share. A cell's scenario is `base`, with the column's strategy and the row's fault.
     pub base: Scenario,
-    pub sets: Sets,
-    /// Two versions of the user's scenario: as opened, and as last edited. The strategies, faults and contracts of both
-    /// stay selectable.
-    pub own: [Scenario; 2],
-    /// The columns: those of `sets`, then those of `own`.
+    /// The columns: first the presets, and then the user's strategies.
     pub strategies: Vec<Strategy>,
-    /// The rows: those of `sets`, then those of `own`.
+    /// The rows: first the presets, and then the user's faults.
     pub faults: Vec<Fault>,
 
-    // The released types `Strategy` and `Scenario` cannot say whether a key is hashed or pinned. These fields add that.
+    // A `Scenario` cannot say whether a key is hashed or pinned, so a cell takes its keys from these two fields.
     /// How each of `strategies` makes its key.
     column_keys: Vec<ColumnKey>,
-    /// The two scenarios of `own`, with their keys and circumstances.
+    /// Supplies only the keys of any further agents, such as a second worker.
+    spec_for_other_agents: RunSpec,
+
+    // These fields are kept so that the grid can be rebuilt with the same choices, as after a change of contract.
+    pub sets: Sets,
+    /// The user's scenario, `[as opened, as last edited]`. The strategy, fault and contract of each stay selectable.
+    pub own: [Scenario; 2],
+    /// The same two scenarios, with their keys and circumstances.
     own_specs: OwnSpecs,
-    /// Each cell's spec starts as a copy of this. It supplies the keys of any further agents, such as a second worker.
-    cell_spec_template: RunSpec,
 
     /// The cell whose run the user has opened.
     pub chosen: Cell,
@@ -101,7 +101,7 @@ pub struct Grid {
 
     /// What happens in every cell besides its fault, such as a restart of the agent.
     circumstances: GridCircumstances,
-    /// If set, the preset strategies use this timeout in place of their own.
+    /// If set, the preset strategies use this timeout in place of their default.
     preset_timeout: Option<SimDuration>,
 
     /// One entry for each cell, row by row. `None` if the run exceeds the event limit.
@@ -112,8 +112,8 @@ pub struct Grid {
     /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
 
-    /// The `[requested, shown]` times of the last switch between cells. If the user switches at 90 s to a run that ends
-    /// at 34 s, this is `[90 s, 34 s]`.
+    /// Keeps the user's place in time as they switch between cells. It holds `[requested, shown]`. A switch at 90 s to
+    /// a run that ends at 34 s stores `[90 s, 34 s]`, so that the next switch can return to 90 s.
     pub clock: [Time; 2],
 }
 
@@ -176,9 +176,9 @@ impl Grid {
         let requested = if has_clock_moved { time_before_switch } else { last_requested };
 
         let run = self.current_run();
-        // `stop_before` finds the last whole second or event strictly before a time. Add 1 ms, so that it can also find
-        // the requested time itself.
-        let shown = clock::stop_before(&[run], requested.min(run.end()) + SimDuration::ms(1));
+        let just_after_requested = requested.min(run.end()) + SimDuration::ms(1);
+        // Round down to the last whole second or event.
+        let shown = clock::stop_before(&[run], just_after_requested);
         self.clock = [requested, shown];
         shown
     }
@@ -278,7 +278,7 @@ impl Grid {
         !self.is_contract_switched()
     }
 
-    /// The standard grid around `own`, whose cell is chosen. The presets keep their own settings, such as the timeout.
+    /// The standard grid around a scenario, whose cell is chosen. The presets keep their default settings.
     pub fn new(own: Scenario) -> Self {
         Self::with_unchanged_presets(&RunSpec::from_scenario(own))
     }

@@ -14,7 +14,6 @@ pub struct Live {
     /// The number of the lab's current run.
     pub(crate) run_number: u32,
     pub(crate) now: Time,
-    /// Whether the clock follows live traffic.
     pub(crate) follows_traffic: bool,
     /// The fault that the user last armed.
     pub(crate) armed_fault: Option<ArmedFault>,

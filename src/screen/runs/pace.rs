@@ -1,4 +1,5 @@
-//! How long each part of a run takes to play. A [`PlaybackSchedule`](super::schedule::Schedule) applies a pace to runs.
+//! How long each part of a run takes to play. A [`PlaybackSchedule`](super::schedule::PlaybackSchedule) applies a pace
+//! to runs.
 
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ pub struct Pace {
     pub(super) duplicate_hold: Duration,
     /// The hold for reading the caption of a turning point. Zero if the screen has no captions.
     pub(super) caption_hold: Duration,
-    /// The hold for comparing a retry's key with the earlier key.
+    /// The hold in which the viewer compares a retry's key with the earlier key.
     ///
     /// A lesson page can stop in the middle of its run, and wait for the speaker. If a request with a key is sent at
     /// that stop, this hold comes just before the request arrives.
@@ -124,7 +125,7 @@ impl Pace {
     pub const MOVE: Self =
         Self { message_crossing: ms(300), wait_max: ms(450), playing_time_max: ms(900), ..Self::WITHOUT_HOLDS };
 
-    /// This pace with more time before anything moves. The target `playing_time_target` includes the lead-in, so it grows by the
+    /// This pace with more time before anything moves. `playing_time_target` includes the lead-in, so it grows by the
     /// same delay. Otherwise a short run would move faster than before.
     pub(crate) fn delayed_by(self, delay: Duration) -> Self {
         Self { lead_in: self.lead_in + delay, playing_time_target: self.playing_time_target + delay, ..self }

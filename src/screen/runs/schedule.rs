@@ -8,10 +8,9 @@
 //! | 1.7 to 2.5 s | 00:00 to 00:02 | the request crosses |
 //! | 2.5 to 4.2 s | 00:02 | a hold, to read the next caption |
 //! | 4.2 to 5.0 s | 00:02 to 00:04 | the response leaves, and is lost |
-//! | 5.0 to 7.4 s | 00:04 to 00:30 | the wait for the timeout, hurried |
+//! | 5.0 to 7.4 s | 00:04 to 00:30 | the wait for the timeout, fast-forwarded |
 //!
-//! In a *hold*, the simulated clock stands still. A *hurried* wait is fast-forwarded. A *tick* is one simulated second.
-//! A segment's `start` and `end` are playing times. Its `clock_from` and `clock_to` are simulated times.
+//! In a *hold*, the simulated clock stands still. A *tick* is one simulated second.
 //!
 //! Building a schedule takes time in proportion to the events in its span. Every query is a binary search.
 
@@ -64,15 +63,14 @@ pub struct SpeakerStop {
 /// What the screen shows at one playing time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PlaybackPosition {
-    /// The time on the clock: the latest whole tick or event.
+    /// The latest whole tick or event.
     pub clock_time: Time,
     /// The exact simulated time, which moves arrows and the playhead.
     pub exact_time: Time,
-    /// Whether a long wait is being fast-forwarded.
     pub is_fast_forwarding: bool,
-    /// The time of the event whose caption is shown. With `None`, the caption describes the time on the clock.
+    /// With `None`, the caption describes the time on the clock.
     pub caption_event_time: Option<Time>,
-    /// The stop's [`Stop::event_limit`], while the run is at that stop.
+    /// The [`SpeakerStop::event_limit`], while the run is at that stop.
     pub event_limit: Option<usize>,
     /// The playing time so far.
     pub played: Duration,

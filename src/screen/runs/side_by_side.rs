@@ -36,10 +36,8 @@ pub struct Row {
 impl Runs {
     pub fn new(rows: Vec<Row>, row: usize) -> Self {
         let traces = rows.iter().filter_map(|row| row.trace.as_deref());
-        let ((), (divergence, idle)) = rayon::join(
-            || build_trace_indices(&rows),
-            || (first_divergence(traces.clone()), IdlePeriods::of_all(traces.map(Trace::events))),
-        );
+        let compare_runs = || (first_divergence(traces.clone()), IdlePeriods::of_all(traces.map(Trace::events)));
+        let ((), (divergence, idle)) = rayon::join(|| build_trace_indices(&rows), compare_runs);
         Self { rows, row, parts: divergence, idle }
     }
 

@@ -4,8 +4,6 @@
 //! A screen owns a [`Task`]. Starting the task hands a [`Job`] to the [`Spawner`], which runs it on another thread, the
 //! *worker*. The worker gives snapshots of its result to a [`Publisher`], and the app polls the task for the latest
 //! snapshot. To cancel, the task sets the publisher's `stop` flag, which the worker checks.
-//!
-//! [`Task::start`], which the tests here use, is in `tui/threads.rs`. It calls `start_with` with a spawner of threads.
 
 use std::fmt;
 use std::sync::Arc;
@@ -29,9 +27,9 @@ impl Spawner {
     }
 
     /// The same spawner, for jobs with this [`Job::result_id`].
-    pub(crate) fn with_search_id(&self, search_id: usize) -> Self {
+    pub(crate) fn with_search_id(&self, result_id: usize) -> Self {
         let spawn = Arc::clone(&self.0);
-        Self::new(move |job| spawn(Job { result_id: Some(search_id), ..job }))
+        Self::new(move |job| spawn(Job { result_id: Some(result_id), ..job }))
     }
 }
 
@@ -43,9 +41,8 @@ impl fmt::Debug for Spawner {
 
 /// The work of a [`Task`]. Dropping it ends the task without a result.
 pub struct Job {
-    /// Identifies the result that the job computes. A workshop's queue may interrupt a long job to make way for a
-    /// waiting one. A job is never interrupted for another with the same subject, as when two players submit the same
-    /// fix.
+    /// Jobs with the same ID compute the same result, as when two players submit the same fix. A workshop's queue does
+    /// not interrupt one of them to run the other, because that would only start the same work again.
     pub result_id: Option<usize>,
     work: Box<dyn FnOnce() + Send>,
     is_cancelled: Box<dyn Fn() -> bool + Send>,
@@ -150,7 +147,6 @@ impl<T: Send + 'static> Task<T> {
 }
 
 impl<T> Task<T> {
-    /// A task whose result is already known.
     pub(crate) const fn from_result(result: T) -> Self {
         Self { latest: Some(result), progress: (1, 1), state: State::Done, polls: 0, completion: None }
     }
@@ -293,6 +289,7 @@ impl Drop for CompleteOnDrop {
     }
 }
 
+// `Task::start` is in `tui/threads.rs`. It calls `start_with` with a spawner of threads.
 #[cfg(test)]
 mod tests {
     use std::thread;

@@ -8,7 +8,7 @@
 //! | 00:02 | The charge exists, but the agent does not know. The response is lost. |
 //! | 00:31 | The agent tries again. |
 //!
-//! `trace` holds all the events of the run, and `snapshot` is its state at the clock's time.
+//! `snapshot` is the state of the run at the clock's time.
 
 mod moment;
 

@@ -45,6 +45,7 @@ pub(crate) fn draw_text(
     let columns = width_inside_margins(area);
 
     // During a long wait, the sentence names the key that skips it, because the key bar may have no room for that key.
+    // A seat has buttons instead of keys.
     let is_in_long_wait = input.clock.long_wait.is_some() && input.clock.at > Time::ZERO;
     let wordings = if is_in_long_wait && !input.is_seat() {
         wordings.iter().map(|wording| format!("{wording} {JUMP_HINT}")).chain([JUMP_HINT.to_owned()]).collect()
@@ -109,7 +110,8 @@ pub(crate) fn identical_until_sentence(input: &ViewInput<'_>, runs: &Runs) -> St
     let mut faults = runs.traces().map(|trace| &trace.scenario().fault.plan);
     let first = faults.next();
     let share_one_fault = faults.all(|fault| Some(fault) == first);
-    // Even before the runs diverge, the picture can show different keys or delays. So qualify the word "identical".
+    // Even before the runs diverge, the picture can show different keys. With different faults, the network can differ
+    // too, so the second wording speaks only of the agent and the service.
     if share_one_fault {
         format!("Apart from their keys, the runs are identical {until}.")
     } else {

@@ -1,4 +1,5 @@
-//! Draws a small picture of a run inside another screen. The picture has the stage and, if there is room, the status.
+//! Draws a small picture of a run inside another screen. The picture has the stage and, if there is room, the status:
+//! the line with the agent's report and the count of effects.
 
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
@@ -54,7 +55,6 @@ pub(crate) fn heights(scene: &Scene<'_>) -> StageHeights {
     StageHeights { up_to_outcome: with_status(stage.up_to_outcome), whole_run: with_status(stage.whole_run) }
 }
 
-/// Draws a run at the current time.
 pub(crate) fn draw_at_clock_time(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
     let area = geometry::content_area(Rect { height: area.height.min(ROWS_MAX), ..area });
     let stage_height = if area.height >= STATUS_FROM_HEIGHT { area.height - STATUS_ROWS } else { area.height };

@@ -74,7 +74,6 @@ impl Mark {
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, scene: &Scene<'_>, bar_end: Time) {
     let Some(scale) = Scale::new(area, bar_end) else { return };
     let hidden_panes = &scene.staging.hide;
-    // Only the events that have already happened get a mark.
     let mut marks = scale.marks(scene.trace, scene.all_events_shown_until());
     marks.retain(|(_, mark)| !hidden_panes.contains(&mark.pane()));
 
@@ -102,8 +101,9 @@ pub(crate) fn draw_shared(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'
     marks.retain(|(_, mark)| *mark != Mark::Effect);
     marks.sort_unstable();
 
-    let hurry_sign = if input.clock.is_fast_forwarding { input.appearance.fast_forward_mark() } else { "" };
-    draw_bar(frame, &scale, input.appearance, &format!("{} {hurry_sign}", tick_at_or_before(now)), &marks, Some(now));
+    let fast_forward_mark = if input.clock.is_fast_forwarding { input.appearance.fast_forward_mark() } else { "" };
+    let label = format!("{} {fast_forward_mark}", tick_at_or_before(now));
+    draw_bar(frame, &scale, input.appearance, &label, &marks, Some(now));
     input.add_click_targets(click_targets(&scale, None).map(|(cell, at)| (cell, Click::Seek(at))));
 }
 
@@ -122,15 +122,15 @@ fn draw_bar(
     playhead: Option<Time>,
 ) {
     let Rect { x, y, width, .. } = scale.area;
-    let past = appearance.style(StyleRole::Dim);
+    let dim_style = appearance.style(StyleRole::Dim);
     // The label has a space on either side.
-    write_clipped(frame, (x - LABEL_COLUMNS + 1, y), label, (LABEL_COLUMNS - 2).into(), past);
-    write_clipped(frame, (x + width + 1, y), &scale.end.to_string(), usize::MAX, past);
+    write_clipped(frame, (x - LABEL_COLUMNS + 1, y), label, (LABEL_COLUMNS - 2).into(), dim_style);
+    write_clipped(frame, (x + width + 1, y), &scale.end.to_string(), usize::MAX, dim_style);
 
     let playhead_column = playhead.map(|at| scale.column(at));
     fill(frame, scale.area, appearance.glyph(Glyph::Horizontal), appearance.border_style());
     let played = Rect { width: playhead_column.unwrap_or(width), ..scale.area };
-    fill(frame, played, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), past);
+    fill(frame, played, appearance.line_symbol(Stroke::Heavy, LEFT | RIGHT), dim_style);
 
     // The playhead pushes a mark to the left instead of hiding it, and that mark pushes its neighbour. With the
     // playhead in column 9, marks in columns 8 and 9 are drawn in 7 and 8.
@@ -144,13 +144,8 @@ fn draw_bar(
         write_clipped(frame, (x + column, y), symbol, 1, appearance.line_style(role));
     }
     if let Some(playhead_column) = playhead_column {
-        write_clipped(
-            frame,
-            (x + playhead_column, y),
-            appearance.glyph(Glyph::PLAYHEAD),
-            1,
-            appearance.style(StyleRole::Title),
-        );
+        let style = appearance.style(StyleRole::Title);
+        write_clipped(frame, (x + playhead_column, y), appearance.glyph(Glyph::PLAYHEAD), 1, style);
     }
 }
 
@@ -173,13 +168,8 @@ fn draw_names(frame: &mut Frame<'_>, scale: &Scale, scene: &Scene<'_>, marks: &[
             continue;
         }
         let (_, role) = mark.symbol_and_role(scene.appearance);
-        write_clipped(
-            frame,
-            (scale.area.x + start, scale.area.y - 1),
-            name,
-            columns.into(),
-            scene.appearance.without_emphasis(role),
-        );
+        let style = scene.appearance.without_emphasis(role);
+        write_clipped(frame, (scale.area.x + start, scale.area.y - 1), name, columns.into(), style);
         named.push(*mark);
         first_free_column = start + columns + 1;
     }

@@ -60,7 +60,7 @@ impl Appearance {
         if self.ascii { "#" } else { "▌" }
     }
 
-    /// The mark beside the clock while playback hurries through a wait.
+    /// The mark beside the clock while playback fast-forwards a wait.
     pub(crate) const fn fast_forward_mark(self) -> &'static str {
         if self.ascii { ">" } else { "»" }
     }

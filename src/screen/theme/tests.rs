@@ -117,7 +117,7 @@ fn illegible(theme: Theme, terminals: &[Terminal]) -> Vec<String> {
 #[test]
 fn every_style_of_the_painted_themes_is_legible_in_any_terminal() {
     for theme in [Theme::Light, Theme::Dark, Theme::HighContrast] {
-        assert_eq!(illegible(theme, &TERMINALS), [""; 0], "{theme:?}");
+        assert_eq!(illegible(theme, &TERMINALS), Vec::<String>::new(), "{theme:?}");
     }
 }
 
@@ -157,7 +157,8 @@ fn a_duplicate_is_white_on_strong_red() {
 }
 
 /// Cascadia Mono is the font of Windows Terminal.
-/// The list comes from the sources of Cascadia 2407.24, which has all box drawings, blocks and geometric shapes.
+/// The ranges in `has` come from the sources of Cascadia 2407.24, which has all box drawings, blocks and geometric
+/// shapes.
 #[test]
 fn cascadia_mono_has_every_glyph() {
     let has = |symbol: char| matches!(symbol, ' '..='ÿ' | '─'..='◿') || "†‡•…←↑→↓↔↕↲≈≠≡≤≥✓".contains(symbol);

@@ -1,7 +1,7 @@
 //! A large font for the short name of an idempotency key, such as `25D8`, and for the `=` or `≠` between two keys.
 //!
-//! The block letters of [`letters`](super::letters) are narrow, so that words fit. These have square pixels, two in
-//! each cell, because a key must be read character by character. Serifs tell B from 8, and D from 0.
+//! The block letters of [`letters`](super::letters) are narrow, so that words fit. These have square pixels, two
+//! stacked in each cell, because a key must be read character by character. Serifs tell B from 8, and D from 0.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

@@ -185,12 +185,12 @@ pub(crate) fn write_centered(frame: &mut Frame<'_>, area: Rect, text: &str, styl
     write_line(frame, Rect { x: area.x + margin, width: area.width - margin, ..area }, &Line::styled(text, style));
 }
 
-/// The width of an area without its two margins.
 pub(crate) fn width_inside_margins(area: Rect) -> usize {
     area.width.saturating_sub(2).into()
 }
 
-/// The area without its left margin of one column. To keep a right margin too, wrap the text to [`width_inside_margins`].
+/// The area without its left margin of one column. To keep a right margin too, wrap the text to
+/// [`width_inside_margins`].
 pub(crate) fn without_left_margin(area: Rect) -> Rect {
     Rect { x: area.x + 1, width: area.width.saturating_sub(1), ..area }
 }

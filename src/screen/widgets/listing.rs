@@ -194,16 +194,16 @@ impl Spacing {
             spare = spare.saturating_sub(1);
         }
         Self {
-            above_steps: reserve_gaps(1, &mut spare),
-            padding: reserve_gaps(2, &mut spare),
-            between_steps: reserve_gaps(listing.steps.len().saturating_sub(1), &mut spare),
-            between_lines: if has_steps { reserve_gaps(listing.code.lines.len(), &mut spare) } else { 0 },
+            above_steps: take_one_row_per_gap(1, &mut spare),
+            padding: take_one_row_per_gap(2, &mut spare),
+            between_steps: take_one_row_per_gap(listing.steps.len().saturating_sub(1), &mut spare),
+            between_lines: if has_steps { take_one_row_per_gap(listing.code.lines.len(), &mut spare) } else { 0 },
         }
     }
 }
 
 /// Takes one of the `spare` rows for each of `count` gaps. Returns the height of a gap: 1, or 0 if too few are spare.
-fn reserve_gaps(count: usize, spare: &mut u16) -> u16 {
+fn take_one_row_per_gap(count: usize, spare: &mut u16) -> u16 {
     let Some(remaining) = spare.checked_sub(capped_u16(count)) else { return 0 };
     *spare = remaining;
     1

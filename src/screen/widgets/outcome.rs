@@ -1,7 +1,7 @@
 //! The glyph and the style of each outcome.
 //!
 //! An outcome compares the ledger with the agent's report. For example, a duplicate is *quiet* if the agent reports
-//! "completed", and a *false success* is that report without any effect.
+//! "completed", and otherwise *loud*. A *false success* is a report of "completed" without any effect.
 
 use std::fmt::Display;
 
@@ -88,8 +88,8 @@ pub(crate) fn map_cell_style(appearance: Appearance, role: StyleRole) -> Style {
     match role {
         StyleRole::Dim => style,
         StyleRole::Good => style.remove_modifier(Modifier::BOLD),
-        // An honest "unknown" or "failed" normally gets a background. Without colours, that background would make the
-        // cell look like a wrong outcome.
+        // An honest "unknown" or "failed" normally gets a background, from `REVERSED` below. Without colours, that
+        // background would make the cell look like a wrong outcome.
         StyleRole::Honest | HONEST_FAILURE if appearance.theme == Theme::Mono => style.remove_modifier(Modifier::BOLD),
         StyleRole::Bad => appearance.filled(role),
         _ => style.add_modifier(Modifier::REVERSED),

@@ -74,12 +74,8 @@ fn draw_edge(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, turn: u8
     let row = Rect { height: 1, ..area };
     fill(frame, row, appearance.junction_symbol(LEFT | RIGHT), style);
     fill(frame, Rect { width: 1, ..row }, appearance.junction_symbol(turn | RIGHT), style);
-    fill(
-        frame,
-        Rect { x: row.right().saturating_sub(1), width: 1, ..row },
-        appearance.junction_symbol(turn | LEFT),
-        style,
-    );
+    let right_corner = Rect { x: row.right().saturating_sub(1), width: 1, ..row };
+    fill(frame, right_corner, appearance.junction_symbol(turn | LEFT), style);
 }
 
 /// Fills an area with a one-column symbol.

@@ -118,6 +118,7 @@ impl Canvas {
         if !changed.is_empty() {
             update += &encode(changed.into_iter());
         }
+        // The next frame is painted into this buffer.
         previous_frame.reset();
         update
     }

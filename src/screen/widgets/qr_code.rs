@@ -87,8 +87,9 @@ struct SplitCell {
 impl SplitCell {
     /// Makes the cell below `above`, and chooses its background.
     ///
-    /// A terminal may show the background in a thin gap at the top of the cell, and in another at the bottom. A gap is
-    /// invisible if it touches an area of its own shade. Otherwise a scanner could take the gap for an extra stripe.
+    /// From the top, a cell has four stripes: a thin gap, `upper`, `lower`, and another gap. A terminal may show the
+    /// background in both gaps. A gap is invisible if it touches an area of its own shade. Otherwise a scanner could
+    /// take the gap for an extra stripe.
     fn below(above: Self, upper: Shade, lower: Shade) -> Self {
         let background = if above.ends_in(lower) {
             // This hides both gaps. The top gap blends into the cell above, and the bottom gap into the lower module.
@@ -115,7 +116,6 @@ impl SplitCell {
 
 /// A black or white background, with the opposite colour for a block character.
 const fn background(shade: Shade) -> Style {
-    // Use colours even under `NO_COLOR`, because an inverted code does not scan.
     let has_colours = true;
     let light = Appearance::qr_code(has_colours);
     match shade {
@@ -162,10 +162,10 @@ mod tests {
         const FINDER_COLUMNS: usize = 7;
         const FINDER_ROWS: usize = 4;
 
-        let code = renderings(Appearance::default(), ADDRESS).pop().unwrap();
+        let smallest = renderings(Appearance::default(), ADDRESS).pop().unwrap();
         let left_centre = MARGIN_COLUMNS + FINDER_COLUMNS / 2;
-        let right_centre = code[0].width() - 1 - left_centre;
-        let inside_margin = &code[MARGIN_ROWS..code.len() - MARGIN_ROWS];
+        let right_centre = smallest[0].width() - 1 - left_centre;
+        let inside_margin = &smallest[MARGIN_ROWS..smallest.len() - MARGIN_ROWS];
         let top = &inside_margin[..FINDER_ROWS];
         let bottom = &inside_margin[inside_margin.len() - FINDER_ROWS..];
         for (rows, centre) in [(top, left_centre), (top, right_centre), (bottom, left_centre)] {

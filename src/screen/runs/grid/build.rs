@@ -1,17 +1,11 @@
 //! Builds the grid of runs that the summary shows, with a column for each strategy and a row for each fault.
 //!
-//! Suppose that the user opens a scenario whose strategy, "mine", times out after 10 s. The grid *around* that scenario
-//! has five columns: the four preset strategies, and "mine". All use the scenario's task, contract and network.
+//! Suppose that the user opens a scenario whose strategy, "mine", times out after 10 s. The grid for that scenario has
+//! five columns: the four preset strategies, and "mine". All use the scenario's task, contract and network.
 //!
 //! The presets wait 30 s, so they might look safer than "mine" for that reason alone. For a fair comparison, a grid can
 //! *share* three settings of the user's strategy with the presets: its timeout, whether the agent crashes, and whether
 //! the model rewords a retry. If the timeout is shared, all five columns wait 10 s.
-//!
-//! | Constructor | Shares the timeout | Shares the crash and the rewording |
-//! |---|---|---|
-//! | `with_unchanged_presets` | No | No |
-//! | `around` | Yes | No |
-//! | `with_presets_adapted_to`, `around_edited_spec` | Yes | Yes |
 
 use std::sync::{Arc, OnceLock};
 
@@ -29,7 +23,6 @@ use super::{Cell, Grid, Sets};
 
 /// The inputs of a grid. To change one, take them out with `Grid::to_builder`, and `build` a new grid.
 pub(super) struct GridBuilder {
-    /// The preset strategies and faults to show.
     preset_sets: Sets,
     /// The user's scenario, as opened and as last edited. Each version can add a column and a row.
     pub(super) own_specs: OwnSpecs,
@@ -55,7 +48,7 @@ impl GridBuilder {
     }
 
     fn share_crash_and_rewording(mut self, spec: &RunSpec) -> Self {
-        self.circumstances.settings_to_share = crash_and_rewording_of_strategy(spec.base_scenario());
+        self.circumstances.from_user_strategy = crash_and_rewording_of_strategy(spec.base_scenario());
         self
     }
 
@@ -82,18 +75,11 @@ impl GridBuilder {
         };
         let cell_count = strategies.len() * faults.len();
 
-        // The user starts on the chosen cell at 00:00. All runs are simulated, and none is from a real client.
-        let summary_cursor = chosen_cell;
-        let recorded_run = None;
-        // The grid remembers two times, because the user may ask for 90 s in a run that can show only 34 s.
-        let requested_time = Time::ZERO;
-        let shown_time = Time::ZERO;
-
         let mut grid = Grid {
             // The released fields `base` and `own` hold `Scenario`s, which cannot say whether a key is hashed or
             // pinned. So the grid keeps the full specs beside them.
             base: chosen_run.base_scenario().clone(),
-            cell_spec_template: template_for_cells(chosen_run),
+            spec_for_other_agents: without_drift(chosen_run),
             own: [&own_specs.opened, &own_specs.edited].map(|spec| spec.base_scenario().clone()),
             own_specs,
 
@@ -104,10 +90,13 @@ impl GridBuilder {
             circumstances,
             preset_timeout,
 
+            // The open run (`chosen`) and the summary's cursor (`choice`) start on the same cell, at 00:00.
             chosen: chosen_cell,
-            choice: summary_cursor,
-            clock: [requested_time, shown_time],
-            seen: recorded_run,
+            choice: chosen_cell,
+            clock: [Time::ZERO; 2],
+
+            // There is no recording of a real client yet.
+            seen: None,
             shows_seen: false,
 
             // `outcomes` is filled below. The other two fields are caches, which are filled on first use.
@@ -122,17 +111,18 @@ impl GridBuilder {
 }
 
 impl Grid {
-    /// The grid around `spec` in which the presets keep their own settings, as in a lesson's summary.
+    /// The grid for `spec` in which the presets keep their own settings, as in a lesson's summary.
     pub(crate) fn with_unchanged_presets(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).build(spec)
     }
 
-    /// The grid around `spec` that shares all three settings with the presets.
+    /// The grid for `spec` that shares all three settings with the presets.
     pub(crate) fn with_presets_adapted_to(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
     }
 
-    /// The grid around an existing run, either simulated or recorded from a real client. It shares only the timeout.
+    /// The grid for an existing run, either simulated or recorded from a real client. It shares only the timeout. The
+    /// app can share the other two settings later, with `with_shared_crash_and_rewording`.
     pub fn around(run: Trace) -> Self {
         let spec = run.spec();
         let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
@@ -148,7 +138,7 @@ impl Grid {
         grid
     }
 
-    /// The grid around an edited scenario, which shares all three settings. The scenario as opened stays selectable.
+    /// The grid for an edited scenario, which shares all three settings. The scenario as opened stays selectable.
     pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
         let mut builder = GridBuilder::new(edited).share_timeout(edited).share_crash_and_rewording(edited);
         // An edited strategy or fault replaces the opened one if both have the same name, as after an edit in a
@@ -179,14 +169,14 @@ impl Grid {
             self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
         let grid = GridBuilder { preset_sets, ..self.to_builder() }.build(&chosen_run);
         let cursor = self.matching_cell_in(&grid, self.cursor());
-        // If a recorded run is on screen, it stays there. The app copies the recording itself into the new grid.
+        // If a recorded run is on screen, it stays there. The app supplies its trace with `inherit_recorded_run`.
         Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
     }
 
     /// Rebuilds this grid to share the chosen strategy's crash and rewording. `None` if the grid stays as it is.
     pub(crate) fn with_shared_crash_and_rewording(&self) -> Option<Self> {
         let chosen_run = self.spec_without_circumstances(self.chosen);
-        let is_already_shared = !self.circumstances.settings_to_share.is_empty();
+        let is_already_shared = !self.circumstances.from_user_strategy.is_empty();
         let has_nothing_to_share = crash_and_rewording_of_strategy(chosen_run.base_scenario()).is_empty();
         if self.has_recorded_run() || is_already_shared || has_nothing_to_share {
             return None;
@@ -195,9 +185,8 @@ impl Grid {
     }
 }
 
-/// The spec that each cell copies, before the cell puts in its own strategy and fault. To keep those copies cheap, this
-/// drops the old strategy's `drift`: the arguments that a retry changes, which may be large.
-fn template_for_cells(spec: &RunSpec) -> RunSpec {
+/// Drops the strategy's drift, which may be large. Every cell copies the result, and then replaces the strategy anyway.
+fn without_drift(spec: &RunSpec) -> RunSpec {
     spec.edited(|parts| parts.base_scenario.strategy.drift = None)
 }
 

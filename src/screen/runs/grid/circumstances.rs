@@ -1,11 +1,13 @@
 //! The circumstances that a grid of strategies and faults adds to every one of its runs.
 //!
-//! Most are chosen as circumstances, in a file or on the "What if" screen. But a crash or a rewording can also be a
-//! setting of the user's strategy. For a fair comparison, the grid can *share* such a setting: if the user's strategy
-//! crashes after 10 s, every other strategy does too.
+//! They have two sources. Most are *chosen*, in a file or on the "What if" screen. The others are *shared* from the
+//! user's strategy, to make the comparison fair. For example, if that strategy crashes after 10 s, every other strategy
+//! does too. The user's strategy keeps its field, and the other strategies get the closest circumstance:
 //!
-//! The user's strategy keeps its setting. The other strategies get the matching circumstance, which is
-//! `Circumstance::Restart` for a crash, and `Circumstance::Rewording` for a rewording.
+//! | The user's strategy has | The other strategies get |
+//! |---|---|
+//! | A `crash` | `Circumstance::Restart` |
+//! | A `drift` that rewords retries | `Circumstance::Rewording`, which also rewords the first call after a restart |
 
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::spec::{RunSpec, SpecParts, crash_and_rewording_of_strategy};
@@ -14,10 +16,9 @@ use super::Grid;
 
 #[derive(Clone, Debug)]
 pub(super) struct GridCircumstances {
-    /// From the user's file or the "What if" screen.
     chosen: Vec<Circumstance>,
-    /// The settings of the user's strategy that the grid was asked to share, converted to circumstances.
-    pub(super) settings_to_share: Vec<Circumstance>,
+    /// The candidates for sharing, already converted to circumstances. `should_share` decides on each.
+    pub(super) from_user_strategy: Vec<Circumstance>,
     /// Whether runs lose their `expect`, the result that the user's file predicts. A change on the What if screen sets
     /// this, because the prediction may no longer hold.
     pub(super) clears_expectation: bool,
@@ -25,7 +26,7 @@ pub(super) struct GridCircumstances {
 
 impl GridCircumstances {
     pub(super) fn of(spec: &RunSpec) -> Self {
-        Self { chosen: spec.circumstances().to_vec(), settings_to_share: Vec::new(), clears_expectation: false }
+        Self { chosen: spec.circumstances().to_vec(), from_user_strategy: Vec::new(), clears_expectation: false }
     }
 
     /// Adds a circumstance, in place of any earlier one of its kind.
@@ -38,7 +39,7 @@ impl GridCircumstances {
     pub(super) fn add_to(&self, parts: &mut SpecParts) {
         let mut shared: Vec<Circumstance> = self.shared().cloned().collect();
         if !shared.is_empty() {
-            // This run's strategy may have the shared setting itself, and must not get it twice.
+            // A strategy that already has this crash or rewording, as the user's does, must not get it twice.
             for already_in_strategy in crash_and_rewording_of_strategy(&parts.base_scenario) {
                 shared.retain(|circumstance| !is_same_event(&already_in_strategy, circumstance));
             }
@@ -53,33 +54,31 @@ impl GridCircumstances {
 
     /// Whether [`Self::add_to`] can be skipped.
     pub(super) fn changes_nothing(&self) -> bool {
-        !self.clears_expectation && self.in_force().next().is_none()
+        !self.clears_expectation && self.shared_and_chosen().next().is_none()
     }
 
     pub(super) fn has_rewording(&self) -> bool {
-        self.in_force().any(|circumstance| matches!(circumstance, Circumstance::Rewording(_)))
+        self.shared_and_chosen().any(|circumstance| matches!(circumstance, Circumstance::Rewording(_)))
     }
 
-    fn in_force(&self) -> impl Iterator<Item = &Circumstance> {
+    fn shared_and_chosen(&self) -> impl Iterator<Item = &Circumstance> {
         self.shared().chain(&self.chosen)
     }
 
-    /// The part of `settings_to_share` that is in force.
     fn shared(&self) -> impl Iterator<Item = &Circumstance> {
-        self.settings_to_share.iter().filter(|setting| self.should_share(setting))
+        self.from_user_strategy.iter().filter(|candidate| self.should_share(candidate))
     }
 
-    fn should_share(&self, setting: &Circumstance) -> bool {
-        let is_overridden = self.chosen.iter().any(|chosen| chosen.kind() == setting.kind());
+    fn should_share(&self, candidate: &Circumstance) -> bool {
+        let is_overridden = self.chosen.iter().any(|chosen| chosen.kind() == candidate.kind());
         if is_overridden {
             return false;
         }
 
-        // The user's strategy keeps its rewording setting, which rewords only retries. The other strategies would get
-        // the circumstance, which also rewords the call of an agent that starts over, as after a restart. They would
-        // then face a harder test than the user's strategy. So share a rewording only if no agent starts over.
-        if matches!(setting, Circumstance::Rewording(_)) {
-            let agent_starts_over = self.settings_to_share.iter().chain(&self.chosen).any(starts_operation_over);
+        // If an agent starts over, a `Rewording` changes its first call, but the user's `drift` does not. Sharing would
+        // then give the other strategies a harder test than the user's.
+        if matches!(candidate, Circumstance::Rewording(_)) {
+            let agent_starts_over = self.from_user_strategy.iter().chain(&self.chosen).any(starts_operation_over);
             return !agent_starts_over;
         }
         true
@@ -102,13 +101,12 @@ fn is_same_event(one: &Circumstance, other: &Circumstance) -> bool {
 }
 
 impl Grid {
-    /// The circumstances in force: first the shared settings, and then the chosen circumstances.
     pub(crate) fn circumstances(&self) -> Vec<Circumstance> {
-        self.circumstances.in_force().cloned().collect()
+        self.circumstances.shared_and_chosen().cloned().collect()
     }
 
     pub(crate) fn has_circumstances(&self) -> bool {
-        self.circumstances.in_force().next().is_some()
+        self.circumstances.shared_and_chosen().next().is_some()
     }
 
     pub(crate) fn has_rewording(&self) -> bool {

@@ -3,7 +3,7 @@
 //! A column has one run for each fault. Usually all those runs make their key in the same way, and the column stores
 //! that `KeySource`.
 //!
-//! The *preset* (built-in strategy) `pinned-key` is the exception. Its `KeySource` says which arguments are material,
+//! The preset `pinned-key` is the exception. Its `KeySource` says which arguments are material,
 //! and that depends on the run. For example, an e-mail's subject is not material if the model rewords it. So this
 //! column stores only the marker `PinnedKeyPreset`, and each run works out its own material arguments.
 
@@ -86,6 +86,7 @@ fn is_pinned_key_preset_apart_from_timeout(strategy: &Strategy) -> bool {
 
 /// Whether the key is pinned, and the user has changed none of its options, such as its lifetime.
 fn has_default_pin_options(spec: &RunSpec) -> bool {
+    // `pin_key` replaces any existing options with the defaults.
     let copy_pinned_with_defaults = spec.edited(SpecParts::pin_key);
     spec.key_source() == copy_pinned_with_defaults.key_source()
 }

@@ -12,18 +12,17 @@ use super::column::StrategyColumn;
 
 /// The grid's columns, from left to right.
 ///
-/// - `sets` says which presets to show.
-/// - `own` has the user's strategy twice: as opened, and as last edited.
-/// - `selected` is the strategy of the run on screen, which can be a preset or one of `own`.
+/// - `user_columns` has the user's strategy twice: as opened, and as last edited.
+/// - `selected` is the strategy of the run on screen, which can be a preset or one of `user_columns`.
 /// - `preset_timeout` is the user's latest timeout, or `None` if the presets keep their own.
 pub(super) fn list_columns(
-    sets: &Sets,
-    own: &[StrategyColumn],
+    presets: &Sets,
+    user_columns: &[StrategyColumn],
     selected: &StrategyColumn,
     model_rewords: bool,
     preset_timeout: Option<SimDuration>,
 ) -> Vec<StrategyColumn> {
-    let mut columns = preset_columns(sets, preset_timeout);
+    let mut columns = preset_columns(presets, preset_timeout);
 
     if model_rewords {
         // Some strategies say only that all attempts share a key (`per-intent`), and not whether that key is hashed or
@@ -31,13 +30,13 @@ pub(super) fn list_columns(
         // those strategies out.
         columns.retain(|column| !column.is_ambiguous_under_rewording());
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
-        if !columns.iter().chain(own).chain([selected]).any(StrategyColumn::is_hashed) {
+        if !columns.iter().chain(user_columns).chain([selected]).any(StrategyColumn::is_hashed) {
             columns.push(StrategyColumn::hashed().with_timeout(preset_timeout));
         }
     }
 
     // Add the user's strategies. A strategy that already has a column does not get a second one.
-    for column in own.iter().chain([selected]) {
+    for column in user_columns.iter().chain([selected]) {
         // The run on screen needs a cell, so its strategy is never left out or changed.
         if column == selected {
             replace_or_push(&mut columns, column.clone());
@@ -50,7 +49,7 @@ pub(super) fn list_columns(
         // If the user's strategy is just a preset, give it the same timeout as the other presets, so that it merges
         // with that preset's column. Otherwise, opening "naive retry" and editing the timeout would give two
         // "naive retry" columns, because the version as opened still has the old timeout.
-        let column = if is_preset(sets, &column.strategy) {
+        let column = if is_preset(presets, &column.strategy) {
             column.clone().with_timeout(preset_timeout)
         } else {
             column.clone()
@@ -60,10 +59,10 @@ pub(super) fn list_columns(
     columns
 }
 
-fn preset_columns(sets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyColumn> {
-    let extra_presets = if sets.every_strategy { Strategy::known() } else { &[] };
+fn preset_columns(presets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyColumn> {
+    let extra_presets = if presets.every_strategy { Strategy::known() } else { &[] };
     let mut columns = Vec::new();
-    for preset in sets.strategies.iter().chain(extra_presets) {
+    for preset in presets.strategies.iter().chain(extra_presets) {
         let column = StrategyColumn::of_preset(preset).with_timeout(timeout);
         if position_of(&columns, &column).is_none() {
             columns.push(column);
@@ -72,9 +71,9 @@ fn preset_columns(sets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyColu
     columns
 }
 
-/// Whether `strategy` is one of the presets in `sets`, with none of its settings changed.
-fn is_preset(sets: &Sets, strategy: &Strategy) -> bool {
-    sets.strategies.iter().any(|preset| Policy::is_same_column(preset, strategy))
+/// Whether `strategy` is one of the `presets`, with none of its settings changed.
+fn is_preset(presets: &Sets, strategy: &Strategy) -> bool {
+    presets.strategies.iter().any(|preset| Policy::is_same_column(preset, strategy))
 }
 
 fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {

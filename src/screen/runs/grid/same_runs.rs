@@ -64,10 +64,10 @@ impl Grid {
         cell == *scenario
     }
 
-    /// Whether the user's scenario adds a column or a row that a fresh grid for `wanted` would lack.
+    /// Whether the user's scenario (`own`) adds a column or a row that a fresh grid for `wanted` would lack.
     fn has_custom_cells_besides(&self, wanted: &Scenario) -> bool {
-        let Self { sets: presets, own: opened_and_edited, .. } = self;
-        opened_and_edited.iter().any(|Scenario { strategy, fault, .. }| {
+        let presets = &self.sets;
+        self.own.iter().any(|Scenario { strategy, fault, .. }| {
             let adds_column = *strategy != wanted.strategy && !presets.strategies.contains(strategy);
             let adds_row = *fault != wanted.fault && !presets.faults.contains(fault);
             adds_column || adds_row

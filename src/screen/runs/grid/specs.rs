@@ -1,14 +1,12 @@
-//! Builds the *spec* of a cell: the complete input of its run.
+//! Builds the spec of a cell.
 //!
 //! A [`Grid`] has a column for each strategy, and a row for each fault. A cell's spec has three parts:
 //!
 //! | Part | Comes from |
 //! |---|---|
 //! | The scenario | The grid's `base` scenario, with the column's strategy and the row's fault |
-//! | How each agent makes its key | The column for the first agent, and `cell_spec_template` for any other agent |
+//! | How each agent makes its key | The column for the first agent, and `spec_for_other_agents` for any other agent |
 //! | The circumstances, such as a restart | The grid. They are the same for every cell. |
-//!
-//! A spec is never changed in place: `spec.with(|parts| …)` returns a changed copy.
 
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
 use retryscope_core::model::{Scenario, Strategy};
@@ -25,8 +23,8 @@ impl Grid {
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
         let strategy = &self.strategies[cell.strategy];
 
-        // A spec stores the keys outside its scenario, so the other agents keep their keys from the template.
-        self.cell_spec_template.edited(|parts| {
+        // A spec stores the keys outside its scenario, so the other agents keep their keys.
+        self.spec_for_other_agents.edited(|parts| {
             parts.base_scenario = self.base_scenario_of(cell);
             parts.circumstances.clear();
 

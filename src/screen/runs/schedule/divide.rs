@@ -1,7 +1,8 @@
 //! Divides playback into *holds*, in which the simulated clock stands still, and *movements*, in which it advances.
 //!
-//! Playback goes from one [`PlaybackInstant`] to the next. There is an instant at each end of the span that plays, at each
-//! event, and at the *stop*, where a lesson page waits for the speaker. The [`Pace`] says how long each part plays.
+//! Playback goes from one [`PlaybackInstant`] to the next. There is an instant at each end of the span that plays, at
+//! each event, and at the *stop*, where a lesson page waits for the speaker. The [`Pace`] says how long each part
+//! plays.
 //!
 //! ```text
 //! 00:00 request sent               00:02 charge made                00:04 end
@@ -19,7 +20,8 @@ use super::instants::{self, PlaybackInstant};
 use super::segment::{Segment, SegmentKind};
 use crate::runs::pace::{Pace, Picture};
 
-/// A faster network is paced as if it had this latency, so that a pause of a few milliseconds is not a wait.
+/// Playback is scaled so that one latency always plays for the same time. On a very fast network, even a gap of 10 ms
+/// would then seem long, and be fast-forwarded. So any lower latency counts as this much.
 const LATENCY_MIN: SimDuration = SimDuration::ms(100);
 /// Without a length, a stop at the very end of the span could not be told from the end of playback.
 const STOP_LENGTH: Duration = Duration::from_millis(1);
@@ -45,9 +47,10 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
         }
 
         let mut movements = movements(instant, next, pace, latency);
-        // A retry that is sent at the stop pauses before it arrives, so that the audience can compare its key with the
-        // earlier one. If the stop has no events, the request was already in flight, and its key has been seen.
-        if is_stop && instant.has_events && next.keyed_request_arrives {
+        // If a request leaves at the stop, it pauses before it arrives, so that the audience can compare its key with
+        // the earlier one. This assumes that an event at the stop is the departure of the request that arrives next.
+        let keyed_request_leaves = instant.has_events && next.keyed_request_arrives;
+        if is_stop && keyed_request_leaves {
             hold_before_arrival(&mut movements, pace.key_comparison_hold);
         }
         segments.extend(movements);
@@ -81,32 +84,33 @@ fn has_unseen_events(instant: &PlaybackInstant, span: Span) -> bool {
 
 /// The movements from one instant to the next. A short gap is one steady movement, and a long gap has three parts.
 ///
-/// For example, with a latency of 2 s, a request that takes 90 s leaves steadily until 00:02, is *hurried*
-/// (fast-forwarded) until 01:28, and arrives steadily. The first or last part is empty if no arrow leaves or arrives.
+/// For example, with a latency of 2 s, a request that takes 90 s leaves steadily until 00:02, is fast-forwarded until
+/// 01:28, and arrives steadily. The first or last part is empty if no arrow leaves or arrives.
 fn movements(instant: &PlaybackInstant, next: &PlaybackInstant, pace: &Pace, latency: SimDuration) -> Vec<Segment> {
-    let steady = |clock_from: Time, clock_to: Time| {
-        // One latency of simulated time plays for `pace.message_crossing`.
-        let length = scaled(pace.message_crossing, clock_to.since(clock_from).as_ms().into(), latency.as_ms().into());
-        // `start` is the real time at which the segment begins to play. `fit_to_pace` fills it in later.
-        Segment {
-            kind: SegmentKind::Steady,
-            last_event_at: instant.at,
-            clock_from,
-            clock_to,
-            playing_start: Duration::ZERO,
-            length,
-        }
+    // At steady speed, one latency of simulated time plays for `pace.message_crossing`.
+    let steady_length =
+        |from: Time, to: Time| scaled(pace.message_crossing, to.since(from).as_ms().into(), latency.as_ms().into());
+    let steady = |clock_from: Time, clock_to: Time| Segment {
+        kind: SegmentKind::Steady,
+        last_event_at: instant.at,
+        clock_from,
+        clock_to,
+        // `fit_to_pace` fills this in later.
+        playing_start: Duration::ZERO,
+        length: steady_length(clock_from, clock_to),
     };
-    let has_arrows = pace.picture == Picture::Diagram;
-    let wait_from = if has_arrows && instant.has_departure { instant.at + latency } else { instant.at };
-    let wait_to = if has_arrows && next.has_arrival { next.at.back(latency) } else { next.at };
 
-    let wait = steady(wait_from, wait_to.max(wait_from));
-    if wait.length <= pace.wait_max {
+    // Find the idle part of the gap, in which no arrow is leaving or arriving.
+    let has_arrows = pace.picture == Picture::Diagram;
+    let idle_from = if has_arrows && instant.has_departure { instant.at + latency } else { instant.at };
+    let idle_to = if has_arrows && next.has_arrival { next.at.back(latency) } else { next.at };
+
+    let is_long_gap = idle_from < idle_to && steady_length(idle_from, idle_to) > pace.wait_max;
+    if !is_long_gap {
         return vec![steady(instant.at, next.at)];
     }
-    let hurried = Segment { kind: SegmentKind::FastForward, length: pace.wait_max, ..wait };
-    vec![steady(instant.at, wait_from), hurried, steady(wait_to, next.at)]
+    let fast_forward = Segment { kind: SegmentKind::FastForward, length: pace.wait_max, ..steady(idle_from, idle_to) };
+    vec![steady(instant.at, idle_from), fast_forward, steady(idle_to, next.at)]
 }
 
 /// Interrupts the last movement after three quarters of its way, with a hold of `length`.

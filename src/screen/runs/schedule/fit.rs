@@ -9,8 +9,7 @@ use crate::runs::pace::Pace;
 
 /// Scales the segments to the limits of the pace, and gives each its start.
 ///
-/// `pace.playing_time_target` and `pace.playing_time_max` are limits for the total playing time. For example, if `playing_time_max` leaves 10 s for
-/// holds and movements:
+/// For example, if `pace.playing_time_max` leaves 10 s for holds and movements:
 ///
 /// | Holds + movements | Fitted    | Reason                                               |
 /// |-------------------|-----------|------------------------------------------------------|
@@ -21,8 +20,7 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
     let length_of = |kinds: &[SegmentKind]| -> Duration {
         segments.iter().filter(|segment| kinds.contains(&segment.kind)).map(|segment| segment.length).sum()
     };
-    // Some holds are never scaled: those at both ends of playback (`LeadInOrOut`), and the one at which a lesson page waits
-    // for the speaker (`Stop`).
+    // The holds at both ends are never scaled. Nor is the `Stop`, at which a lesson page waits for the speaker.
     let fixed = length_of(&[SegmentKind::LeadInOrOut, SegmentKind::Stop]);
     let holding = length_of(&[SegmentKind::Event, SegmentKind::Caption]);
     let moving = length_of(&[SegmentKind::Steady, SegmentKind::FastForward]);
@@ -32,7 +30,7 @@ pub(super) fn fit_to_pace(segments: &mut [Segment], pace: &Pace) {
     let holding_max = available.saturating_sub(moving).max(available / 5);
     let fitted_holding = holding.min(holding_max);
 
-    // A short run is slowed towards the pace's shortest time, but to no less than half its speed.
+    // A short run is slowed towards the target, but to no less than half its speed.
     let stretched_moving = pace.playing_time_target.saturating_sub(fixed + holding).clamp(moving, moving * 2);
     // If the run is still too long, its movements speed up.
     let fitted_moving = stretched_moving.min(available.saturating_sub(fitted_holding));

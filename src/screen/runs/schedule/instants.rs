@@ -1,10 +1,9 @@
 //! Finds the simulated times at which something happens in any of the runs, so that playback can pause there.
 //!
-//! Events with the same time merge into one [`PlaybackInstant`]. For example, if a request arrives and makes a charge at 00:02,
-//! playback pauses once, for as long as the [`Pace`] allows for an effect.
+//! Events with the same time merge into one [`PlaybackInstant`]. For example, if a request arrives and makes a charge
+//! at 00:02, playback pauses once, for as long as the [`Pace`] allows for an effect.
 //!
-//! The `…_event!` macros are patterns: `any_event!(A | B)` matches those kinds of event, whatever their fields, and the
-//! others match a whole group of kinds.
+//! The pattern `any_event!(A | B)` matches those kinds of event, whatever their fields.
 
 use std::time::Duration;
 
@@ -41,10 +40,13 @@ pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<PlaybackI
     instants.extend(span.stop.map(|stop| PlaybackInstant::empty(stop.at)));
 
     for run in runs {
-        let events = run.during(span.start, span.end).iter();
-        // On a page that hides the ledger, a pause at a charge would give that charge away.
-        let visible = events.filter(|event| !span.holds_only_at_agent_events || is_seen_by_agent(run, event));
-        instants.extend(visible.map(|event| PlaybackInstant::of_event(run, event, pace)));
+        for event in run.during(span.start, span.end) {
+            // A page that hides the ledger sets this flag, because a pause at a charge would give that charge away.
+            if span.holds_only_at_agent_events && !is_seen_by_agent(run, event) {
+                continue;
+            }
+            instants.push(PlaybackInstant::of_event(run, event, pace));
+        }
 
         // A *step* is an action of the harness or of a person. It can happen at a time that has no event.
         for step in steps::all(run).iter().filter(|step| (span.start..=span.end).contains(&step.at)) {
@@ -61,7 +63,6 @@ pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<PlaybackI
         }
     }
 
-    // The stable sort only has to merge a few lists that are in order already.
     instants.sort_by_key(|instant| instant.at);
     let groups = instants.chunk_by(|one, other| one.at == other.at);
     groups.filter_map(|group| group.iter().copied().reduce(PlaybackInstant::merged)).collect()
@@ -117,33 +118,38 @@ fn is_arrival_of_key(run: &Trace, event: &Event) -> bool {
     matches!(run.message(id).payload, Payload::Request { key: Some(_), .. })
 }
 
-/// Whether an event deserves a caption. Sending a message does only if the message is lost, or is a lookup.
+/// Whether an event is news, and so deserves a caption.
 fn has_caption(event: &Event) -> bool {
     match event.what {
         EventKind::Sent(message) => {
             let is_lost = message.arrives_at().is_none();
             is_lost || matches!(message.payload, Payload::Lookup { .. })
         }
-        // `Read` is the service answering a lookup, and `Stood` is a charge from before the run.
-        any_event!(Arrived | ArrivedToNobody | Ended | Paused | Read | Stood) => false,
-        // `Began` is the service starting work on a request, and `Unheard` is a message that finds the service down.
-        attempt_event!()
-        | any_event!(NothingToRead | Remembered | Resending | HarnessCrashed | HarnessResumed)
-        | any_event!(Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed) => {
-            true
-        }
+        // These are routine: a message arrives, the agent backs off (`Paused`), or the service reads its ledger.
+        // An effect from before the run is no news either, and nor is the end of the run.
+        any_event!(Arrived | ArrivedToNobody | Paused | Read | Stood | Ended) => false,
+        // The agent tries, times out or reports.
+        any_event!(AttemptStarted | Resending | TimedOut | LookupTimedOut | Reported)
+        // The agent skips a lookup or a request, or it crashes and restarts.
+        | any_event!(NothingToRead | Remembered | HarnessCrashed | HarnessResumed)
+        // The service starts work on a request, makes it wait, or decides it.
+        | any_event!(Began | Held | Committed | Replayed | Refused)
+        // The service fails, or is down.
+        | any_event!(Failed | ReadFailed | ServiceCrashed | Unheard) => true,
     }
 }
 
 /// An *outbound* message goes from the agent to the service, so the agent sees it leave but does not see it arrive.
 fn is_seen_by_agent(run: &Trace, event: &Event) -> bool {
     match event.what {
+        // These two groups hold the agent's own events, such as a timeout or a crash.
         attempt_event!() | agent_event!() => true,
         EventKind::Sent(message) => {
             let is_copied_by_network = matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
             message.is_outbound() && !is_copied_by_network
         }
         EventKind::Arrived(id) => !run.message(id).is_outbound(),
+        // The agent sees nothing inside the service, and no response for which it has stopped waiting.
         any_event!(ArrivedToNobody | Ended) | ledger_event!() | service_event!() => false,
     }
 }

@@ -1,7 +1,7 @@
 //! A stretch of playback: a *hold*, in which the simulated clock stands still, or a *movement*, in which it advances.
 //!
-//! A segment's `clock_from` and `to` are simulated time. Its `start` and `length` are *playing time*, which passes for the
-//! viewer. For example, a wait from 00:04 to 00:30 can play in 2.4 s.
+//! A segment's `clock_from` and `clock_to` are simulated time. Its `playing_start` and `length` are *playing time*,
+//! which passes for the viewer. For example, a wait from 00:04 to 00:30 can play in 2.4 s.
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ const EDGE_SPEED: f64 = 0.35;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Segment {
     pub(super) kind: SegmentKind,
-    /// The time of the last event or [`SegmentKind::Stop`] at or before `clock_from`. If there is none, it is the simulated
-    /// time at which playback starts.
+    /// The time of the last event or [`SegmentKind::Stop`] at or before `clock_from`. If there is none, it is the
+    /// simulated time at which playback starts.
     ///
     /// The clock on screen rounds down to whole seconds, but never below this time. For example, after an event at
     /// 2.5 s, the clock must not go back to 2 s.
@@ -27,7 +27,7 @@ pub(super) struct Segment {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SegmentKind {
-    /// The hold before or after the whole playback (the lead-in or lead-out). It is never shortened.
+    /// The hold before or after the whole playback. It is never shortened.
     LeadInOrOut,
     /// The point at which a lesson page waits for the speaker.
     Stop,
@@ -37,12 +37,11 @@ pub(super) enum SegmentKind {
     Caption,
     /// A movement at normal speed: a message that is on time crosses the stage in `Pace::message_crossing`.
     Steady,
-    /// A wait that is fast-forwarded.
     FastForward,
 }
 
 impl Segment {
-    /// A segment in which the clock stays at `at`. Its `start` is set later, by `fit_to_pace`.
+    /// A segment in which the clock stays at `at`. Its `playing_start` is set later, by `fit_to_pace`.
     pub(super) const fn hold(kind: SegmentKind, at: Time, length: Duration) -> Self {
         Self { kind, last_event_at: at, clock_from: at, clock_to: at, playing_start: Duration::ZERO, length }
     }
@@ -52,7 +51,7 @@ impl Segment {
     }
 
     /// The simulated time at a playing time within the segment. In a movement, the result stays at least 1 ms short of
-    /// `to`, because `to` belongs to the next segment.
+    /// `clock_to`, because `clock_to` belongs to the next segment.
     #[expect(
         clippy::cast_precision_loss,
         clippy::cast_possible_truncation,

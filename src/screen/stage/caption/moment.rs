@@ -5,7 +5,7 @@
 //! 3. The clock is between events: `The agent waits for a response to request 1.`
 //! 4. Any other events get their usual description, from `headline_in`.
 //!
-//! `trace` holds all the events of the run, and `snapshot` is its state at the clock's time.
+//! `snapshot` is the state of the run at the clock's time.
 
 use retryscope_core::internal::names::headline_in;
 use retryscope_core::internal::steps;

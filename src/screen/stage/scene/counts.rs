@@ -3,13 +3,9 @@
 //! Each operation should have one effect. So `2 charges` is a duplicate in a run with one operation, but a run that
 //! charges two invoices correctly has `2 charges for 2 operations`.
 //!
-//! The scenario of a simulated run lists every operation. The scenario of a real client lists just one, and any further
-//! operation is *unlisted*. For a run that charges three invoices once each:
-//!
-//! | Run | Listed operations | Unlisted operations |
-//! |---|---|---|
-//! | Simulated | 3 | 0 |
-//! | Recorded from a real client | 1 | 2 |
+//! A simulated run has a separate count for each operation. A real client's operations are *pooled* in one count. If
+//! three invoices are charged once each, `snapshot.charged_each()` is `[1, 1, 1]` in a simulation, but `[3]` for a real
+//! client.
 
 use retryscope_core::trace::Verdict;
 
@@ -26,7 +22,7 @@ impl Scene<'_> {
 
     /// The number of operations so far.
     pub(crate) fn operation_count(&self) -> usize {
-        if self.has_unlisted_operations() {
+        if self.has_pooled_operations() {
             // Count the operations by their first charges. An invoice's first charge has `nth` 1, and a duplicate 2.
             self.snapshot.ledger.iter().filter(|charge| charge.nth == 1).count()
         } else {
@@ -49,26 +45,25 @@ impl Scene<'_> {
         wording::uneven_counts(self.trace.scenario().task.effect(), &self.snapshot.charged_each(), self.snapshot.ended)
     }
 
-    /// What is wrong with a listed operation that has this many `charges`. `None` if nothing is wrong so far.
-    ///
-    /// If there are unlisted operations, `charges` includes their charges too.
+    /// Judges one of the counts in `snapshot.charged_each()`. `None` if nothing is wrong so far.
     pub(crate) fn failing_verdict(&self, charges: u32) -> Option<Verdict> {
-        // A total over several operations can hide a missing charge: `charges` is 2 if a real client charges only two
-        // of three invoices. So a finished run is judged by the trace's verdict, which is that of the worst operation.
-        if self.has_unlisted_operations() && self.snapshot.ended {
-            return match self.trace.verdict() {
-                Verdict::Missing => self.failure_without_effect(),
-                Verdict::ExactlyOnce => None,
-                Verdict::Duplicate => Some(Verdict::Duplicate),
-            };
+        if self.has_pooled_operations() && self.snapshot.ended {
+            return self.failure_of_pooled_operations();
+        }
+        if charges == 0 {
+            return self.failure_without_effect();
         }
 
-        match charges {
-            0 => self.failure_without_effect(),
-            // The same invoice was charged twice.
-            2.. if self.snapshot.is_duplicate() => Some(Verdict::Duplicate),
-            // There is one charge, or each charge is for a different invoice.
-            _ => None,
+        // A pooled count of 2 may be two different invoices, so also check that some invoice was charged twice.
+        if charges > 1 && self.snapshot.is_duplicate() { Some(Verdict::Duplicate) } else { None }
+    }
+
+    /// Judges a finished run by its worst operation, because a pooled count does not show that an invoice was missed.
+    fn failure_of_pooled_operations(&self) -> Option<Verdict> {
+        match self.trace.verdict() {
+            Verdict::Missing => self.failure_without_effect(),
+            Verdict::ExactlyOnce => None,
+            Verdict::Duplicate => Some(Verdict::Duplicate),
         }
     }
 
@@ -83,7 +78,7 @@ impl Scene<'_> {
         if worst_outcome.is_honest() { None } else { Some(Verdict::Missing) }
     }
 
-    fn has_unlisted_operations(&self) -> bool {
+    fn has_pooled_operations(&self) -> bool {
         self.trace.has_more_tasks()
     }
 }

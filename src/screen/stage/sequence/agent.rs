@@ -7,7 +7,6 @@
 //! ```
 //!
 //! This file chooses what each row shows. Other modules word it as a [`Label`], a text that shortens itself to fit.
-//! An `index` is that of a row of the diagram.
 //!
 //! The Why screen numbers the causes of the outcome. An entry that shows a cause gets that *cause number*.
 
@@ -28,31 +27,28 @@ use crate::widgets::lines::write_line;
 impl Stage<'_> {
     pub(super) fn draw_agent(&self, frame: &mut Frame<'_>) {
         let column = self.columns.agent_text();
-        for (index, row) in self.rows_in_view() {
-            if let Some(label) = self.agent_label(index, row) {
-                let label = self.grey_unless_in_focus(label, index);
+        for (row_index, row) in self.rows_in_view() {
+            if let Some(label) = self.agent_label(row_index, row) {
+                let label = self.grey_unless_in_focus(label, row_index);
                 // The rows of a pinned key's saved record are drawn inside a box.
-                let is_drawn_in_box = self.try_draw_record_row(frame, index, row, &label);
+                let is_drawn_in_box = self.try_draw_record_row(frame, row_index, row, &label);
                 if !is_drawn_in_box {
-                    let label = self.with_cause_numbers(label, index, Pane::Agent);
-                    write_line(
-                        frame,
-                        self.row_area(column, index),
-                        &self.with_countdown(label, index, column.width).into_line(),
-                    );
+                    let label = self.with_cause_numbers(label, row_index, Pane::Agent);
+                    let label = self.with_countdown(label, row_index, column.width);
+                    write_line(frame, self.row_area(column, row_index), &label.into_line());
                 }
-            } else if let Some(label) = self.label_beside_wait_bar(index, row) {
-                let line = self.beside_wait_bars(index);
+            } else if let Some(label) = self.label_beside_wait_bar(row_index, row) {
+                let line = self.beside_wait_bars(row_index);
                 write_line(frame, line, &label.fit_to_width(line.width).into_line());
             }
         }
     }
 
     /// The label of a row's entry, if the clock has reached the entry and it is worth showing.
-    fn agent_label(&self, index: usize, row: &Row) -> Option<Label> {
+    fn agent_label(&self, row_index: usize, row: &Row) -> Option<Label> {
         let cell = row.agent_cell.filter(|cell| cell.at <= self.scene.revealed_until())?;
         // An entry with a cause number is always shown.
-        let is_numbered = self.lowest_cause_number_in(index, Pane::Agent).is_some();
+        let is_numbered = self.lowest_cause_number_in(row_index, Pane::Agent).is_some();
         if self.only_repeats_arrow(cell) && !is_numbered { None } else { self.entry_label(row, cell) }
     }
 
@@ -60,8 +56,8 @@ impl Stage<'_> {
     fn only_repeats_arrow(&self, cell: Cell<AgentEntry>) -> bool {
         let AgentEntry::Received(id) = cell.entry else { return false };
         let trace = self.scene.trace;
-        // A `Notice` is a one-way notification, and a `Finding` is a lookup's result. If a lookup found several
-        // effects, `more` is set. The entry then adds `and more`, which the arrow does not say.
+        // A `Notice` is a one-way notification. If a lookup found several effects, `more` is set. The entry then adds
+        // `and more`, which the arrow does not say.
         let arrow_says_all =
             matches!(trace.message(id).payload, Payload::Finding { more: false, .. } | Payload::Notice { .. });
         // With several agents, the entry also says who receives the message.
@@ -71,26 +67,26 @@ impl Stage<'_> {
     }
 
     /// The label beside a wait's bar: the saved arguments that the attempt above resends, or the length of the wait.
-    fn label_beside_wait_bar(&self, index: usize, row: &Row) -> Option<Label> {
-        let above = self.diagram.rows.get(index.checked_sub(1)?)?;
+    fn label_beside_wait_bar(&self, row_index: usize, row: &Row) -> Option<Label> {
+        let above = self.diagram.rows.get(row_index.checked_sub(1)?)?;
         if let Some(attempt) = above.agent_cell
             && let Some(args) = above.resent_arguments()
         {
             if attempt.at > self.scene.revealed_until() {
                 return None;
             }
-            return Some(self.grey_unless_in_focus(self.saved_arguments_label(attempt.agent, args), index - 1));
+            return Some(self.grey_unless_in_focus(self.saved_arguments_label(attempt.agent, args), row_index - 1));
         }
         if !row.can_show_wait_duration() {
             return None;
         }
-        Some(self.wait_label(index)?.faded())
+        Some(self.wait_label(row_index)?.faded())
     }
 
-    pub(super) fn has_agent_text(&self, index: usize) -> bool {
-        let row = self.diagram.rows.get(index);
+    pub(super) fn has_agent_text(&self, row_index: usize) -> bool {
+        let row = self.diagram.rows.get(row_index);
         row.is_some_and(|row| {
-            self.agent_label(index, row).is_some() || self.label_beside_wait_bar(index, row).is_some()
+            self.agent_label(row_index, row).is_some() || self.label_beside_wait_bar(row_index, row).is_some()
         })
     }
 
@@ -120,7 +116,8 @@ impl Stage<'_> {
             AgentEntry::HarnessWithholds(step) => self.step_label(prefix, &step),
             // `harness saves`
             AgentEntry::Record(record_row) => self.record_label(agent, at, record_row),
-            // `invoice-8 acme $49.00`, on a lesson page that compares operations
+            // `invoice-8 acme $49.00`, on a lesson page that compares operations. An operation that the agent skips as
+            // a repeat gets this row too.
             AgentEntry::SkippedOperation => self.operation_label(agent, entry),
             AgentEntry::Attempt { .. } if self.introduces_operation(entry) => self.operation_label(agent, entry),
             // `attempt 1  key 25D8`

@@ -42,7 +42,7 @@ pub(super) struct VisibleLane<'a> {
     pub(super) lane: &'a Lane,
     pub(super) x: u16,
     pub(super) last_row: usize,
-    /// Whether it turns towards its receiver in its last row.
+    /// If true, the lane ends in a corner instead of a `▼`.
     pub(super) has_turned_to_receiver: bool,
 }
 
@@ -52,12 +52,13 @@ impl VisibleLane<'_> {
         self.lane.departure_row.is_none_or(|top| top <= row_index) && row_index <= self.last_row
     }
 
-    /// Whether this lane fills the screen column of `other`, from the top of the view to beyond `other`'s visible end.
+    /// Whether `other` need not be drawn, because this lane hides it. If there are too many lanes, several share an
+    /// `x`.
     fn covers(&self, other: &Self, rows_in_view: &Range<usize>) -> bool {
-        // A lane's last row holds a `▼` or a corner instead of the line, so ending in the same row is not enough.
-        let ends_below_other = self.last_row > other.last_row;
-        let ends_below_view = self.last_row >= rows_in_view.end;
-        self.x == other.x && self.passes(rows_in_view.start) && (ends_below_other || ends_below_view)
+        let covers_top = self.passes(rows_in_view.start);
+        // This lane's `▼` or corner must be below the end of `other`, or out of view.
+        let covers_bottom = self.last_row > other.last_row || self.last_row >= rows_in_view.end;
+        self.x == other.x && covers_top && covers_bottom
     }
 }
 
@@ -89,11 +90,8 @@ impl Stage<'_> {
                 None => false,
             };
             if !has_arrow && let Some(label) = self.remark(row_index, &passing) {
-                write_line(
-                    frame,
-                    label_area,
-                    &label.with_all_fields_optional().fit_to_width(label_area.width).into_line(),
-                );
+                let fitted = label.with_all_fields_optional().fit_to_width(label_area.width);
+                write_line(frame, label_area, &fitted.into_line());
             }
 
             // If a lane starts or ends in this row, the arrow has drawn its corner.
@@ -171,11 +169,11 @@ impl Stage<'_> {
     /// The revealed parts of the lanes in view. `x_of` gives the screen column of a lane, because runs that are drawn
     /// side by side place their lanes differently.
     pub(super) fn visible_lanes(&self, x_of: impl Fn(&Lane) -> u16) -> Vec<VisibleLane<'_>> {
-        let in_view = self.row_indices_in_view();
+        let rows_in_view = self.row_indices_in_view();
         let mut visible_lanes: Vec<VisibleLane<'_>> = Vec::new();
         for lane in &self.diagram.lanes {
             let message = self.scene.trace.message(lane.message);
-            let ends_above_view = lane.landing_row.is_some_and(|landing_row| landing_row < in_view.start);
+            let ends_above_view = lane.landing_row.is_some_and(|landing_row| landing_row < rows_in_view.start);
             if !self.scene.shows_departure(message) || ends_above_view {
                 continue;
             }
@@ -190,8 +188,7 @@ impl Stage<'_> {
             };
             let visible = VisibleLane { lane, x: x_of(lane), last_row, has_turned_to_receiver };
 
-            // If there are too many lanes, several share a screen column. A lane that is covered needs no second line.
-            let is_covered = visible_lanes.last().is_some_and(|previous| previous.covers(&visible, &in_view));
+            let is_covered = visible_lanes.last().is_some_and(|previous| previous.covers(&visible, &rows_in_view));
             if !is_covered {
                 visible_lanes.push(visible);
             }
@@ -199,7 +196,6 @@ impl Stage<'_> {
         visible_lanes
     }
 
-    /// Whether a message has left its lane and turned towards the receiver, in `landing_row`.
     fn has_turned_to_receiver(&self, message: &Message, landing_row: usize) -> bool {
         let next_row_to_play = self.diagram.first_unfinished_row(self.scene.revealed_until());
         if landing_row < next_row_to_play {
@@ -231,8 +227,8 @@ impl Stage<'_> {
         let (role, stroke) = self.lane_style(visible.lane);
         let style = appearance.line_style(role);
         if visible.lane.departure_row == Some(row_index) {
-            // A lane's first cell is normally drawn as part of its departure arrow. Only the network's copy of a
-            // request gets here: the copy has no departure arrow, and branches off the arrow of the original request.
+            // Only the network's copy of a request gets here. Its lane branches off the original's arrow: `──┬──`. Any
+            // other lane starts with a corner, which its departure arrow has drawn.
             write_clipped(frame, (visible.x, row_area.y), appearance.down_tee_symbol(stroke), 1, style);
             return;
         }

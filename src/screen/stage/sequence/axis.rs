@@ -23,10 +23,10 @@ use crate::widgets::lines::{capped_u16, write_clipped};
 
 /// The width of the stage from which the times have margins around them.
 pub(super) const MARGINS_FROM_WIDTH: u16 = 70;
-/// The three spaces and the sign in ` 00:17 » `. The `»` appears while playback hurries through a wait.
+/// The three spaces and the sign in ` 00:17 » `. The `»` appears while playback fast-forwards a wait.
 const MARGIN_COLUMNS: u16 = 4;
 /// Even a narrow stage has room for the `»`.
-const HURRY_SIGN_COLUMNS: u16 = 1;
+const FAST_FORWARD_COLUMNS: u16 = 1;
 /// The columns of `.000`.
 const FRACTION_COLUMNS: u16 = 4;
 /// A narrow stage shows the times of a run shorter than this as `0.125`. In whole seconds, many would read `00:00`.
@@ -38,7 +38,7 @@ const EVENTS_SAMPLED: usize = 64;
 pub(super) fn width(diagram: &Diagram, scene: &Scene<'_>, stage_columns: u16) -> u16 {
     let time_width = whole_seconds_width(scene);
     if stage_columns < MARGINS_FROM_WIDTH {
-        return time_width + HURRY_SIGN_COLUMNS;
+        return time_width + FAST_FORWARD_COLUMNS;
     }
     time_width + MARGIN_COLUMNS + if needs_fractions(diagram, scene) { FRACTION_COLUMNS } else { 0 }
 }
@@ -104,7 +104,7 @@ impl Stage<'_> {
 
         let appearance = self.scene.appearance;
         let gutter = self.columns.gutter();
-        let past = appearance.style(StyleRole::Dim);
+        let dim_style = appearance.style(StyleRole::Dim);
         let last_reached_row = self.last_reached_row();
         let mut last_shown_time = None;
         for (index, row) in self.rows_in_view().take_while(|(index, _)| *index <= last_reached_row) {
@@ -117,20 +117,15 @@ impl Stage<'_> {
                 RowKind::Event | RowKind::Filler => None,
             };
             if let Some(time) = time.filter(|time| *time <= self.scene.revealed_until()) {
-                self.draw_time(frame, index, time, past);
+                self.draw_time(frame, index, time, dim_style);
                 last_shown_time = Some(time);
             }
 
             let is_top_margin = last_shown_time.is_none() && row.kind == RowKind::Filler;
             if !is_top_margin {
                 let stroke = if row.wait().is_some() { Stroke::Dashed } else { Stroke::Heavy };
-                write_clipped(
-                    frame,
-                    (x, self.row_area(gutter, index).y),
-                    appearance.line_symbol(stroke, UP | DOWN),
-                    1,
-                    past,
-                );
+                let symbol = appearance.line_symbol(stroke, UP | DOWN);
+                write_clipped(frame, (x, self.row_area(gutter, index).y), symbol, 1, dim_style);
             }
         }
 
@@ -146,9 +141,9 @@ impl Stage<'_> {
             return;
         }
         let time = self.axis_time_text(self.scene.snapshot.at);
-        let hurry_sign = if self.scene.is_fast_forwarding { appearance.fast_forward_mark() } else { " " };
+        let fast_forward = if self.scene.is_fast_forwarding { appearance.fast_forward_mark() } else { " " };
         let text =
-            if self.gutter_margin() > 0 { format!(" {time} {hurry_sign}") } else { format!("{time}{hurry_sign}") };
+            if self.gutter_margin() > 0 { format!(" {time} {fast_forward}") } else { format!("{time}{fast_forward}") };
         write_clipped(frame, (line.x, line.y), &text, line.width.into(), appearance.line_style(StyleRole::Cursor));
         write_clipped(frame, (x, line.y), appearance.glyph(Glyph::PLAYHEAD), 1, appearance.style(StyleRole::Title));
     }
@@ -180,7 +175,7 @@ impl Stage<'_> {
 
     /// The blank columns before a time: one, or none on a narrow stage.
     pub(super) fn gutter_margin(&self) -> u16 {
-        let has_margins = self.columns.gutter().width > whole_seconds_width(self.scene) + HURRY_SIGN_COLUMNS;
+        let has_margins = self.columns.gutter().width > whole_seconds_width(self.scene) + FAST_FORWARD_COLUMNS;
         has_margins.into()
     }
 }

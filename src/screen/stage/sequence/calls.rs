@@ -45,10 +45,11 @@ impl Stage<'_> {
             let forms = [tool].into_iter().chain(short_forms);
             return label.with_required(StyleRole::Text, forms);
         };
-        let label = label.with_required(StyleRole::Title, self.with_glyph(Glyph::Differs, ["changes"]));
-        changed_arguments(trace.args(previous), trace.args(args)).iter().fold(label, |label, change| {
-            label.with_optional(FieldRank::High, StyleRole::Title, abbreviations(appearance, &change.name))
-        })
+        let mut label = label.with_required(StyleRole::Title, self.with_glyph(Glyph::Differs, ["changes"]));
+        for change in changed_arguments(trace.args(previous), trace.args(args)) {
+            label = label.with_optional(FieldRank::High, StyleRole::Title, abbreviations(appearance, &change.name));
+        }
+        label
     }
 
     /// The displayed arguments of a first call, or the new values of those that changed.

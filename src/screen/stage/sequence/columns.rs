@@ -7,8 +7,9 @@
 //!  gutter                                              in some runs
 //! ```
 //!
-//! [`ColumnAreas::new`] is the usual layout, and three other constructors vary it. Widths are in terminal cells. A constant
-//! that ends in `_FROM` is the width from which a rule applies. Shares such as `9 / 32` are only a matter of looks.
+//! [`ColumnAreas::new`] is the usual layout, and three other constructors vary it. Widths are in terminal cells. A
+//! constant that ends in `_FROM` is the width from which a rule applies. Shares such as `9 / 32` are only a matter of
+//! looks.
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
@@ -72,9 +73,9 @@ impl ColumnAreas {
         let agent_and_ledger = rest.width.saturating_sub(in_flight_width);
         let agent_width = if is_wide {
             // Agent gets half, or more if the model's words need it and Ledger can spare it.
-            let for_wording =
+            let for_model_text =
                 AGENT_WIDTH_FOR_MODEL_TEXT.min(agent_and_ledger.saturating_sub(WIDE_STAGE_LEDGER_WIDTH_MIN));
-            for_wording.max(agent_and_ledger / 2)
+            for_model_text.max(agent_and_ledger / 2)
         } else {
             // Agent gets half, or less if Ledger needs the room to show a duplicate.
             let beside_duplicate = agent_and_ledger.saturating_sub(DUPLICATE_WIDTH).max(AGENT_WIDTH_MIN);
@@ -90,13 +91,13 @@ impl ColumnAreas {
     /// can spare it.
     pub(super) fn for_long_entries(area: Rect, gutter_width: u16, draws_record_box: bool) -> Self {
         /// The least width that In flight and Ledger keep together.
-        const BESIDE_WORDING_MIN: u16 = 38;
+        const BESIDE_MODEL_TEXT_MIN: u16 = 38;
         /// The same minimum if the Agent column shows the record of a pinned key in a box.
         const BESIDE_RECORD_MIN: u16 = 27;
 
         let usual = Self::new(area, gutter_width);
         let [_, rest] = split_at_column(area, gutter_width);
-        let others_width_min = if draws_record_box { BESIDE_RECORD_MIN } else { BESIDE_WORDING_MIN };
+        let others_width_min = if draws_record_box { BESIDE_RECORD_MIN } else { BESIDE_MODEL_TEXT_MIN };
         let agent_width = AGENT_WIDTH_FOR_MODEL_TEXT.min(rest.width.saturating_sub(others_width_min));
         // A wide stage already has room for long entries.
         if agent_width <= usual.agent.width || area.width >= WIDE_STAGE_FROM {
@@ -265,12 +266,10 @@ fn write_on_top_border(frame: &mut Frame<'_>, column: Rect, appearance: Appearan
 pub(crate) fn draw_question_mark(frame: &mut Frame<'_>, area: Rect, appearance: Appearance) {
     let centered_area = |rows: u16| skip_rows(area, usize::from(area.height.saturating_sub(rows) / 2));
     let style = appearance.style(StyleRole::Unknown);
-    match [FULL_LETTER_SIZE, QUARTER_LETTER_SIZE]
-        .into_iter()
-        .find(|font| 2 * font.height <= area.height && font.width <= area.width)
-    {
-        Some(font) if !appearance.ascii => {
-            letters::draw_centered(frame, centered_area(font.height), appearance, font, "?", style);
+    let sizes = [FULL_LETTER_SIZE, QUARTER_LETTER_SIZE];
+    match sizes.into_iter().find(|size| 2 * size.height <= area.height && size.width <= area.width) {
+        Some(size) if !appearance.ascii => {
+            letters::draw_centered(frame, centered_area(size.height), appearance, size, "?", style);
         }
         _ => write_centered(frame, centered_area(1), "?", style),
     }

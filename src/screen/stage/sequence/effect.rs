@@ -37,7 +37,7 @@ impl Stage<'_> {
     /// ```text
     /// ch_1 acme $49, key 25D8 00:02
     /// ├───────────────────────────┤   line_columns
-    /// ├─────────────────────┤├────┤   beside_time, time_columns
+    /// ├─────────────────────┤├────┤   text_columns, time_columns
     /// ├───────────┤                   summary_columns
     ///      ├──────┤                   value_columns
     /// ```
@@ -48,12 +48,12 @@ impl Stage<'_> {
         line_columns: u16,
         time_columns: u16,
     ) -> LedgerEntryText {
-        let beside_time = line_columns.saturating_sub(time_columns);
+        let text_columns = line_columns.saturating_sub(time_columns);
         // `nth` counts an operation's effects from 1. It is 0 for an effect from before the run.
         match charge.nth {
-            0 => self.pre_existing_entry(charge, beside_time),
-            1 => self.first_effect_entry(row_index, charge, beside_time),
-            2.. => self.duplicate_entry(row_index, charge, line_columns, beside_time),
+            0 => self.pre_existing_entry(charge, text_columns),
+            1 => self.first_effect_entry(row_index, charge, text_columns),
+            2.. => self.duplicate_entry(row_index, charge, line_columns, text_columns),
         }
     }
 
@@ -66,7 +66,7 @@ impl Stage<'_> {
         let id = self.scene.trace.effect_id(charge.id);
         let value_columns = columns_beside(&id, summary_columns).unwrap_or(0);
         let mut values = self.committed_values(charge);
-        values.omit_same_arguments_as(self.first_call_values(charge), value_columns);
+        values.match_layout_of(self.first_call_values(charge), value_columns);
         format!("{id} {}", values.text(value_columns)).trim_end().to_owned()
     }
 
@@ -81,36 +81,36 @@ impl Stage<'_> {
         EffectValues::new(self.scene.appearance, trace.task_of(charge.agent).effect(), args)
     }
 
-    /// `ch_1 acme $49 (old)`. A narrow line drops the optional parts of a label, lowest [`FieldRank`] first.
-    fn pre_existing_entry(&self, charge: &Charge, beside_time: u16) -> LedgerEntryText {
-        let summary = self.effect_summary(charge, beside_time.saturating_sub(capped_u16(" (old)".len())));
+    /// `ch_1 acme $49 (old)`. The note takes the first of its alternative texts that fits.
+    fn pre_existing_entry(&self, charge: &Charge, text_columns: u16) -> LedgerEntryText {
+        let summary = self.effect_summary(charge, text_columns.saturating_sub(capped_u16(" (old)".len())));
         let label = self.empty_label().with_required(StyleRole::Text, [summary]);
         let age_forms = ["(an earlier operation)", "(earlier)", "(old)"];
         LedgerEntryText::one_line(label.with_optional(FieldRank::High, StyleRole::Text, age_forms))
     }
 
-    fn first_effect_entry(&self, row_index: usize, charge: &Charge, beside_time: u16) -> LedgerEntryText {
-        if let Some(line) = self.summary_with_key(row_index, charge, beside_time) {
+    fn first_effect_entry(&self, row_index: usize, charge: &Charge, text_columns: u16) -> LedgerEntryText {
+        if let Some(line) = self.summary_with_key(row_index, charge, text_columns) {
             return LedgerEntryText::one_line(line);
         }
         LedgerEntryText {
-            first: self.empty_label().with_required(StyleRole::Good, [self.effect_summary(charge, beside_time)]),
+            first: self.empty_label().with_required(StyleRole::Good, [self.effect_summary(charge, text_columns)]),
             second: self.key_line(row_index, charge),
             is_time_below: false,
         }
     }
 
     /// `ch_1 acme $49, key 25D8`. `None` if the effect has no key, or the key needs a line of its own.
-    fn summary_with_key(&self, row_index: usize, charge: &Charge, beside_time: u16) -> Option<Label> {
+    fn summary_with_key(&self, row_index: usize, charge: &Charge, text_columns: u16) -> Option<Label> {
         let key = charge.key?;
         // If the service ignores keys, the key gets its own line, which reads `with key 25D8 ignored`.
         if self.is_known_to_ignore_keys() {
             return None;
         }
 
-        // A key's *chip* is the coloured text `key 25D8`.
+        // A key's *chip* is the coloured text `key 25D8`. This one is built only to measure its width.
         let chip = self.with_key_chip(self.empty_label(), FieldRank::Required, key).longest_line();
-        let summary_columns = beside_time.checked_sub(capped_u16(", ".len() + chip.width()))?;
+        let summary_columns = text_columns.checked_sub(capped_u16(", ".len() + chip.width()))?;
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
         // A second line is better than a shortened name.
         if !self.first_call_values(charge).fits_with_whole_name(value_columns) {
@@ -127,12 +127,12 @@ impl Stage<'_> {
         row_index: usize,
         charge: &Charge,
         line_columns: u16,
-        beside_time: u16,
+        text_columns: u16,
     ) -> LedgerEntryText {
         let in_red = |text: String| self.empty_label().with_required(StyleRole::Alarm, [text]);
 
         // Everything fits in the first line: `ch_2 $49 DUPLICATE 00:33`.
-        if let Some(summary) = self.flagged_summary(charge, beside_time, FLAG) {
+        if let Some(summary) = self.flagged_summary(charge, text_columns, FLAG) {
             return LedgerEntryText {
                 first: in_red(summary),
                 second: self.key_line(row_index, charge),

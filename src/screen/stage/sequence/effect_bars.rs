@@ -59,6 +59,7 @@ impl Stage<'_> {
         // `nth` counts an operation's effects from 1. Effects from before the run have 0, come first and get no bars.
         let pre_existing = ledger.partition_point(|effect| effect.nth == 0);
         let made_in_run = &ledger[pre_existing..];
+
         let count_above = self.diagram.totals_above_row(self.first_row_in_view).map_or(0, |totals| totals.effects);
         let above_view = &made_in_run[..count_above.min(made_in_run.len())];
         let (within_capacity, beyond_capacity) = above_view.split_at(above_view.len().min(capacity));
@@ -80,7 +81,7 @@ impl Stage<'_> {
         self.scene.trace.ledger().get(row.effect()?.index())
     }
 
-    /// The number of effects up to and including a row. The row's text starts to the right of their bars.
+    /// The row's text starts to the right of the bars of these effects.
     pub(super) fn effect_count_through_row(&self, index: usize) -> usize {
         let before_diagram = self.diagram.totals_before_start.map_or(0, |totals| totals.effects);
         before_diagram + self.diagram.rows.iter().take(index + 1).filter_map(|row| self.revealed_effect(row)).count()
@@ -114,13 +115,8 @@ impl Stage<'_> {
         let bar_count = running.len().min(WORK_BARS_MAX);
         let [bar_area, label_area] = split_at_column(self.ledger_line(index), capped_u16(bar_count) + 1);
         let bars = appearance.line_symbol(Stroke::Heavy, UP | DOWN).repeat(bar_count);
-        write_clipped(
-            frame,
-            (bar_area.x, bar_area.y),
-            &bars,
-            bar_area.width.into(),
-            appearance.line_style(StyleRole::Late),
-        );
+        let style = appearance.line_style(StyleRole::Late);
+        write_clipped(frame, (bar_area.x, bar_area.y), &bars, bar_area.width.into(), style);
 
         // A row out of view has an empty area, so the label is left for a later row.
         if label_area.is_empty() {

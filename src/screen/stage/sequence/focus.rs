@@ -89,8 +89,8 @@ impl Stage<'_> {
             return None;
         }
 
-        let places = causes.iter().filter_map(|cause| self.locate_anchor(cause.place));
-        let mut focused_times: Vec<_> = places.map(|(index, _)| self.diagram.rows[index].at).collect();
+        let locations = causes.iter().filter_map(|cause| self.locate_anchor(cause.place));
+        let mut focused_times: Vec<_> = locations.map(|(index, _)| self.diagram.rows[index].at).collect();
         focused_times.extend(self.rows_in_view().filter(|(_, row)| row.ledger.is_some()).map(|(_, row)| row.at));
         Some(self.event_rows(|_, row| focused_times.contains(&row.at)))
     }

@@ -91,7 +91,7 @@ pub(super) const fn withheld_step_forms(step: StepKind) -> &'static [&'static st
     match step {
         StepKind::Waits(_) => &["finds it in flight, and waits", "finds it, waits", "waits"],
         // The harness can find a completed record at two moments. `ReturnsStoredResult` is before it sends anything.
-        // `Stores` is after an attempt: the harness goes to save a timeout, say, but another agent has succeeded.
+        // `Stores` is after an attempt: the harness is about to record a timeout, say, but another agent has succeeded.
         StepKind::ReturnsStoredResult(RecordState::Completed) | StepKind::Stores(_, RecordState::Completed) => {
             &["finds it done, sends nothing", "finds it done", "is done"]
         }

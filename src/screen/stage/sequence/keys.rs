@@ -42,7 +42,7 @@ struct KeyRow<'a> {
 }
 
 impl Stage<'_> {
-    /// Whether the lesson page highlights keys or arguments, and shows the In flight column (`Pane::Wire`).
+    /// Whether the lesson page compares calls. Either comparison puts the keys in the In flight column (`Pane::Wire`).
     pub(super) fn compares_keys_or_arguments(&self) -> bool {
         self.highlight != Highlight::None && self.shows(Pane::Wire)
     }

@@ -66,7 +66,7 @@ impl Label {
 
     /// Adds a field that is always shown, in the longest of its forms that fits.
     pub(super) fn with_required(self, role: StyleRole, forms: impl IntoIterator<Item: Into<String>>) -> Self {
-        self.with_optional(FieldRank::Required, role, forms)
+        self.with_role(FieldRank::Required, role, forms)
     }
 
     /// Adds a field that is shown if the more important fields leave room for it. Without any forms, nothing is added.
@@ -76,6 +76,10 @@ impl Label {
         role: StyleRole,
         forms: impl IntoIterator<Item: Into<String>>,
     ) -> Self {
+        self.with_role(rank, role, forms)
+    }
+
+    fn with_role(self, rank: FieldRank, role: StyleRole, forms: impl IntoIterator<Item: Into<String>>) -> Self {
         let style = self.appearance.line_style(role);
         let fades = matches!(role, StyleRole::Text | StyleRole::Title | StyleRole::Request | StyleRole::Response);
         self.with_field(rank, style, fades, forms)
@@ -121,7 +125,7 @@ impl Label {
         self
     }
 
-    /// Makes every field optional, so that one which does not fit is left out instead of being cut.
+    /// A field that does not fit is then left out instead of being cut.
     pub(super) fn with_all_fields_optional(mut self) -> Self {
         for field in &mut self.fields {
             field.rank = field.rank.demoted();
@@ -148,10 +152,8 @@ impl Label {
             }
             let room = columns.saturating_sub(line.width());
             let text = field.forms.swap_remove(form_index);
-            line = line.styled_text(
-                if width(&text) > room { truncate(self.appearance, &text, room) } else { text },
-                field.style,
-            );
+            let text = if width(&text) > room { truncate(self.appearance, &text, room) } else { text };
+            line = line.styled_text(text, field.style);
         }
         line
     }

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! An entry has one or two lines. Their text comes from [`effect`](super::effect) for an effect, and otherwise from
-//! [`words`]. Each line is a [`Label`], which shortens itself to fit. An `index` is that of a row of the diagram.
+//! [`words`]. Each line is a [`Label`], which shortens itself to fit.
 //!
 //! An entry shows its time at the right if the time axis shows another. For example, a request leaves at 00:31, and
 //! the service handles it in the same row at 00:33.
@@ -51,22 +51,22 @@ impl LedgerEntryText {
 impl Stage<'_> {
     pub(super) fn draw_ledger(&self, frame: &mut Frame<'_>) {
         // Start one row above the view, because the second line of that row's entry may be in view.
-        for index in self.first_row_in_view.saturating_sub(1)..self.row_indices_in_view().end {
-            let Some(LedgerEntryText { first, second, is_time_below }) = self.ledger_entry(index) else { continue };
-            let time = self.entry_time(index);
+        for row_index in self.first_row_in_view.saturating_sub(1)..self.row_indices_in_view().end {
+            let Some(LedgerEntryText { first, second, is_time_below }) = self.ledger_entry(row_index) else { continue };
+            let time = self.entry_time(row_index);
             let (time_in_first_line, time_in_second_line) = if is_time_below { (None, time) } else { (time, None) };
-            self.draw_first_line(frame, index, first, time_in_first_line);
+            self.draw_first_line(frame, row_index, first, time_in_first_line);
 
-            let below = self.row_area(self.ledger_text_area(index), index + 1);
+            let below = self.row_area(self.ledger_text_area(row_index), row_index + 1);
             // A second line without words may still hold the time.
             let second = second.unwrap_or_else(|| self.empty_label());
-            self.draw_second_line(frame, below, self.grey_unless_in_focus(second, index), time_in_second_line);
+            self.draw_second_line(frame, below, self.grey_unless_in_focus(second, row_index), time_in_second_line);
         }
     }
 
     /// The text of a row. `None` if the row has no entry, or the entry is still in the future.
-    fn ledger_entry(&self, index: usize) -> Option<LedgerEntryText> {
-        let row = self.diagram.rows.get(index)?;
+    fn ledger_entry(&self, row_index: usize) -> Option<LedgerEntryText> {
+        let row = self.diagram.rows.get(row_index)?;
         let Some(cell) = row.ledger else {
             // A run that was imported from a log may not record what a request did. The row then says so.
             return self.unknown_effect_label(row).map(LedgerEntryText::one_line);
@@ -77,14 +77,13 @@ impl Stage<'_> {
 
         // The words share their line with the cause number and the time. Each `+ 1` is the space before one of those.
         let number_columns =
-            if self.lowest_cause_number_in(index, Pane::Ledger).is_some() { CAUSE_NUMBER_COLUMNS + 1 } else { 0 };
-        let columns = self.ledger_text_area(index).width.saturating_sub(number_columns);
-        let time_columns = self.entry_time(index).map_or(0, |time| capped_u16(time.len()) + 1);
+            if self.lowest_cause_number_in(row_index, Pane::Ledger).is_some() { CAUSE_NUMBER_COLUMNS + 1 } else { 0 };
+        let columns = self.ledger_text_area(row_index).width.saturating_sub(number_columns);
+        let time_columns = self.entry_time(row_index).map_or(0, |time| capped_u16(time.len()) + 1);
         match cell.entry {
-            // `Stood` is an effect that was in the ledger before the run.
             LedgerEntry::Event(EventKind::Stood { charge } | EventKind::Committed { charge, .. }) => {
                 let charge = self.scene.trace.ledger().get(charge.index())?;
-                Some(self.effect_entry(index, charge, columns, time_columns))
+                Some(self.effect_entry(row_index, charge, columns, time_columns))
             }
             // `key 25D8 seen before`, and below it `no new charge`
             LedgerEntry::Event(event @ EventKind::Replayed { charge: Some(charge), request }) => {
@@ -99,21 +98,20 @@ impl Stage<'_> {
         }
     }
 
-    fn draw_first_line(&self, frame: &mut Frame<'_>, index: usize, label: Label, time: Option<String>) {
-        let line = self.ledger_line(index);
-        let label = self.with_cause_numbers(self.grey_unless_in_focus(label, index), index, Pane::Ledger);
+    fn draw_first_line(&self, frame: &mut Frame<'_>, row_index: usize, label: Label, time: Option<String>) {
+        let line = self.ledger_line(row_index);
+        let label = self.with_cause_numbers(self.grey_unless_in_focus(label, row_index), row_index, Pane::Ledger);
         let free_columns = self.draw_entry_time(frame, line, time, label.required_columns());
         let words = label.fit_to_width(free_columns).into_line();
         write_line(frame, Rect { width: free_columns, ..line }, &words);
 
         // The whole line of a duplicate is red, except for the number that marks it as a cause of the outcome.
-        if self.is_duplicate(&self.diagram.rows[index]) && !line.is_empty() {
+        if self.is_duplicate(&self.diagram.rows[row_index]) && !line.is_empty() {
             let padding = self.columns.ledger_padding();
             let padded_line = Rect { x: line.x - padding, width: line.width + 2 * padding, ..line };
-            frame
-                .buffer_mut()
-                .set_style(padded_line, replacing_modifiers(self.scene.appearance.style(StyleRole::Alarm)));
-            self.redraw_cause_number(frame, line, &words, index);
+            let red = replacing_modifiers(self.scene.appearance.style(StyleRole::Alarm));
+            frame.buffer_mut().set_style(padded_line, red);
+            self.redraw_cause_number(frame, line, &words, row_index);
         }
     }
 
@@ -121,7 +119,7 @@ impl Stage<'_> {
     /// is room, the line reads `no new charge at 00:33`, which makes clear that 00:33 is the time of the entry.
     fn draw_second_line(&self, frame: &mut Frame<'_>, line: Rect, label: Label, time: Option<String>) {
         if let Some(time) = &time {
-            // The words are shortened to make room for `00:33`, but never just to make room for `at`.
+            // Fit the words beside `00:33`. Add `at` only if it fits without shortening the words further.
             let words = label.clone().fit_to_width(line.width.saturating_sub(capped_u16(time.len()) + 1));
             let gap = if words.width() > 0 { " " } else { "" };
             let dated = words.text(StyleRole::Dim, format!("{gap}at {time}"));
@@ -136,13 +134,13 @@ impl Stage<'_> {
     }
 
     /// The line for a row's text in the Ledger column. Empty if the row is out of view.
-    pub(super) fn ledger_line(&self, index: usize) -> Rect {
-        self.row_area(self.ledger_text_area(index), index)
+    pub(super) fn ledger_line(&self, row_index: usize) -> Rect {
+        self.row_area(self.ledger_text_area(row_index), row_index)
     }
 
     /// The Ledger column without the bars at its left, which stand for the effects up to this row.
-    fn ledger_text_area(&self, index: usize) -> Rect {
-        self.columns.ledger_text(self.effect_count_through_row(index))
+    fn ledger_text_area(&self, row_index: usize) -> Rect {
+        self.columns.ledger_text(self.effect_count_through_row(row_index))
     }
 
     /// Draws a time at the right end of a line, and returns the columns that remain before it. The time is shortened if
@@ -152,13 +150,8 @@ impl Stage<'_> {
         let is_too_long = needed + 1 + time.len() > usize::from(line.width);
         let time = if is_too_long { self.shortened_time(time) } else { time };
         let x = line.right().saturating_sub(capped_u16(width(&time))).max(line.x);
-        write_clipped(
-            frame,
-            (x, line.y),
-            &time,
-            (line.right() - x).into(),
-            self.scene.appearance.style(StyleRole::Dim),
-        );
+        let style = self.scene.appearance.style(StyleRole::Dim);
+        write_clipped(frame, (x, line.y), &time, (line.right() - x).into(), style);
         (x - line.x).saturating_sub(1)
     }
 
@@ -174,12 +167,12 @@ impl Stage<'_> {
     }
 
     /// The time of a row's ledger entry. `None` if the axis already shows that time.
-    fn entry_time(&self, index: usize) -> Option<String> {
-        let row = &self.diagram.rows[index];
+    fn entry_time(&self, row_index: usize) -> Option<String> {
+        let row = &self.diagram.rows[row_index];
         let at = row.ledger?.at;
         // In the row of the present, the axis shows the running clock in place of the row's time. Once that clock has
         // passed the entry, the entry needs its own time.
-        let axis_shows_clock = index == self.present_row && !self.scene.is_finished();
+        let axis_shows_clock = row_index == self.present_row && !self.scene.is_finished();
         let has_clock_passed_entry = axis_shows_clock && at < self.scene.snapshot.at;
         if at == row.at && !has_clock_passed_entry {
             return None;
@@ -195,13 +188,14 @@ impl Stage<'_> {
     }
 
     /// Whether the entry in a row goes on in the next row, with words or with its time.
-    pub(super) fn has_second_line(&self, index: usize) -> bool {
-        let is_line_reserved = self.diagram.rows.get(index).is_some_and(|row| row.has_second_ledger_line);
-        is_line_reserved && self.ledger_entry(index).is_some_and(|entry| entry.second.is_some() || entry.is_time_below)
+    pub(super) fn has_second_line(&self, row_index: usize) -> bool {
+        let is_line_reserved = self.diagram.rows.get(row_index).is_some_and(|row| row.has_second_ledger_line);
+        is_line_reserved
+            && self.ledger_entry(row_index).is_some_and(|entry| entry.second.is_some() || entry.is_time_below)
     }
 
-    pub(super) fn continues_entry_above(&self, index: usize) -> bool {
-        index > 0 && self.has_second_line(index - 1)
+    pub(super) fn continues_entry_above(&self, row_index: usize) -> bool {
+        row_index > 0 && self.has_second_line(row_index - 1)
     }
 
     pub(super) fn key_of(&self, request: MessageId) -> Option<Key> {

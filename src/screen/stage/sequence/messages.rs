@@ -1,7 +1,8 @@
 //! The labels and colours of arrows. The names in them come from [`names`].
 //!
 //! For example, a request reads `req 1 no key`, and its response `charged: ch_1`. Each text is a [`Label`] with several
-//! *forms*, of which the longest that fits is drawn. If room is short, the parts of lower [`FieldRank`] are dropped first.
+//! *forms*, of which the longest that fits is drawn. If room is short, the parts of lower [`FieldRank`] are dropped
+//! first.
 //!
 //! A slow message has two rows: its `Arrow::Departure` and its `Arrow::Landing`. An *outbound* message goes from the
 //! agent to the service.
@@ -61,7 +62,7 @@ impl Stage<'_> {
             Payload::Response { answer: Response::Success { .. }, .. } => StyleRole::Response,
             // An error borrows the colour of lost messages.
             Payload::Response { .. } | Payload::LookupFailed { .. } => StyleRole::Lost,
-            // A `Finding` is a lookup's result. A `Notice` is a one-way message about a call, such as its progress.
+            // A `Notice` is a one-way message about a call, such as its progress.
             Payload::Request { .. } | Payload::Lookup { .. } | Payload::Finding { .. } | Payload::Notice { .. } => {
                 StyleRole::Request
             }

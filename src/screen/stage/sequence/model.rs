@@ -18,7 +18,8 @@
 //! | *Drift* | The strategy | New values for any arguments, even the amount | A chosen attempt and later |
 //!
 //! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn. For example,
-//! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`FieldRank`] are dropped.
+//! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`FieldRank`] are
+//! dropped.
 
 mod arguments;
 mod call_text;
@@ -58,11 +59,8 @@ impl Stage<'_> {
     /// The row above a call's wording, such as `model retries in other words`.
     pub(super) fn call_heading_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
         let forms = if call.attempt == 1 { self.first_call_verbs(agent, call) } else { self.retry_verbs(agent, call) };
-        label.with_required(StyleRole::Title, [MODEL]).with_optional(
-            FieldRank::High,
-            StyleRole::Text,
-            forms.iter().copied(),
-        )
+        let label = label.with_required(StyleRole::Title, [MODEL]);
+        label.with_optional(FieldRank::High, StyleRole::Text, forms.iter().copied())
     }
 
     fn first_call_verbs(&self, agent: AgentId, call: ModelCall) -> &'static [&'static str] {
@@ -87,28 +85,28 @@ impl Stage<'_> {
         }
     }
 
-    /// The row of a call's wording, such as `description: "March invoice"`.
-    ///
-    /// If a value must be shortened, the part that differs from the other call stays visible. `compared_value` is the
-    /// value in that other call: "Bill for March" in the original call's row, and "March invoice" in the retry's row.
+    /// The row below a call's heading.
     pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let is_changed = self.differs_from_original(agent, call);
         let role = wording_role(is_changed);
         if let Some(text) = self.scripted_text(agent, call) {
+            // The lesson's own text: `pay(acme)` or `memo: "May"`
             let forms = match tool_if_whole_call(text) {
                 Some(tool) => self.whole_call_forms(tool, text, call.attempt),
-                None => ArgumentText::parse(text).forms(self.scene.appearance, self.compared_value(agent, text)),
+                None => ArgumentText::parse(text).forms(self.scene.appearance, self.other_scripted_value(agent, text)),
             };
-            return self.differs_sign_if(is_changed).with_required(role, forms);
+            self.differs_sign_if(is_changed).with_required(role, forms)
+        } else if self.compares_keys_or_arguments() {
+            // Only the value: `"March invoice"`
+            self.append_wording(self.empty_label(), role, &self.quoted_wording_forms(agent, call))
+        } else {
+            // The usual case: `description: "March invoice"`
+            self.with_changeable_arguments(self.differs_sign_if(is_changed), role, agent, call)
         }
+    }
 
-        // Some lesson pages compare the keys of a call and its retry. They show only the value: `"March invoice"`.
-        if self.compares_keys_or_arguments() {
-            return self.append_wording(self.empty_label(), role, &self.wording_forms(agent, call));
-        }
-
-        // List the arguments that the model can change. The first is always drawn, and the others if they fit.
-        let mut label = self.differs_sign_if(is_changed);
+    /// Lists the arguments with their names. The first is always drawn, and the others if they fit.
+    fn with_changeable_arguments(&self, mut label: Label, role: StyleRole, agent: AgentId, call: ModelCall) -> Label {
         let arguments = arguments::changeable_arguments(self.scene.trace, agent, call.args).take(FIELDS_MAX);
         for (index, ChangeableArgument { name, value, other_value, .. }) in arguments.enumerate() {
             let forms = match &value {
@@ -182,13 +180,10 @@ impl Stage<'_> {
 
         let appearance = self.scene.appearance;
         let form = self.longest_fitting_wording(agent, call, label.required_columns() + IGNORED.len() + 2 * " ".len());
+        let struck_out = appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT);
         label
             .with_optional(FieldRank::Medium, StyleRole::Text, REWORDING_VERBS)
-            .with_styled(
-                FieldRank::Required,
-                appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT),
-                form,
-            )
+            .with_styled(FieldRank::Required, struck_out, form)
             .with_required(StyleRole::Lost, [IGNORED])
             // If even that is too wide, `ignored` becomes `×`.
             .or_as_last_resort(appearance.glyph(Glyph::Failed))
@@ -197,20 +192,17 @@ impl Stage<'_> {
     /// The longest form of the wording that fits in the Agent column beside `used_columns`, or else the shortest.
     fn longest_fitting_wording(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
-        let forms = self.wording_forms(agent, call);
+        let forms = self.quoted_wording_forms(agent, call);
         first_fitting(&forms, room).or(forms.last()).cloned()
     }
 
-    /// The forms of a call's wording without the argument's name, such as `"March invoice"`. A bare `2` would mean
-    /// nothing, so a value that is neither text nor money keeps the name.
-    pub(super) fn wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
+    /// A single value to quote inside another row, such as `"March invoice"`. If it must be shortened, the part that
+    /// differs from `other_value`, such as the retry's "Bill for March", stays visible.
+    pub(super) fn quoted_wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(text) = self.scripted_text(agent, call) {
-            return forms_showing_difference(
-                appearance,
-                ArgumentText::parse(text).value,
-                self.compared_value(agent, text),
-            );
+            let other_value = self.other_scripted_value(agent, text);
+            return forms_showing_difference(appearance, ArgumentText::parse(text).value, other_value);
         }
 
         let Some(argument) = arguments::changeable_arguments(self.scene.trace, agent, call.args).next() else {
@@ -218,6 +210,7 @@ impl Stage<'_> {
         };
         let ChangeableArgument { name, value, other_value, needs_name } = argument;
         match &value {
+            // A bare `2` would mean nothing, so it becomes `quantity: 2`.
             Some(value) if needs_name => {
                 ArgumentText { name: Some(&name), value }.forms(appearance, other_value.as_deref())
             }
@@ -241,16 +234,14 @@ impl Stage<'_> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
         let error = first_fitting(TIMEOUT_ERRORS, room)?;
 
-        let label = label.clone().with_optional(
-            FieldRank::High,
-            StyleRole::Unknown,
-            [self.scene.appearance.glyph(Glyph::TimedOut)],
-        );
+        let glyph = self.scene.appearance.glyph(Glyph::TimedOut);
+        let label = label.clone().with_optional(FieldRank::High, StyleRole::Unknown, [glyph]);
         Some(label.with_required(StyleRole::Title, [MODEL]).with_required(StyleRole::Unknown, [error]))
     }
 
-    /// Whether the model, and not the harness, reads this attempt's timeout and writes the next attempt.
-    pub(super) fn model_retries_after(&self, agent: AgentId, attempt: u32) -> bool {
+    /// Whether to show the model reading this attempt's timeout. The model appears only if the next call is scripted,
+    /// or its text changes. A rewording changes the text once, after attempt 1, and later retries repeat that text.
+    pub(super) fn shows_model_after(&self, agent: AgentId, attempt: u32) -> bool {
         let trace = self.scene.trace;
         let strategy = trace.strategy_of(agent);
         if attempt >= strategy.max_attempts.get() {
@@ -293,7 +284,7 @@ impl Stage<'_> {
     }
 
     /// The value with which the audience compares `text`. It comes from the first scripted text that differs.
-    fn compared_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
+    fn other_scripted_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
         let other = self.script(agent).iter().find(|other| *other != text)?;
         Some(ArgumentText::parse(other).value)
     }

@@ -37,8 +37,9 @@ impl Stage<'_> {
         };
 
         let mut label = self.empty_label().with_required(StyleRole::Text, [id]);
-        for columns in ID_ENDING_WIDTHS {
-            let ending = self.shortened_id_if_unique(agent, columns).unwrap_or_else(|| number.clone());
+        // The label tries these ever shorter names in turn, until its words fit.
+        for width_max in ID_ENDING_WIDTHS {
+            let ending = self.shortened_id_if_unique(agent, width_max).unwrap_or_else(|| number.clone());
             label = label.or_as_last_resort(ending);
         }
         label
@@ -59,37 +60,37 @@ impl Stage<'_> {
         }
 
         // The ID may take just over half of the Agent column.
-        let columns = usize::from(self.columns.agent_text().width / 2 + 1).min(ID_WIDTH_MAX);
-        if columns < ID_WIDTH_MIN {
+        let width_max = usize::from(self.columns.agent_text().width / 2 + 1).min(ID_WIDTH_MAX);
+        if width_max < ID_WIDTH_MIN {
             return None;
         }
 
         // An ellipsis that saves only one column is not worth the two letters that it hides. With 9 columns, show
         // `invoice-42` in 10, and not `…voice-42`.
-        let all_fit_in_one_more = trace.agents().all(|other| width(&trace.task_of(other).id) <= columns + 1);
-        self.shortened_id_if_unique(agent, if all_fit_in_one_more { columns + 1 } else { columns })
+        let all_fit_in_one_more = trace.agents().all(|other| width(&trace.task_of(other).id) <= width_max + 1);
+        self.shortened_id_if_unique(agent, if all_fit_in_one_more { width_max + 1 } else { width_max })
     }
 
-    /// The agent's operation ID in at most `columns`. `None` if two agents would then have the same name.
-    fn shortened_id_if_unique(&self, agent: AgentId, columns: usize) -> Option<String> {
+    /// The agent's operation ID in at most `width_max`. `None` if two agents would then have the same name.
+    fn shortened_id_if_unique(&self, agent: AgentId, width_max: usize) -> Option<String> {
         let trace = self.scene.trace;
-        let shortened = trace.agents().map(|other| self.shortened_operation_id(other, columns));
+        let shortened = trace.agents().map(|other| self.shortened_operation_id(other, width_max));
         // An ID with double-width characters can still be too wide.
-        let mut names: Vec<String> = shortened.filter(|name| width(name) <= columns).collect();
+        let mut names: Vec<String> = shortened.filter(|name| width(name) <= width_max).collect();
         names.sort_unstable();
         names.dedup();
 
         let each_has_own_name = names.len() == trace.agents().len();
-        if each_has_own_name { Some(self.shortened_operation_id(agent, columns)) } else { None }
+        if each_has_own_name { Some(self.shortened_operation_id(agent, width_max)) } else { None }
     }
 
     /// Related IDs, such as `invoice-7` and `invoice-8`, differ at their ends, so a long ID loses its start.
-    pub(super) fn shortened_operation_id(&self, agent: AgentId, columns: usize) -> String {
+    pub(super) fn shortened_operation_id(&self, agent: AgentId, width_max: usize) -> String {
         let id = &self.scene.trace.task_of(agent).id;
-        if width(id) <= columns {
+        if width(id) <= width_max {
             return id.to_string();
         }
-        format!("{}{}", self.scene.appearance.glyph(Glyph::Ellipsis), last_chars(id, columns - 1))
+        format!("{}{}", self.scene.appearance.glyph(Glyph::Ellipsis), last_chars(id, width_max - 1))
     }
 
     /// Adds the ID of an agent's operation, if another agent has a different one and the agents go by their numbers.

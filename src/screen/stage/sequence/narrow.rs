@@ -47,19 +47,13 @@ use crate::widgets::lines::{best_fit, capped_u16, skip_rows, write_centered, wri
 use crate::widgets::outcome::{WITH_CAVEAT, is_wrong, merge_duplicate_kinds, outcome_style, result_bar_style};
 use crate::widgets::pane::{PaneBorder, fill};
 
-/// The width of a run, with its borders.
-const COLUMNS_MIN: u16 = 13;
-const COLUMNS_MAX: u16 = 40;
+/// A run's width includes its borders.
+const RUN_COLUMNS_MIN: u16 = 13;
+const RUN_COLUMNS_MAX: u16 = 40;
 /// [`runs_that_fit`] assumes the narrowest gutter. A wider gutter may squeeze the runs, but only down to this width.
-const SQUEEZED_COLUMNS_MIN: u16 = COLUMNS_MIN - 2;
-/// The two corners of a run's top border, and a space on each side of its title.
-const AROUND_TITLE_COLUMNS: usize = 4;
+const SQUEEZED_COLUMNS_MIN: u16 = RUN_COLUMNS_MIN - 2;
 /// Runs at least this wide have a gap between them.
 const RUN_COLUMNS_MIN_FOR_GAP: u16 = 24;
-/// The width of the time axis of a short run in a narrow terminal.
-const GUTTER_MIN: u16 = 6;
-/// In an area at least this wide, the axis has its full margins.
-const FULL_MARGINS_FROM_WIDTH: u16 = 100;
 /// The rows of a run that are not part of its diagram: two borders, the names of the sides, and the count.
 const FRAME_ROWS: u16 = 4;
 const ROWS_MAX: u16 = 46;
@@ -83,7 +77,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[NarrowRun<'_>]) {
     let top = first_row_in_view(&axis, height, longest.snapshot.at);
 
     let gutter_columns = gutter_columns(&axis, longest, area.width);
-    let run_columns = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(COLUMNS_MAX);
+    let run_columns = (area.width.saturating_sub(gutter_columns) / capped_u16(runs.len())).min(RUN_COLUMNS_MAX);
     if run_columns < SQUEEZED_COLUMNS_MIN {
         return;
     }
@@ -108,7 +102,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[NarrowRun<'_>]) {
         } else {
             run_area
         };
-        let inside = draw_frame(frame, run_area, run);
+        let inside = draw_border(frame, run_area, run);
 
         // A run has no gutter of its own.
         let columns = ColumnAreas::new(Rect { y: stage_area.y, height: stage_area.height, ..inside }, 0);
@@ -131,18 +125,22 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, runs: &[NarrowRun<'_>]) {
 
 /// The width of the time axis, whose margins depend on `area_width`:
 ///
-/// - Below 70 columns, the axis has no margins.
+/// - Below 70 columns (`MARGINS_FROM_WIDTH`), the axis has no margins.
 /// - From 70 to 99, it gives two columns of its margins to the runs.
 /// - From 100, it keeps its full margins.
 fn gutter_columns(axis: &Diagram, longest: &Scene<'_>, area_width: u16) -> u16 {
+    const FULL_MARGINS_FROM_WIDTH: u16 = 100;
+
     let usual = axis::width(axis, longest, area_width);
     let is_medium_width = (MARGINS_FROM_WIDTH..FULL_MARGINS_FROM_WIDTH).contains(&area_width);
     if is_medium_width { usual - 2 } else { usual }
 }
 
-/// How many runs fit side by side.
 pub(crate) const fn runs_that_fit(columns: u16) -> u16 {
-    columns.saturating_sub(GUTTER_MIN) / COLUMNS_MIN
+    /// The width of the time axis of a short run in a narrow terminal.
+    const GUTTER_MIN: u16 = 6;
+
+    columns.saturating_sub(GUTTER_MIN) / RUN_COLUMNS_MIN
 }
 
 /// Whether every effect is still in view when the runs have ended.
@@ -170,7 +168,10 @@ fn first_row_in_view(axis: &Diagram, height: usize, now: Time) -> usize {
 }
 
 /// Draws the border, the title and the names of the two sides. Returns the area inside the border.
-fn draw_frame(frame: &mut Frame<'_>, area: Rect, run: &NarrowRun<'_>) -> Rect {
+fn draw_border(frame: &mut Frame<'_>, area: Rect, run: &NarrowRun<'_>) -> Rect {
+    /// Two corners, and a space on each side of the title.
+    const AROUND_TITLE_COLUMNS: usize = 4;
+
     let appearance = run.scene.appearance;
     let title = best_fit(appearance, &run.titles, usize::from(area.width) - AROUND_TITLE_COLUMNS);
     let inside = PaneBorder::new(appearance, &title).draw(frame, Rect { height: area.height - 1, ..area });

@@ -77,10 +77,10 @@ impl Stage<'_> {
             .map(|(_, number)| number)
     }
 
-    /// The index of the row that shows a place, and its pane. `None` if the diagram does not include the place.
-    pub(super) fn locate_anchor(&self, place: StageAnchor) -> Option<(usize, Pane)> {
+    /// The index of the row that shows an anchor, and its pane. `None` if the diagram does not include the anchor.
+    pub(super) fn locate_anchor(&self, anchor: StageAnchor) -> Option<(usize, Pane)> {
         let mut rows = self.diagram.rows.iter();
-        let row_index = match place {
+        let row_index = match anchor {
             StageAnchor::Arrow(id) => rows.position(|row| self.diagram.message_in(row) == Some(id)),
             StageAnchor::Agent(event) => self.row_of_agent_event(&event),
             // An action of the harness or a person, such as `harness BLOCKS the repeat`.
@@ -102,7 +102,7 @@ impl Stage<'_> {
             }),
             StageAnchor::Duplicate(id) => rows.position(|row| row.effect() == Some(id)),
         };
-        let pane = match place {
+        let pane = match anchor {
             StageAnchor::Arrow(_) => Pane::Wire,
             StageAnchor::Agent(_) | StageAnchor::Step(_) | StageAnchor::Sender(_) => Pane::Agent,
             StageAnchor::Service(_) | StageAnchor::Duplicate(_) => Pane::Ledger,

@@ -50,26 +50,16 @@ impl Stage<'_> {
             let line = self.row_area(text, index);
             if let Some(label) = self.person_label(row) {
                 // On the Why screen, a decision that caused the outcome gets its number from the list of causes.
-                write_line(
-                    frame,
-                    line,
-                    &self.with_person_cause_numbers(label, index).fit_to_width(text.width).into_line(),
-                );
+                let words = self.with_person_cause_numbers(label, index).fit_to_width(text.width).into_line();
+                write_line(frame, line, &words);
                 if let Some(target) = self.target_of_person_arrow(row) {
-                    self.draw_arrow_of_person(
-                        frame,
-                        Rect { x: target.right(), width: column.x - target.right(), ..line },
-                    );
+                    let span = Rect { x: target.right(), width: column.x - target.right(), ..line };
+                    self.draw_arrow_of_person(frame, span);
                 }
             } else if row.at <= self.scene.revealed_until() && self.is_person_waiting(row.at) {
                 let dashes = appearance.line_symbol(Stroke::Dashed, UP | DOWN);
-                write_clipped(
-                    frame,
-                    (line.x + WAIT_LINE_INDENT, line.y),
-                    dashes,
-                    1,
-                    appearance.line_style(PERSON_STYLE_ROLE),
-                );
+                let style = appearance.line_style(PERSON_STYLE_ROLE);
+                write_clipped(frame, (line.x + WAIT_LINE_INDENT, line.y), dashes, 1, style);
             }
         }
     }
@@ -105,11 +95,8 @@ impl Stage<'_> {
             }
             AgentEntry::PersonDecides { .. } => {
                 let forms = action_forms(trace, cell.entry);
-                Some(self.empty_label().with_styled(
-                    FieldRank::Required,
-                    self.scene.appearance.filled(PERSON_STYLE_ROLE),
-                    padded_forms(&forms),
-                ))
+                let style = self.scene.appearance.filled(PERSON_STYLE_ROLE);
+                Some(self.empty_label().with_styled(FieldRank::Required, style, padded_forms(&forms)))
             }
             _ => None,
         }
@@ -132,8 +119,8 @@ impl Stage<'_> {
         Some(self.empty_label().with_required(StyleRole::Title, [format!("waits {duration}"), duration]))
     }
 
-    /// Between two events, the stage sets one row aside for a duration. This is the first such row in view after the
-    /// person was asked.
+    /// Between two events, the stage reserves one row for a label such as `waits 10 s`. This is the first such row in
+    /// view after the person was asked.
     fn row_for_wait_label(&self, asked_at: Time) -> Option<&Row> {
         let mut rows = self.rows_in_view().map(|(_, row)| row);
         rows.find(|row| matches!(row.kind, RowKind::Wait(Wait { shows_duration: true, from, .. }) if from >= asked_at))
@@ -151,7 +138,7 @@ impl Stage<'_> {
         })
     }
 
-    /// The Agent column's label in a row of the person.
+    /// The Agent column's label in a row in which the person looks or decides.
     pub(super) fn person_in_agent_column(&self, entry: AgentEntry) -> Option<Label> {
         let runs_again = matches!(entry, AgentEntry::PersonDecides { runs_again: true, .. });
         // On a phone, say `person reruns it`, because `person chooses "failed"` would shrink to `person failed`.
@@ -170,9 +157,8 @@ impl Stage<'_> {
         if !runs_again {
             return None;
         }
-        Some(
-            self.empty_label().with_required(PERSON_STYLE_ROLE, ["runs the operation again", "runs it again", "again"]),
-        )
+        let forms = ["runs the operation again", "runs it again", "again"];
+        Some(self.empty_label().with_required(PERSON_STYLE_ROLE, forms))
     }
 
     /// Draws an arrow from the person's border to the start of `span`. It passes behind the borders, and behind the

@@ -14,8 +14,7 @@
 //!
 //! A call's *wording* is the argument that the model rewords, here "March invoice". [`drawing`] adds the box.
 //!
-//! Each row is a [`Label`], to which `with_required` appends a part. A part has alternative texts, its *forms*, longest first.
-//! The first form that fits is drawn. If room is short, optional parts are dropped, lowest [`FieldRank`] first.
+//! Each row is a [`Label`]. Its parts have alternative texts, or *forms*, of which the longest that fits is drawn.
 
 mod drawing;
 
@@ -94,33 +93,30 @@ impl Stage<'_> {
         self.shortened_operation_id(agent, columns.max(ID_COLUMNS_MIN))
     }
 
-    /// `acme  $49  "March invoice"`: the arguments that the ledger shows, and then the first attempt's wording.
+    /// `acme  $49  "March invoice"`: the saved arguments, and then the first attempt's wording.
     pub(super) fn saved_arguments_label(&self, agent: AgentId, args: ArgsId) -> Label {
         let trace = self.scene.trace;
         let saved = trace.args(args);
-        let wording_forms = self.wording_forms(agent, ModelCall { attempt: 1, args });
+        let wording_forms = self.quoted_wording_forms(agent, ModelCall { attempt: 1, args });
 
-        // If the ledger shows the wording too, it must not be listed twice.
+        // The wording is added last, so remove it from the other arguments.
         let mut arguments = DisplayedArgument::all_for(trace.task_of(agent).effect(), saved);
         if let Some(wording) = wording_forms.first() {
             arguments.retain(|argument| !is_same_text(wording, &argument.value));
         }
+        let mut forms_of_each = arguments.iter().map(|argument| self.saved_argument_forms(argument, saved)).peekable();
 
+        // A long wording could fill the whole box. Shorten it to leave room for the first argument, here `acme`.
+        let shortest_of_first = forms_of_each.peek().and_then(|forms| forms.last());
+        let reserved_columns = shortest_of_first.map_or(0, |text| width(text) + " ".len());
+        let wording = self.fitted_wording(&wording_forms, reserved_columns);
+
+        // Only the wording is always drawn, because it is what the retry changes.
         let mut label = self.empty_label();
-        let mut first_argument_columns = 0;
-        for (index, argument) in arguments.iter().enumerate() {
-            let forms = self.saved_argument_forms(argument, saved);
-            if index == 0
-                && let Some(shortest) = forms.last()
-            {
-                first_argument_columns = width(shortest) + " ".len();
-            }
+        for forms in forms_of_each {
             label = label.with_optional(FieldRank::High, StyleRole::Text, forms);
         }
-
-        // The wording is always drawn, because it is what the retry changes. But a long wording could fill the whole
-        // box, so it is shortened to leave room for the first argument, here `acme`.
-        label.with_required(StyleRole::RECORD, self.fitted_wording(&wording_forms, first_argument_columns))
+        label.with_required(StyleRole::RECORD, wording)
     }
 
     /// The usual forms of an argument, and also `$49` for `$49.00`.

@@ -11,8 +11,7 @@
 //!
 //! A wait that does not belong to an attempt gets a *status* beside the bar, such as `backs off: 4 s left`.
 //!
-//! Every `index` is a row of the diagram, and `present_row` is the row that the clock is in. A row's `wait()` is `Some`
-//! if the row only shows time passing.
+//! `present_row` is the row that the clock is in. A row's `wait()` is `Some` if the row only shows time passing.
 
 mod deadlines;
 
@@ -56,32 +55,27 @@ impl Stage<'_> {
     pub(super) fn draw_wait_bars(&self, frame: &mut Frame<'_>) {
         let latest_row = self.last_reached_row();
         let reached_rows_without_entry =
-            self.rows_in_view().filter(|(index, row)| *index <= latest_row && row.agent_cell.is_none());
-        for (index, row) in reached_rows_without_entry {
+            self.rows_in_view().filter(|(row_index, row)| *row_index <= latest_row && row.agent_cell.is_none());
+        for (row_index, row) in reached_rows_without_entry {
             for agent in self.scene.trace.agents().filter(|agent| row.activities_before.awaits_response(*agent)) {
-                self.draw_bar_cell(frame, index, agent, Stroke::Heavy);
+                self.draw_bar_cell(frame, row_index, agent, Stroke::Heavy);
             }
         }
     }
 
     /// The part of a row of the Agent column that is to the right of the waits' bars.
-    pub(super) fn beside_wait_bars(&self, index: usize) -> Rect {
+    pub(super) fn beside_wait_bars(&self, row_index: usize) -> Rect {
         let bars = capped_u16(self.scene.trace.agents().len().min(BARS_MAX));
-        let [_bars_and_gap, beside] = split_at_column(self.row_area(self.columns.agent_text(), index), bars + 1);
+        let [_bars_and_gap, beside] = split_at_column(self.row_area(self.columns.agent_text(), row_index), bars + 1);
         beside
     }
 
-    fn draw_bar_cell(&self, frame: &mut Frame<'_>, index: usize, agent: AgentId, stroke: Stroke) {
+    fn draw_bar_cell(&self, frame: &mut Frame<'_>, row_index: usize, agent: AgentId, stroke: Stroke) {
         let appearance = self.scene.appearance;
-        let line = self.row_area(self.columns.agent_text(), index);
+        let line = self.row_area(self.columns.agent_text(), row_index);
         let x = line.x + capped_u16(agent.index().min(BARS_MAX - 1));
-        write_clipped(
-            frame,
-            (x, line.y),
-            appearance.line_symbol(stroke, UP | DOWN),
-            line.width.into(),
-            appearance.line_style(WAIT_ROLE),
-        );
+        let bar = appearance.line_symbol(stroke, UP | DOWN);
+        write_clipped(frame, (x, line.y), bar, line.width.into(), appearance.line_style(WAIT_ROLE));
     }
 
     /// Whether to leave out all countdowns, statuses and deadlines.
@@ -92,7 +86,8 @@ impl Stage<'_> {
         let is_mid_instant = scene.is_stopped_within_instant();
         // A preview, as in the editor, already shows the events after the clock, and so how each wait ends.
         let shows_future = scene.revealed_until() != scene.snapshot.at;
-        // A key is withheld while the audience guesses which key a departing request carries.
+        // If a key is withheld, the page has stopped to ask the audience about a request that is only just leaving, so
+        // no wait has begun.
         scene.is_finished() || is_mid_instant || shows_future || self.withholds_a_key()
     }
 
@@ -110,17 +105,17 @@ impl Stage<'_> {
             return None;
         }
 
-        let (index, _) = self.rows_in_view().find(|(_, row)| {
+        let (row_index, _) = self.rows_in_view().find(|(_, row)| {
             let cell = row.agent_cell.filter(|cell| cell.agent == agent && cell.at == attempt.started_at);
             cell.is_some_and(|cell| matches!(cell.entry, AgentEntry::Attempt { .. }))
         })?;
-        Some(index)
+        Some(row_index)
     }
 
     /// Fits a row's label into `columns`, followed by a countdown if its attempt is pending.
-    pub(super) fn with_countdown(&self, label: Label, index: usize, columns: u16) -> LineBuilder {
-        if let Some(cell) = self.diagram.rows[index].agent_cell
-            && self.row_of_countdown(cell.agent) == Some(index)
+    pub(super) fn with_countdown(&self, label: Label, row_index: usize, columns: u16) -> LineBuilder {
+        if let Some(cell) = self.diagram.rows[row_index].agent_cell
+            && self.row_of_countdown(cell.agent) == Some(row_index)
             && let Some(attempt) = self.pending_attempt(cell.agent)
         {
             self.countdown(label, attempt, columns)
@@ -147,10 +142,8 @@ impl Stage<'_> {
         let line = label.fit_to_width(capped_u16(label_columns));
 
         let spare_columns = before_time.saturating_sub(line.width() + " ".len());
-        line.styled_text(
-            self.gauge_and_time(attempt, &time, spare_columns),
-            self.scene.appearance.line_style(WAIT_ROLE),
-        )
+        let style = self.scene.appearance.line_style(WAIT_ROLE);
+        line.styled_text(self.gauge_and_time(attempt, &time, spare_columns), style)
     }
 
     /// Puts a gauge before `time` and the word "left" after it, as far as they fit in `spare_columns`.
@@ -180,20 +173,25 @@ impl Stage<'_> {
         }
 
         // Each status takes the next free row, from the clock's row down.
-        let mut free_rows =
-            (self.present_row..self.row_indices_in_view().end).filter(|index| !self.has_agent_text(*index)).peekable();
+        let mut free_rows = (self.present_row..self.row_indices_in_view().end)
+            .filter(|row_index| !self.has_agent_text(*row_index))
+            .peekable();
         let mut row_below_statuses = self.present_row + 1;
         for agent in self.scene.trace.agents() {
-            let Some(&index) = free_rows.peek() else { break };
-            let line = self.beside_wait_bars(index);
+            let Some(&row_index) = free_rows.peek() else { break };
+            let line = self.beside_wait_bars(row_index);
             if let Some(status) = self.wait_status(agent, line.width) {
                 write_line(frame, line, &status.into_line());
                 free_rows.next();
-                row_below_statuses = index + 1;
+                row_below_statuses = row_index + 1;
             }
         }
 
-        if !self.deadlines_would_reveal_end() {
+        // Scrolling stops at the run's last row, so near the end the clock sinks to the bottom of the view. A deadline
+        // would be squeezed in just below the clock, which gives away that the run is ending. So a stage that has
+        // scrolled never draws deadlines. A game still does, because it has no ending to give away.
+        let is_scrolled = self.first_row_in_view > 0;
+        if !is_scrolled || self.scene.is_game {
             self.draw_deadlines(frame, row_below_statuses);
         }
     }
@@ -209,15 +207,6 @@ impl Stage<'_> {
         let mut since_agent_acted =
             self.diagram.rows[..=self.present_row].iter().rev().take_while(|row| row.agent_cell.is_none());
         since_agent_acted.any(|row| row.wait().is_some())
-    }
-
-    /// Deadlines go in the rows below the clock. A scrolling stage has fewer of those rows just before the run ends, so
-    /// a deadline's position would tell the audience that the end is near.
-    ///
-    /// A game has no ending to give away, because the player has yet to decide it.
-    fn deadlines_would_reveal_end(&self) -> bool {
-        let is_scrolled = self.first_row_in_view > 0;
-        is_scrolled && !self.scene.is_game
     }
 
     /// What an agent is waiting for, with a time that changes as the clock moves.

@@ -31,8 +31,9 @@ pub(super) fn status_bar(scene: &Scene<'_>) -> StatusBar {
     let missing = missing_report_text(scene);
     let short_reports = join_values(reports.iter().map(|report| report.map_or(missing, names::status_word).to_owned()));
     let first_report = reports.iter().flatten().next();
-    // "failed" and "unknown" are both worse than "completed". `None` if no agent has reported.
-    let worst = reports.iter().flatten().rfind(|report| **report != Report::Completed).or(first_report);
+    // "failed" and "unknown" are both worse than "completed".
+    let last_not_completed = reports.iter().flatten().rfind(|report| **report != Report::Completed);
+    let worst = last_not_completed.or(first_report);
     let choice = choice_of_person(scene);
 
     // Only a false "failed" is flagged here. A duplicate or a missing effect is flagged in the ledger's bar.
@@ -107,15 +108,15 @@ fn report_texts(
 /// `None` if IDs cannot name the agents, as when two workers share one operation.
 fn texts_with_operation_ids(scene: &Scene<'_>, missing: &str) -> Option<Vec<String>> {
     let mut all = Vec::new();
-    let mut made = Vec::new();
+    let mut reported_only = Vec::new();
     for agent in scene.agents_so_far() {
         let id = distinguishing_operation_id(scene.trace, agent)?;
         let report = scene.snapshot.report_of(agent).map(|(_, report)| names::status_word(report));
         all.push(format!("{id} {}", report.unwrap_or(missing)));
-        made.extend(report.map(|report| format!("{id} {report}")));
+        reported_only.extend(report.map(|report| format!("{id} {report}")));
     }
-    let [all, made] = [all, made].map(|reports| reports.join(", "));
-    Some(vec![format!("Reported: {all}"), format!("Reported: {made}"), made])
+    let [all, reported_only] = [all, reported_only].map(|reports| reports.join(", "));
+    Some(vec![format!("Reported: {all}"), format!("Reported: {reported_only}"), reported_only])
 }
 
 /// A person's decision about a report that still says unknown. It is shown beside that report, and does not change it.

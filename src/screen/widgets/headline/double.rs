@@ -44,7 +44,8 @@ pub(crate) fn enlarge(buffer: &mut Buffer, headline: Rect, background: Style) ->
     // The terminal doubles every distance, so halving `x` keeps the headline in its place.
     let start = headline.x.div_ceil(2).min(last_start);
 
-    // The second row is the one above the words, or else the one below. Both rows must hold nothing but the headline.
+    // Prefer a pair of rows that starts above the words, and otherwise one that starts at the words. Both rows must
+    // hold nothing but the headline.
     let mut blank = Cell::EMPTY;
     blank.set_style(background);
     let is_row_free = |y: u16| {

@@ -65,7 +65,7 @@ pub(crate) fn write_clipped(
     let buffer = frame.buffer_mut();
     let style = replacing_modifiers(style);
     let Some(columns) = plain_width(text) else {
-        return put_graphemes(buffer, (x, y), text, max_columns, style);
+        return write_graphemes(buffer, (x, y), text, max_columns, style);
     };
 
     let max_columns = buffer.area.right().saturating_sub(x).min(u16::try_from(max_columns).unwrap_or(u16::MAX));
@@ -81,7 +81,7 @@ pub(crate) fn write_clipped(
 }
 
 /// The slow path of [`write_clipped`], for text that may have wide or combining characters.
-fn put_graphemes(buffer: &mut Buffer, (x, y): (u16, u16), text: &str, max_columns: usize, style: Style) -> u16 {
+fn write_graphemes(buffer: &mut Buffer, (x, y): (u16, u16), text: &str, max_columns: usize, style: Style) -> u16 {
     let (end_x, _) = buffer.set_stringn(x, y, text, max_columns, style);
     let used_columns = end_x.saturating_sub(x);
     for cell in row_cells(buffer, Rect::new(x, y, used_columns, 1)) {

@@ -17,25 +17,21 @@ impl Stage<'_> {
     pub(super) fn received_label(&self, label: Label, id: MessageId) -> Label {
         let trace = self.scene.trace;
         let payload = trace.message(id).payload;
-        let names = names::of_message_content(payload);
+        let message_names = names::of_message_content(payload);
         match payload {
             Payload::Response { answer: Response::Success { .. }, .. } => {
-                label.with_required(StyleRole::Good, self.with_glyph(Glyph::Done, names.forms()))
+                label.with_required(StyleRole::Good, self.with_glyph(Glyph::Done, message_names.forms()))
             }
             Payload::Response { .. } | Payload::LookupFailed { .. } => {
-                label.with_required(StyleRole::Lost, self.with_glyph(Glyph::Trouble, names.forms()))
+                label.with_required(StyleRole::Lost, self.with_glyph(Glyph::Trouble, message_names.forms()))
             }
-            // A `Finding` is the result of a lookup.
             Payload::Finding { found: Some(charge), more, .. } => {
-                let found = format!("{} {}", names.long, trace.effect_id(charge));
-                label.with_required(StyleRole::Good, [found]).with_optional(
-                    FieldRank::High,
-                    StyleRole::Good,
-                    more.then_some("and more"),
-                )
+                let found = format!("{} {}", message_names.long, trace.effect_id(charge));
+                let label = label.with_required(StyleRole::Good, [found]);
+                label.with_optional(FieldRank::High, StyleRole::Good, more.then_some("and more"))
             }
-            Payload::Finding { found: None, .. } => label.with_required(StyleRole::Text, [names.long]),
-            Payload::Notice { .. } => label.with_required(StyleRole::Text, names.forms()),
+            Payload::Finding { found: None, .. } => label.with_required(StyleRole::Text, [message_names.long]),
+            Payload::Notice { .. } => label.with_required(StyleRole::Text, message_names.forms()),
             Payload::Request { .. } | Payload::Lookup { .. } => label,
         }
     }
@@ -44,7 +40,7 @@ impl Stage<'_> {
         // If the model writes the retry, show what it sees: `model reads "Error: timed out"`. A lesson page about the
         // saved record leaves this out, so that it does not compete with the record.
         if let EventKind::TimedOut { attempt, .. } = event
-            && self.model_retries_after(agent, attempt)
+            && self.shows_model_after(agent, attempt)
             && !self.is_about_record()
             && let Some(error) = self.timeout_error_label(&label)
         {
@@ -73,7 +69,6 @@ impl Stage<'_> {
             // A resend after an error, such as a 500, gets no row, so the cause here is a timeout.
             EventKind::Resending { .. } => (Glyph::TimedOut, StyleRole::Unknown, &["the SDK times out", "SDK timeout"]),
             EventKind::NothingToRead { .. } => (Glyph::Trouble, StyleRole::Lost, &["cannot look it up", "no lookup"]),
-            // The agent finds a cached success for the call, and sends nothing.
             EventKind::Remembered => (Glyph::More, StyleRole::Title, &["skips it as a repeat", "skips it", "skip"]),
             EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["crashes"]),
             EventKind::HarnessResumed { key_kept: false, .. } if self.scene.mentions_keys => {

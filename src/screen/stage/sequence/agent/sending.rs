@@ -100,12 +100,10 @@ impl Stage<'_> {
             }
             Payload::Lookup { .. } => {
                 let noun = &trace.task_of(message.agent).effect().noun;
-                label.with_required(
-                    StyleRole::Title,
-                    [&*format!("looks for the {noun}"), "looks it up"]
-                        .into_iter()
-                        .chain(names::of_message_content(message.payload).forms()),
-                )
+                let longest = format!("looks for the {noun}");
+                let message_names = names::of_message_content(message.payload);
+                let forms = [&*longest, "looks it up"].into_iter().chain(message_names.forms());
+                label.with_required(StyleRole::Title, forms)
             }
             // The only other message that an agent sends is the notice that cancels a request.
             _ => label.with_required(StyleRole::Title, ["cancels"]),

@@ -16,6 +16,8 @@
 //! event at 00:30   timed out
 //! ```
 //!
+//! An entry in the middle of an activity, such as a progress notification, can give it a second label.
+//!
 //! A run with several agents has none of these labels, because its rows always give the activity as `Idle`.
 //!
 //! A [`Label`] has alternative texts, and shows the longest that fits.

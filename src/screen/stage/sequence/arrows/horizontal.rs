@@ -8,7 +8,7 @@
 //! ├──┃─ req 2 no key ▶│   `Arrow::SingleRow`: a quick message, with the label inside the line
 //! │  ┃ × response lost┤   `Arrow::SingleRow`: a lost message stops short of its receiver
 //! │  ┗━━ request 1 ━━▶│   `Arrow::Landing`: from the lane to the receiver
-//!  └───── span ──────┘
+//!  └─── row_area ────┘
 //!      └ label_area ─┘    the part of the row to the right of the lanes
 //! ```
 //!
@@ -39,6 +39,8 @@ const KEEPS_LINE_VISIBLE_FROM: u16 = 20;
 
 /// A label inside a line has a space on either side.
 const LABEL_PADDING: u16 = 2;
+const HEAD_WIDTH: u16 = 1;
+const TAIL_WIDTH: u16 = 1;
 
 /// The progress of a line that is fully drawn.
 const FULL_PERMILLE: u64 = 1_000;
@@ -66,28 +68,28 @@ impl Segment {
 }
 
 impl Stage<'_> {
-    /// Draws the arrow of the diagram's row `index`, and returns whether there was an arrow to draw.
+    /// Draws the arrow of a row, and returns whether there was an arrow to draw.
     pub(super) fn draw_horizontal(
         &self,
         frame: &mut Frame<'_>,
-        span: Rect,
+        row_area: Rect,
         label_area: Rect,
-        index: usize,
+        row_index: usize,
         row: &Row,
     ) -> bool {
         let (Some(arrow), Some(id)) = (row.arrow, self.diagram.message_in(row)) else { return false };
         let message = self.scene.trace.message(id);
-        if !self.is_arrow_visible(message, arrow, index, row) {
+        if !self.is_arrow_visible(message, arrow, row_index, row) {
             return false;
         }
 
         let segment = match arrow {
             Arrow::SingleRow(_) => match message.arrives_at() {
-                Some(arrival) => self.quick_segment(span, label_area, message, arrival),
-                None => self.lost_segment(span, label_area, message),
+                Some(arrival) => self.quick_segment(row_area, label_area, message, arrival),
+                None => self.lost_segment(row_area, label_area, message),
             },
-            Arrow::Departure(lane) => self.departure_segment(span, message, lane),
-            Arrow::Landing(lane) => self.landing_segment(span, message, lane),
+            Arrow::Departure(lane) => self.departure_segment(row_area, message, lane),
+            Arrow::Landing(lane) => self.landing_segment(row_area, message, lane),
         };
 
         // With several agents, a label can leave out the agent's name if the Agent column has it in the same row.
@@ -97,19 +99,19 @@ impl Stage<'_> {
 
         // The Why screen puts a number on each message that is a cause of the outcome.
         if !is_lost(message) {
-            label = self.with_cause_numbers(label, index, Pane::Wire);
-        } else if let Some(number) = self.lowest_cause_number_in(index, Pane::Wire) {
+            label = self.with_cause_numbers(label, row_index, Pane::Wire);
+        } else if let Some(number) = self.lowest_cause_number_in(row_index, Pane::Wire) {
             // A lost message has its number in the gap before the receiver: `│ 1  × response lost┤`.
-            let x = if message.is_outbound() { span.right() - CAUSE_NUMBER_COLUMNS } else { span.x };
+            let x = if message.is_outbound() { row_area.right() - CAUSE_NUMBER_COLUMNS } else { row_area.x };
             let style = self.scene.appearance.filled(StyleRole::WARNING);
-            write_clipped(frame, (x, span.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
+            write_clipped(frame, (x, row_area.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);
             free_cells = free_cells.saturating_sub(CAUSE_NUMBER_COLUMNS);
         }
 
         let ends_before_label_area = segment.from.max(segment.to) < label_area.x;
         if ends_before_label_area {
             // The label is beside the line: `┝━━┓ req 1`.
-            self.draw_segment(frame, span.y, &segment, segment.to);
+            self.draw_segment(frame, row_area.y, &segment, segment.to);
             write_line(frame, label_area, &label.fit_to_width(free_cells).into_line());
         } else {
             // The label is inside the line: `├── req 2 ─▶`.
@@ -118,12 +120,12 @@ impl Stage<'_> {
         }
 
         if let (Arrow::SingleRow(_), Payload::Request { copy_of: Some(original), .. }) = (arrow, message.payload) {
-            self.join_copy_to_original(frame, index, original, &segment);
+            self.join_copy_to_original(frame, row_index, original, &segment);
         }
         true
     }
 
-    fn is_arrow_visible(&self, message: &Message, arrow: Arrow, index: usize, row: &Row) -> bool {
+    fn is_arrow_visible(&self, message: &Message, arrow: Arrow, row_index: usize, row: &Row) -> bool {
         let has_been_sent = self.scene.shows_departure(message);
         // A request is withheld if its key would give away the answer to a lesson's question.
         if !has_been_sent || self.is_key_withheld(message) {
@@ -132,12 +134,12 @@ impl Stage<'_> {
 
         match arrow {
             Arrow::Departure(_) => true,
-            Arrow::Landing(_) => self.has_turned_to_receiver(message, index),
-            // Playback reveals rows in steps, but animates arrows smoothly between those steps.
+            Arrow::Landing(_) => self.has_turned_to_receiver(message, row_index),
+            // A quick message appears with its row or when it starts to move, whichever is first. For example, a
+            // response that leaves at 00:02 is drawn in the row of its arrival, 00:04. Its arrow must already grow
+            // while that row is still hidden.
             Arrow::SingleRow(_) => {
-                // A request is drawn in the row of its departure, and appears with that row.
                 let is_row_revealed = row.at <= self.scene.revealed_until();
-                // A response is drawn in the row of its arrival, so it starts to move before its row is revealed.
                 let has_moved = starts_crossing_at(self.scene.trace, message) < self.scene.animated_until();
                 is_row_revealed || has_moved
             }
@@ -145,7 +147,7 @@ impl Stage<'_> {
     }
 
     /// The line of a quick message, which crosses in one row.
-    fn quick_segment(&self, span: Rect, label_area: Rect, message: &Message, arrival: Time) -> Segment {
+    fn quick_segment(&self, row_area: Rect, label_area: Rect, message: &Message, arrival: Time) -> Segment {
         let appearance = self.scene.appearance;
         // A recording of a real client may have seen only the sending of a message, or only its arrival.
         let is_partly_recorded = self.scene.trace.is_unseen(message.id);
@@ -153,20 +155,20 @@ impl Stage<'_> {
 
         // The line touches the sender's border only if the message is known to come from there.
         let (from, tail) = if is_partly_recorded {
-            let beside_sender = if message.is_outbound() { span.x } else { span.right() - 1 };
+            let beside_sender = if message.is_outbound() { row_area.x } else { row_area.right() - 1 };
             (beside_sender, appearance.glyph(Glyph::Unsure))
         } else if is_connection_refusal(message) {
             // A refused connection never reached the service, so the error starts just short of the Ledger.
-            (span.right() - 1, appearance.line_symbol(stroke, LEFT | RIGHT))
+            (row_area.right() - 1, appearance.line_symbol(stroke, LEFT | RIGHT))
         } else if is_network_copy(message) {
             // A copy starts in the network: to the right of the lanes, and at least an eighth of the way across.
-            ((label_area.x - 1).max(span.x + span.width / 8), appearance.glyph(Glyph::COPY))
+            ((label_area.x - 1).max(row_area.x + row_area.width / 8), appearance.glyph(Glyph::COPY))
         } else {
             (self.sender_x(message), appearance.side_tee_symbol(stroke, direction(message)))
         };
         Segment {
             from,
-            to: receiver_x(span, message),
+            to: receiver_x(row_area, message),
             tail,
             head: self.head_symbol(message),
             is_lost: false,
@@ -177,15 +179,15 @@ impl Stage<'_> {
     }
 
     /// The line of a message that never arrives. It covers three quarters of the way, in half the usual latency.
-    fn lost_segment(&self, span: Rect, label_area: Rect, message: &Message) -> Segment {
+    fn lost_segment(&self, row_area: Rect, label_area: Rect, message: &Message) -> Segment {
         let Scene { appearance, trace, picture_end, .. } = *self.scene;
         // If a recording saw only the sending, the message may have arrived after all.
         let is_partly_recorded = trace.is_unseen(message.id);
         let (stroke, head) =
             if is_partly_recorded { (Stroke::Dashed, Glyph::Unsure) } else { (Stroke::Light, Glyph::Lost) };
 
-        let receiver_x = receiver_x(span, message);
-        let short_by = span.width / 4;
+        let receiver_x = receiver_x(row_area, message);
+        let short_by = row_area.width / 4;
         // A response travels left, and must also stop before it reaches a lane.
         let to = if message.is_outbound() { receiver_x - short_by } else { label_area.x.max(receiver_x + short_by) };
 
@@ -208,20 +210,23 @@ impl Stage<'_> {
     /// little of the line, and for padding.
     fn cells_around_label(&self, message: &Message, segment: &Segment, label_area: Rect) -> u16 {
         const VISIBLE_LINE: u16 = 2;
-        const HEAD: u16 = 1;
-        const TAIL: u16 = 1;
 
+        // `^` marks `label_area`, which never includes the row's first cell.
         let end_cells = if message.is_outbound() && segment.from >= label_area.x {
-            // `│    └─ copy ─▶│`: the line starts inside the area. The cells before its tail are unusable too.
-            (segment.from - label_area.x) + TAIL + HEAD
+            // │    └─ copy ─▶│   The area includes blank cells, the tail and the head.
+            //   ^^^^^^^^^^^^^
+            (segment.from - label_area.x) + TAIL_WIDTH + HEAD_WIDTH
         } else if message.is_outbound() {
-            // `├──── req 2 ──▶│`: only the head is inside the area.
-            HEAD
+            // ├──── req 2 ──▶│   The area includes the head.
+            //   ^^^^^^^^^^^^^
+            HEAD_WIDTH
         } else if is_connection_refusal(message) {
-            // `│◀── refused ──│`: only the tail is inside the area, just short of the Ledger's border.
-            TAIL
+            // │◀── refused ──│   The area includes the tail, which is the last `─`.
+            //   ^^^^^^^^^^^^^
+            TAIL_WIDTH
         } else {
-            // `│◀── charged ──┤`: the head is left of the area, and the tail is on the Ledger's border.
+            // │◀── charged ──┤   The area includes neither end.
+            //   ^^^^^^^^^^^^^
             0
         };
 
@@ -238,31 +243,26 @@ impl Stage<'_> {
     /// ├──┬─ request 1 ─▶│
     /// │  └─── copy ────▶│
     /// ```
-    fn join_copy_to_original(&self, frame: &mut Frame<'_>, index: usize, original: MessageId, copy: &Segment) {
+    fn join_copy_to_original(&self, frame: &mut Frame<'_>, row_index: usize, original: MessageId, copy: &Segment) {
         let appearance = self.scene.appearance;
-        let rows_above = &self.diagram.rows[..index];
+        let rows_above = &self.diagram.rows[..row_index];
         let Some(original_row) = rows_above.iter().rposition(|row| row.kind != RowKind::Filler) else { return };
         if rows_above[original_row].arrow != Some(Arrow::SingleRow(original)) {
             return;
         }
 
-        let corner = self.row_area(self.columns.in_flight_rows(), index);
-        write_clipped(
-            frame,
-            (copy.from, corner.y),
-            appearance.junction_symbol(UP | RIGHT),
-            1,
-            appearance.line_style(copy.role),
-        );
-        for row in original_row..index {
-            let span = self.row_area(self.columns.in_flight_rows(), row);
-            let is_out_of_view = span.is_empty();
+        let corner = self.row_area(self.columns.in_flight_rows(), row_index);
+        let style = appearance.line_style(copy.role);
+        write_clipped(frame, (copy.from, corner.y), appearance.junction_symbol(UP | RIGHT), 1, style);
+        for row in original_row..row_index {
+            let row_area = self.row_area(self.columns.in_flight_rows(), row);
+            let is_out_of_view = row_area.is_empty();
             if is_out_of_view {
                 continue;
             }
             let is_on_line = frame
                 .buffer_mut()
-                .cell((copy.from, span.y))
+                .cell((copy.from, row_area.y))
                 .is_some_and(|cell| cell.symbol() == appearance.junction_symbol(LEFT | RIGHT));
             let symbol = if row > original_row {
                 appearance.junction_symbol(UP | DOWN)
@@ -272,17 +272,17 @@ impl Stage<'_> {
                 // The branch would overwrite the original's label.
                 continue;
             };
-            write_clipped(frame, (copy.from, span.y), symbol, 1, appearance.line_style(copy.role));
+            write_clipped(frame, (copy.from, row_area.y), symbol, 1, style);
         }
     }
 
-    fn departure_segment(&self, span: Rect, message: &Message, lane: usize) -> Segment {
+    fn departure_segment(&self, row_area: Rect, message: &Message, lane: usize) -> Segment {
         let appearance = self.scene.appearance;
         let lane = &self.diagram.lanes[lane];
         let (role, stroke) = self.lane_style(lane);
         let is_copy = is_network_copy(message);
         Segment {
-            from: if is_copy { span.x } else { self.sender_x(message) },
+            from: if is_copy { row_area.x } else { self.sender_x(message) },
             to: self.lane_x(lane),
             tail: if is_copy {
                 appearance.glyph(Glyph::COPY)
@@ -297,12 +297,12 @@ impl Stage<'_> {
         }
     }
 
-    fn landing_segment(&self, span: Rect, message: &Message, lane: usize) -> Segment {
+    fn landing_segment(&self, row_area: Rect, message: &Message, lane: usize) -> Segment {
         let lane = &self.diagram.lanes[lane];
         let (role, stroke) = self.lane_style(lane);
         Segment {
             from: self.lane_x(lane),
-            to: receiver_x(span, message),
+            to: receiver_x(row_area, message),
             tail: self.scene.appearance.line_symbol(stroke, UP | direction(message)),
             head: self.head_symbol(message),
             is_lost: false,
@@ -334,47 +334,47 @@ impl Stage<'_> {
             .min(FULL_PERMILLE)
     }
 
-    /// Draws as much of a segment as the message has covered, but always enough to hold the label. The *tip* is the
-    /// cell that the head has reached. It starts just beyond the label, and moves from there to `segment.to`.
+    /// Draws as much of a segment as the message has covered, but always enough to hold the label. The head starts just
+    /// beyond the label, and moves from there to `segment.to`.
     fn draw_labelled(&self, frame: &mut Frame<'_>, label_area: Rect, segment: &Segment, label: LineBuilder) {
         let label_width = if label.width() == 0 { 0 } else { capped_u16(label.width()) + LABEL_PADDING };
 
         let points_right = segment.from < segment.to;
-        let tip = if points_right {
+        let head_x = if points_right {
             // ├─ req 1 ▶        │   at the start
             // ├───── req 1 ────▶│   at the end
-            let label_start = label_area.x.max(segment.from + 1);
+            let label_start = label_area.x.max(segment.from + TAIL_WIDTH);
             // Even a long label must not push the head onto the Ledger's border.
-            let starting_tip = (label_start + label_width).min(label_area.right() - 1);
-            starting_tip + segment.travelled_part_of(segment.to.saturating_sub(starting_tip))
+            let first_head_x = (label_start + label_width).min(label_area.right() - HEAD_WIDTH);
+            first_head_x + segment.travelled_part_of(segment.to.saturating_sub(first_head_x))
         } else {
             // │       ◀ charged ┤   at the start
             // │◀─── charged ────┤   at the end
             let label_end = label_area.right().min(segment.from);
-            let starting_tip = label_end.saturating_sub(label_width + 1);
-            starting_tip - segment.travelled_part_of(starting_tip.saturating_sub(segment.to))
+            let first_head_x = label_end.saturating_sub(label_width + HEAD_WIDTH);
+            first_head_x - segment.travelled_part_of(first_head_x.saturating_sub(segment.to))
         };
-        self.draw_segment(frame, label_area.y, segment, tip);
+        self.draw_segment(frame, label_area.y, segment, head_x);
 
         // Centre the label in the part of `label_area` that lies between the two ends of the line.
-        let (left_end, right_end) = if points_right { (segment.from, tip) } else { (tip, segment.from) };
-        let free_cells = label_area.x.max(left_end + 1)..label_area.right().min(right_end);
-        let spare_cells = free_cells.end.saturating_sub(free_cells.start + label_width);
-        let x = free_cells.start + spare_cells / 2;
+        let (left_end, right_end) = if points_right { (segment.from, head_x) } else { (head_x, segment.from) };
+        let between_ends = label_area.x.max(left_end + 1)..label_area.right().min(right_end);
+        let spare_cells = between_ends.end.saturating_sub(between_ends.start + label_width);
+        let x = between_ends.start + spare_cells / 2;
         let width = label_width.min(label_area.right().saturating_sub(x));
         write_line(frame, Rect { x, width, ..label_area }, &label.padded().into_line());
     }
 
-    /// Draws a segment from its tail to `tip`, the cell that its head has reached.
-    fn draw_segment(&self, frame: &mut Frame<'_>, y: u16, segment: &Segment, tip: u16) {
+    /// Draws a segment from its tail to the cell that its head has reached.
+    fn draw_segment(&self, frame: &mut Frame<'_>, y: u16, segment: &Segment, head_x: u16) {
         let appearance = self.scene.appearance;
         let style = appearance.line_style(segment.role);
-        let body = Rect::new(segment.from.min(tip), y, segment.from.abs_diff(tip), 1);
+        let body = Rect::new(segment.from.min(head_x), y, segment.from.abs_diff(head_x), 1);
         fill(frame, body, appearance.line_symbol(segment.stroke, LEFT | RIGHT), style);
         write_clipped(frame, (segment.from, y), segment.tail, 1, style);
         let moving_head = appearance.arrowhead(if segment.from < segment.to { RIGHT } else { LEFT });
         let is_under_way = segment.progress < FULL_PERMILLE && !segment.is_lost;
-        write_clipped(frame, (tip, y), if is_under_way { moving_head } else { segment.head }, 1, style);
+        write_clipped(frame, (head_x, y), if is_under_way { moving_head } else { segment.head }, 1, style);
     }
 }
 
@@ -387,6 +387,6 @@ const fn direction(message: &Message) -> u8 {
 }
 
 /// The cell beside the receiver's column.
-const fn receiver_x(span: Rect, message: &Message) -> u16 {
-    if message.is_outbound() { span.right() - 1 } else { span.x }
+const fn receiver_x(row_area: Rect, message: &Message) -> u16 {
+    if message.is_outbound() { row_area.right() - 1 } else { row_area.x }
 }

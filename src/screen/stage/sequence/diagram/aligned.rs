@@ -150,7 +150,7 @@ fn is_kept(trace: &Trace, diagram: &Diagram, row: &Row, detail: Detail) -> bool 
     match (row.agent_entry(), row.arrow) {
         // This is the row that reads "model rewords".
         (Some(AgentEntry::CallHeading { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
-        // The agent reads a quick response. A `Finding` is the response to a lookup.
+        // The agent reads a quick response.
         (Some(AgentEntry::Received(id)), Some(Arrow::SingleRow(_))) => {
             !matches!(trace.message(id).payload, Payload::Finding { .. })
         }

@@ -12,7 +12,7 @@
 //! An *exchange* is an attempt, a lookup or a call of the model, with the events that follow from it. The stage puts
 //! more space above the start of an exchange than above other rows.
 //!
-//! An agent's [`Activity`] adds no row. It labels the time until the agent's next entry, as in `waits 30 s`:
+//! An [`AgentActivity`] adds no row. It labels the time until the agent's next entry, as in `waits 30 s`:
 //!
 //! | After | Activity |
 //! |---|---|
@@ -156,8 +156,7 @@ impl<'a> DiagramBuilder<'a> {
                 self.rows.push_arrival(self.trace.message(id), at, agent_entry);
             }
             EventKind::AttemptStarted { .. } => self.attempts_without_row.push(*event),
-            // `Remembered` means that the agent finds a saved success and sends nothing. With a pinned key, the
-            // harness's step already has a row that says so.
+            // With a pinned key, the harness's step already has a row that says that nothing is sent.
             EventKind::Remembered if steps::call_ended_unsent(self.trace, agent, at).is_some() => {}
             // A lesson page that highlights arguments compares operations, so it names the skipped operation first:
             // `invoice-8 acme $49.00`, and below that `skips it as a repeat`.
@@ -165,7 +164,6 @@ impl<'a> DiagramBuilder<'a> {
                 self.rows.start_exchange(Cell { entry: AgentEntry::SkippedOperation, ..cell });
                 self.rows.push_agent_cell(cell);
             }
-            // `NothingToRead` means that the agent wants to verify, but no lookup is possible.
             any_event!(TimedOut | LookupTimedOut | NothingToRead | Remembered | HarnessResumed) => {
                 self.rows.push_agent_cell(cell);
                 self.rows.set_activity(agent, AgentActivity::Idle);
@@ -185,12 +183,7 @@ impl<'a> DiagramBuilder<'a> {
             EventKind::Reported(report) => self.add_report(cell, report),
             // The end gets a row only if some messages had yet to arrive.
             EventKind::Ended { never_landed: 0 } => {}
-            // These events go in the Ledger column. The less obvious names are:
-            // - `Stood`: an effect existed before the run.
-            // - `Began`: the service starts to process a request.
-            // - `Held`: a request waits for another request with the same key.
-            // - `Unheard`: a message arrives during an outage.
-            // - `Read`: the service answers a lookup.
+            // These events go in the Ledger column.
             any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)
             | any_event!(Read | ReadFailed | Ended) => self.add_service_event(event),
         }

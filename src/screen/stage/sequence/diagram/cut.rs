@@ -13,7 +13,8 @@
 //! *pending*. Here that is the ledger's entry in row 1, and all of row 2.
 //!
 //! The stage shows everything whose time the clock has reached. To hide the pending parts while the clock says 00:31,
-//! the cut postpones them to 00:31.001.
+//! the cut postpones them to 00:31.001. An arrow has no time of its own. If it is pending, `Scene::shows_departure`
+//! hides it.
 
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::EventKind;

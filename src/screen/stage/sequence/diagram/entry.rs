@@ -1,7 +1,6 @@
 //! The entries of the stage's Agent and Ledger columns, as data. Other modules put them into words.
 //!
-//! The samples in the comments, such as `attempt 2`, are the texts that the stage draws. A *record* is what a harness
-//! with a pinned key saves before it sends: the key and the first arguments.
+//! The samples in the comments, such as `attempt 2`, are the texts that the stage draws.
 
 use retryscope_core::internal::steps::HarnessStep;
 use retryscope_core::model::{AgentId, ArgsId, Time};
@@ -34,7 +33,7 @@ pub(in crate::stage::sequence) enum AgentEntry {
     /// A lesson page can supply the text of a call. If that text takes two rows, this is the second row:
     ///
     /// ```text
-    /// pay(acme,        Wording
+    /// pay(acme,        CallWording
     ///   memo: "May")   RestOfCall
     /// ```
     RestOfCall,

@@ -17,7 +17,7 @@ use super::builder::DiagramBuilder;
 use super::{Diagram, LayoutInput, Row, Spacing, Wait};
 use crate::runs::clock::event_count_until;
 
-/// No row holds more events than this, so `EVENTS_PER_ROW * height` events always fill the stage.
+/// No row holds more events than this, so `EVENTS_PER_ROW_MAX * height` events always fill the stage.
 const EVENTS_PER_ROW_MAX: usize = 6;
 
 /// Which part of the run must fit on the stage.
@@ -38,7 +38,7 @@ impl Diagram {
     /// Of a long run, only the events around `now` are laid out, so the cost does not grow with the run.
     pub(in crate::stage::sequence) fn fitted(
         input: LayoutInput<'_>,
-        fit: PartToFit<'_>,
+        part_to_fit: PartToFit<'_>,
         height: usize,
         now: Time,
     ) -> Self {
@@ -49,7 +49,7 @@ impl Diagram {
             return DiagramBuilder::build(input, range).spread(input, Spacing::COMPACT);
         };
 
-        let spacing = match fit {
+        let spacing = match part_to_fit {
             PartToFit::Growing => {
                 let fixed_spacing = Spacing::for_growing_run(input.trace, height);
                 // When a simulated run outgrows the stage, it switches to compact spacing, which moves its rows. A real
@@ -78,7 +78,7 @@ impl Diagram {
             if let Some(diagram) = Self::with_event_rows_only(other, height)
                 && diagram.height_with(other, Spacing::COMPACT) <= height
             {
-                longest_wait = longest_wait.into_iter().chain(diagram.longest_wait(other, other.until)).max();
+                longest_wait = longest_wait.max(diagram.longest_wait(other, other.until));
                 other_diagrams.push((diagram, other));
             }
         }
@@ -124,7 +124,8 @@ pub(super) fn events_around(trace: &Trace, event_count: usize, each_side: usize,
     let current = event_count_until(trace, now).min(event_count);
     let rounded_start = (current / each_side).saturating_sub(1) * each_side;
 
-    // The range has to start with the first of the events that share a time.
+    // The builder resumes from the run's state just before a time, so start with the first of the events that share a
+    // time.
     let start_time = trace.event(rounded_start).map_or(Time::ZERO, |event| event.at);
     first_event_index_at(trace, start_time)..event_count.min(current + each_side)
 }

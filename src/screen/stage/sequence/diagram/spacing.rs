@@ -31,7 +31,7 @@ const ALL_LABELLED_FROM_MS: u64 = 10 * SECOND;
 const CROWDED_LABEL_INTERVALS_MS: [u64; 3] = [200, 2 * SECOND, 3 * SECOND];
 /// A scale finer than a second is used only if no wait is longer than this.
 const FRACTIONAL_WAIT_MAX: SimDuration = SimDuration::secs(3);
-/// This many rows for the longest wait take priority over all blank rows.
+/// The longest wait gets up to this many rows before any blank row is added.
 const WAIT_ROWS_BEFORE_GAPS: usize = 3;
 /// The height from which a stage counts as tall, and has more blank rows.
 const TALL_HEIGHT_MIN: usize = 18;
@@ -122,12 +122,13 @@ impl Spacing {
     /// Takes the finest scale that fits and gives the longest wait at most `rows_max` rows, if there is such a scale.
     fn refine_scale(&mut self, longest_wait: Option<SimDuration>, rows_max: usize, fits: impl Fn(Self) -> bool) {
         let Some(longest) = longest_wait else { return };
-        // A coarser scale never needs more rows, so the scales that are too fine all come first.
-        let first_usable = SCALES_MS.partition_point(|&scale_ms| {
+        let is_too_fine = |&scale_ms: &u64| {
             let scaled = Self { scale_ms: Some(scale_ms), ..*self };
             let has_needless_fractions = scale_ms < SECOND && longest > FRACTIONAL_WAIT_MAX;
             has_needless_fractions || scaled.clamped_row_count(longest) > rows_max || !fits(scaled)
-        });
+        };
+        // A coarser scale never needs more rows, so the scales that are too fine all come first.
+        let first_usable = SCALES_MS.partition_point(is_too_fine);
         if let Some(&scale_ms) = SCALES_MS.get(first_usable) {
             self.scale_ms = Some(scale_ms);
         }

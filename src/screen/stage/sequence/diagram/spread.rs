@@ -32,10 +32,8 @@ struct Spreader {
     /// The index of the first row of the latest *exchange*: an attempt, a lookup or a call of the model, with the
     /// events that follow from it.
     exchange_start: usize,
-    /// The index of the first row below the latest card. `None` until the first card.
-    ///
     /// A *card* is a box with an idempotency key in large type. It lies on the arrow of its request, and covers
-    /// `CARD_MARGIN` rows above and below that arrow.
+    /// `CARD_MARGIN` rows above and below that arrow. This is the index of the first row below the latest card, if any.
     below_card: Option<usize>,
 }
 
@@ -75,7 +73,7 @@ impl Diagram {
         diagram
     }
 
-    /// Moves the ends of the lanes along with their rows. `new_indices` has the new index of each old row.
+    /// `new_indices` has the new index of each old row.
     pub(super) fn renumber_lane_rows(&mut self, new_indices: &[usize]) {
         for lane in &mut self.lanes {
             lane.departure_row = lane.departure_row.map(|row| new_indices[row]);

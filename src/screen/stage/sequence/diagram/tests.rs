@@ -65,8 +65,8 @@ fn input(trace: &Trace) -> LayoutInput<'_> {
     LayoutInput { trace, until: trace.end(), options: RowOptions::default(), hidden_panes: &[], is_side_by_side: false }
 }
 
-/// The diagrams of the whole run, from the most compact to a very spacious one. For each height, `Spacing::best_for_height`
-/// chooses a spacing, and `spread` inserts its waits and blank rows.
+/// The diagrams of the whole run, from the most compact to a very spacious one. For each height,
+/// `Spacing::best_for_height` chooses a spacing, and `spread` inserts its waits and blank rows.
 fn diagrams_of(input: LayoutInput<'_>) -> impl Iterator<Item = Diagram> {
     let unspaced = DiagramBuilder::build(input, 0..input.trace.event_count());
     [0, 12, 20, 40, 120].into_iter().map(move |height| {
@@ -106,7 +106,6 @@ proptest! {
     #[test]
     fn every_effect_attempt_and_message_appears_exactly_once(trace in trace()) {
         for diagram in diagrams(&trace) {
-            // `Stood` is an effect from before the run.
             let effects = diagram.rows.iter().filter_map(|row| match row.ledger?.entry {
                 LedgerEntry::Event(EventKind::Stood { charge } | EventKind::Committed { charge, .. }) => Some(charge),
                 _ => None,

@@ -43,7 +43,7 @@ pub(super) struct EffectValue {
 impl EffectValues {
     pub(super) fn new(appearance: Appearance, effect: &Effect, args: &Args) -> Self {
         let mut arguments = DisplayedArgument::all_for(effect, args);
-        // `DisplayedArgument::all` lists the amount last.
+        // `DisplayedArgument::all_for` lists the amount last.
         let amount = if args.amount_cents().is_some() { arguments.pop() } else { None };
 
         let others = arguments.iter().filter(|argument| !argument.value.is_empty());
@@ -57,12 +57,12 @@ impl EffectValues {
         Self { appearance, list }
     }
 
-    /// Keeps the arguments that would fit in `columns` if they had the values of the operation's `first_call`.
+    /// Keeps only the arguments that the entry of the operation's `first_call` shows in `columns`.
     ///
     /// All effects of an operation should list the same arguments, even if a retry has changed their lengths. For
     /// example, if the first call's description does not fit, a duplicate omits its description too, however short.
-    pub(super) fn omit_same_arguments_as(&mut self, mut first_call: Self, columns: u16) {
-        // If the whole name fits, do not abbreviate it just to make room for one more value.
+    pub(super) fn match_layout_of(&mut self, mut first_call: Self, columns: u16) {
+        // Prefer `Your parcel arrives today` alone to `Your parcel…` with another value beside it.
         if first_call.fits_with_whole_name(columns) && self.fits_with_whole_name(columns) {
             first_call.keep_name_whole();
             self.keep_name_whole();
@@ -71,6 +71,7 @@ impl EffectValues {
         if first_call.fits_with_abbreviated_name(columns) {
             self.keep_values_shown_in(&first_call, columns);
         } else {
+            // Even the name and the amount do not fit together.
             self.reduce_to_stub_and_amount(columns);
         }
     }
@@ -118,9 +119,8 @@ impl EffectValues {
     }
 
     fn name_index(&self) -> Option<usize> {
-        let others = self.list.iter().enumerate().filter(|(_, value)| value.rank != AMOUNT_RANK);
-        // Ranks are ordered like places in a race, so the most important value has the minimum rank.
-        others.min_by_key(|(_, value)| value.rank).map(|(index, _)| index)
+        let first_with = |rank| self.list.iter().position(|value| value.rank == rank);
+        first_with(FieldRank::Medium).or_else(|| first_with(FieldRank::Low))
     }
 
     fn label(&self) -> Label {

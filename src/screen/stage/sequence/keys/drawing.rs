@@ -76,6 +76,7 @@ impl Stage<'_> {
             return false;
         }
 
+        // A page may end before its run does. Only the page's part has to fit.
         let end = self.scene.page_end.unwrap_or(self.scene.picture_end);
         let rows: Vec<KeyRow<'_>> = self.key_rows().filter(|row| row.message.sent_at <= end).collect();
         // A comparison needs at least two keys.
@@ -91,10 +92,10 @@ impl Stage<'_> {
         self.diagram.height_needed_at(end).max(below_last_card) <= self.row_indices_in_view().len()
     }
 
-    /// A card is centred on the arrow in row `index`, and covers `CARD_MARGIN` rows above and below it.
-    fn card_area(&self, index: usize) -> Rect {
+    /// A card is centred on the arrow in its row, and covers `CARD_MARGIN` rows above and below it.
+    fn card_area(&self, row_index: usize) -> Rect {
         let column = self.columns.in_flight_rows();
-        let top = self.row_area(column, index - CARD_MARGIN);
+        let top = self.row_area(column, row_index - CARD_MARGIN);
         Rect { x: card_x(top), y: top.y, width: CARD_COLUMNS, height: capped_u16(2 * CARD_MARGIN + 1) }
             .intersection(column)
     }
@@ -133,17 +134,18 @@ impl Stage<'_> {
         key_font::draw(frame, skip_rows(card, 1).inner(Margin::new(margin, 0)), appearance, text, style);
     }
 
-    /// Draws `[ key ? ]` in place of the arrow in row `index`.
-    fn draw_withheld_key(&self, frame: &mut Frame<'_>, index: usize) {
+    /// Draws `[ key ? ]` in place of the arrow in its row.
+    fn draw_withheld_key(&self, frame: &mut Frame<'_>, row_index: usize) {
         let appearance = self.scene.appearance;
         let column = self.columns.in_flight_rows();
-        let line = self.row_area(column, index);
+        let line = self.row_area(column, row_index);
         let mark = best_fit(appearance, &["[ key ? ]", "[?]"], line.width.saturating_sub(2).into());
 
         self.draw_stub(frame, line, centered_columns(line, capped_u16(width(&mark))).x);
         write_centered(frame, line, &mark, appearance.style(StyleRole::Title));
         if width(WITHHELD_NOTE) <= line.width.into() {
-            write_centered(frame, self.row_area(column, index + 1), WITHHELD_NOTE, appearance.style(StyleRole::Text));
+            let line_below = self.row_area(column, row_index + 1);
+            write_centered(frame, line_below, WITHHELD_NOTE, appearance.style(StyleRole::Text));
         }
     }
 

@@ -56,8 +56,8 @@ impl Stage<'_> {
 
         match event {
             EventKind::Replayed { charge: Some(charge), request } => {
-                // Offer `seen` only in a narrow column. Otherwise the label would shorten `seen before` to `seen` just
-                // to make room for the key.
+                // A label shortens its words before it drops an optional part, such as the key. `seen before` matters
+                // more than the key, so offer `seen` only in a narrow column.
                 let is_narrow = self.columns.ledger.width < SEEN_BEFORE_COLUMNS;
                 let forms: &[&str] = if is_narrow { &["seen before", "seen"] } else { &["seen before"] };
                 self.label_with_key(request).with_required(self.replay_role(request, charge), forms.iter().copied())
@@ -102,11 +102,10 @@ impl Stage<'_> {
                     label
                 }
             }
-            EventKind::ReadFailed { lookup, .. } => self.with_fault_text(
-                label,
-                Glyph::Trouble,
-                &names::of_message_content(Payload::LookupFailed { to: lookup }).forms(),
-            ),
+            EventKind::ReadFailed { lookup, .. } => {
+                let message_names = names::of_message_content(Payload::LookupFailed { to: lookup });
+                self.with_fault_text(label, Glyph::Trouble, &message_names.forms())
+            }
             EventKind::ServiceCrashed { request, key_recorded } => {
                 let label = self.with_fault_text(label, Glyph::Crashed, &["crashes"]);
                 if self.key_of(request).is_none() {
@@ -119,10 +118,8 @@ impl Stage<'_> {
             EventKind::Read { lookup, found, lag, .. } => self.lookup_label(lookup, found, lag),
             EventKind::Ended { never_landed } => {
                 let messages = counted(never_landed, "message");
-                label.with_required(
-                    StyleRole::Text,
-                    [format!("run ends without {messages}"), "the run ends".to_owned(), "end".to_owned()],
-                )
+                let forms = [format!("run ends without {messages}"), "the run ends".to_owned(), "end".to_owned()];
+                label.with_required(StyleRole::Text, forms)
             }
             _ => label,
         }

@@ -1,7 +1,7 @@
 //! The arguments that a simulated model can change, as text for the stage.
 //!
 //! Each argument has an original value and a changed one, such as "March invoice" and "Bill for March". A call uses one
-//! of the two. The unused value is kept too, so that a shortened text can still show where the values differ.
+//! of the two. The other value is kept too, so that a shortened text can still show where the values differ.
 
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::HasSpec as _;

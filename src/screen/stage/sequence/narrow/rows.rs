@@ -32,7 +32,7 @@ use crate::widgets::pane::fill;
 /// From this width inside the borders, there is a blank column beside each border and between the lanes.
 const PADDED_WIDTH_MIN: u16 = 15;
 /// If a row's text area is narrower than this, its words may run into the right padding.
-const WORDS_USE_PADDING_BELOW: u16 = 19;
+const WORDS_USE_PADDING_BELOW_WIDTH: u16 = 19;
 /// The distance to the words from the rightmost lane, or from the agent's symbol in a row without lanes.
 const LANE_TO_WORDS_COLUMNS: u16 = 2;
 const SYMBOL_COLUMNS: usize = 1;
@@ -50,7 +50,6 @@ struct RowAreas {
     rightmost_lane_x: u16,
     /// The area for words, to the right of the lanes. If room is short, it extends into the right padding.
     after_lanes: Rect,
-    /// The row's index in the diagram.
     row_index: usize,
 }
 
@@ -90,7 +89,7 @@ impl Stage<'_> {
         let without_padding = with_padding.inner(Margin::new(padding(inside), 0));
         let rightmost_lane_x = lanes_in_row.iter().map(|visible| visible.x).fold(without_padding.x, u16::max);
         let words_x = rightmost_lane_x + LANE_TO_WORDS_COLUMNS;
-        let words_right = if without_padding.width < WORDS_USE_PADDING_BELOW {
+        let words_right = if without_padding.width < WORDS_USE_PADDING_BELOW_WIDTH {
             with_padding.right()
         } else {
             without_padding.right()
@@ -149,13 +148,8 @@ impl Stage<'_> {
 
     fn draw_agent_side(&self, frame: &mut Frame<'_>, areas: &RowAreas, side: AgentSide) {
         let AgentSide { symbol, role, label } = if self.is_row_in_focus(areas.row_index) { side } else { side.faded() };
-        write_clipped(
-            frame,
-            (areas.without_padding.x, areas.without_padding.y),
-            symbol,
-            SYMBOL_COLUMNS,
-            self.scene.appearance.line_style(role),
-        );
+        let style = self.scene.appearance.line_style(role);
+        write_clipped(frame, (areas.without_padding.x, areas.without_padding.y), symbol, SYMBOL_COLUMNS, style);
         write_after_lanes(frame, areas.after_lanes, label.with_all_fields_optional());
     }
 
@@ -170,13 +164,8 @@ impl Stage<'_> {
         let is_response_awaited = self.scene.trace.agents().any(|agent| row.activities_before.awaits_response(agent));
         if is_response_awaited {
             let bar = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
-            write_clipped(
-                frame,
-                (areas.without_padding.x, areas.without_padding.y),
-                bar,
-                SYMBOL_COLUMNS,
-                appearance.line_style(StyleRole::Unknown),
-            );
+            let style = appearance.line_style(StyleRole::Unknown);
+            write_clipped(frame, (areas.without_padding.x, areas.without_padding.y), bar, SYMBOL_COLUMNS, style);
         }
     }
 
@@ -194,11 +183,11 @@ impl Stage<'_> {
         }
 
         let inside = self.columns.content_area();
-        let text = inside.inner(Margin::new(padding(inside), 0));
+        let text_area = inside.inner(Margin::new(padding(inside), 0));
         let lines = [format!("{} ended at", appearance.arrowhead(UP)), trace.end().to_string()];
         for (index, words) in (first_free..).zip(lines) {
             let label = self.empty_label().with_required(StyleRole::Text, [words]);
-            write_line(frame, self.row_area(text, index), &label.fit_to_width(text.width).into_line());
+            write_line(frame, self.row_area(text_area, index), &label.fit_to_width(text_area.width).into_line());
         }
     }
 

@@ -81,11 +81,8 @@ impl Stage<'_> {
             // A person acts: `person finds ch_1`.
             (Some(entry @ (AgentEntry::PersonLooks(_) | AgentEntry::PersonDecides { .. })), _) => {
                 let symbol = self.scene.appearance.glyph(Glyph::ACTION);
-                AgentSide {
-                    symbol,
-                    role: person::PERSON_STYLE_ROLE,
-                    label: person::with_action(label, self.scene.trace, entry),
-                }
+                let label = person::with_action(label, self.scene.trace, entry);
+                AgentSide { symbol, role: person::PERSON_STYLE_ROLE, label }
             }
             // An attempt starts: `key 8daa`.
             (Some(AgentEntry::Attempt { key, .. }), _) => self.request_side(label, message, key),
@@ -124,21 +121,22 @@ impl Stage<'_> {
     fn sent_arguments_side(&self, label: Label, agent: AgentId, sent: ModelCall) -> AgentSide {
         let trace = self.scene.trace;
         let is_new = *trace.args(sent.args) != trace.task_of(agent).args;
-        let (role, verb, age, quoted_call) = if is_new {
-            (StyleRole::Title, "sends", "new", sent)
-        } else {
-            let first_call = ModelCall { attempt: 1, ..sent };
-            (StyleRole::RECORD, "resends", "old", first_call)
-        };
+        let role = if is_new { StyleRole::Title } else { StyleRole::RECORD };
+        let (verb, old_or_new) = if is_new { ("sends", "new") } else { ("resends", "old") };
+        let quoted_call = if is_new { sent } else { ModelCall { attempt: 1, ..sent } };
 
         // Free text can be quoted, as in `resends "March invoice"`, or called "words". An amount is only called "args".
         let mut forms = Vec::new();
         if self.is_wording_free_text(agent, quoted_call)
-            && let Some(longest_quote) = self.wording_forms(agent, quoted_call).first()
+            && let Some(longest_quote) = self.quoted_wording_forms(agent, quoted_call).first()
         {
-            forms.extend([format!("{verb} {longest_quote}"), format!("{verb} {age} words"), format!("{age} words")]);
+            forms.extend([
+                format!("{verb} {longest_quote}"),
+                format!("{verb} {old_or_new} words"),
+                format!("{old_or_new} words"),
+            ]);
         }
-        forms.extend([format!("{age} args"), age.to_owned()]);
+        forms.extend([format!("{old_or_new} args"), old_or_new.to_owned()]);
         // Forms must be longest first, but `sends "May"` is shorter than `sends new words`.
         forms.sort_by_key(|form| Reverse(width(form)));
         AgentSide { symbol: " ", role, label: label.with_required(role, forms) }
@@ -151,12 +149,10 @@ impl Stage<'_> {
                 self.side_with(label, Glyph::COPY, StyleRole::Late, &names::of_message_content(sent.payload).forms())
             }
             Payload::Request { key, .. } => self.request_side(label, Some(sent), key),
-            _ => self.side_with(
-                label,
-                Glyph::OnItsWay,
-                StyleRole::Request,
-                &names::of_message_content(sent.payload).forms(),
-            ),
+            _ => {
+                let message_names = names::of_message_content(sent.payload);
+                self.side_with(label, Glyph::OnItsWay, StyleRole::Request, &message_names.forms())
+            }
         }
     }
 
@@ -198,7 +194,6 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let label = self.empty_label();
         Some(match row.ledger_entry() {
-            // The effect was in the ledger before the run.
             Some(LedgerEntry::Event(EventKind::Stood { charge })) => label
                 .with_required(StyleRole::Text, [trace.effect_id(charge)])
                 .with_optional(FieldRank::High, StyleRole::Text, ["(old)"]),
@@ -244,7 +239,6 @@ const fn event_words(event: EventKind) -> Option<(Glyph, StyleRole, &'static [&'
         }
         EventKind::Resending { .. } => (Glyph::TimedOut, StyleRole::Unknown, &["SDK timeout", "timeout"]),
         EventKind::NothingToRead { .. } => (Glyph::Trouble, StyleRole::Lost, &["no lookup"]),
-        // The agent remembers an earlier success, and sends nothing.
         EventKind::Remembered => (Glyph::ACTION, StyleRole::Title, &["skips it", "skips"]),
         EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["crashes"]),
         EventKind::HarnessResumed { .. } => (Glyph::Resumed, StyleRole::Title, &["restarts"]),

@@ -39,7 +39,7 @@ impl Stage<'_> {
         let line = Rect { width: line.width.min(BOX_COLUMNS_MAX), ..line };
         let inside = line.inner(Margin::new(1, 0));
         // The text has a space on each side.
-        let room = inside.width.saturating_sub(2);
+        let text_columns = inside.width.saturating_sub(2);
         let [_, on_edge] = split_at_column(inside, EDGE_INDENT);
 
         match row.agent_entry() {
@@ -52,30 +52,24 @@ impl Stage<'_> {
                     Some(key) => self.with_key_chip(self.empty_label(), FieldRank::High, key),
                     None => self.empty_label(),
                 };
-                let key_text = key_label.fit_to_width(room.saturating_sub(EDGE_INDENT + shortest_title));
+                let key_text = key_label.fit_to_width(text_columns.saturating_sub(EDGE_INDENT + shortest_title));
                 let key_columns = capped_u16(key_text.width());
-                let title = label.clone().fit_to_width(room.saturating_sub(EDGE_INDENT + key_columns));
+                let title = label.clone().fit_to_width(text_columns.saturating_sub(EDGE_INDENT + key_columns));
                 write_line(frame, on_edge, &title.padded().into_line());
-                write_line(
-                    frame,
-                    Rect { x: inside.right() - key_columns, width: key_columns, ..inside },
-                    &key_text.into_line(),
-                );
+                let key_area = Rect { x: inside.right() - key_columns, width: key_columns, ..inside };
+                write_line(frame, key_area, &key_text.into_line());
             }
             Some(AgentEntry::Record(RecordRow::Saved(_))) => {
                 let side = appearance.line_symbol(Stroke::Heavy, UP | DOWN);
                 for x in [line.x, inside.right()] {
                     write_clipped(frame, (x, line.y), side, 1, appearance.style(StyleRole::RECORD));
                 }
-                write_line(frame, inside, &label.clone().fit_to_width(room).padded().into_line());
+                write_line(frame, inside, &label.clone().fit_to_width(text_columns).padded().into_line());
             }
             Some(AgentEntry::Record(RecordRow::Bottom)) => {
                 self.draw_record_edge(frame, line, UP);
-                write_line(
-                    frame,
-                    on_edge,
-                    &label.clone().fit_to_width(room.saturating_sub(EDGE_INDENT)).padded().into_line(),
-                );
+                let text = label.clone().fit_to_width(text_columns.saturating_sub(EDGE_INDENT));
+                write_line(frame, on_edge, &text.padded().into_line());
             }
             _ => return false,
         }

@@ -18,8 +18,8 @@
 //! Each of these groups of rows is an *exchange*, and has extra space above it.
 //!
 //! How a call is drawn depends on what the harness does next. So a new call gets no rows at first, and is *pending*.
-//! [`DiagramBuilder::add_attempt`] draws a pending call that is sent, and [`DiagramBuilder::add_step_without_request`] draws a
-//! pending call that is not sent.
+//! [`DiagramBuilder::add_attempt`] draws a pending call that is sent, and [`DiagramBuilder::add_step_without_request`]
+//! draws a pending call that is not sent.
 //!
 //! A *step* is an action of the harness, such as receiving a call or blocking it. A trace keeps its steps in a list of
 //! their own, apart from its events.
@@ -83,8 +83,8 @@ impl DiagramBuilder<'_> {
 
     fn add_step(&mut self, step: &HarnessStep) {
         let state = &mut self.call_states[step.agent.index()];
-        // Every step ends a wait. `Waits` sets the flag again.
-        let was_waiting = std::mem::take(&mut state.is_queued_behind_attempt);
+        // The call stays queued only if this step is another `Waits`.
+        let was_queued = std::mem::take(&mut state.is_queued_behind_attempt);
         match step.kind {
             StepKind::Called(args) => state.pending_args = Some(args),
             StepKind::Saves(_) => state.has_saved_record = true,
@@ -95,7 +95,7 @@ impl DiagramBuilder<'_> {
             StepKind::Waits(_) => {
                 state.is_queued_behind_attempt = true;
                 // Consecutive waits share one row.
-                if !was_waiting {
+                if !was_queued {
                     self.add_step_without_request(step);
                     self.rows.set_activity(step.agent, AgentActivity::Waiting { since: step.at });
                 }

@@ -85,7 +85,7 @@ impl<'a> RowsBuilder<'a> {
 
     /// Adds the first row of an *exchange*: an attempt, a lookup or a call of the model. It gets more space above it.
     pub(super) fn start_exchange(&mut self, cell: Cell<AgentEntry>) {
-        self.push_agent_cell_below(Gap::BeforeExchange, cell);
+        self.push_agent_cell_after_gap(Gap::BeforeExchange, cell);
     }
 
     /// Adds a row for each cell, with no space between them. If `cells` is empty, no exchange starts.
@@ -100,14 +100,14 @@ impl<'a> RowsBuilder<'a> {
 
     /// Adds a row directly below the last one.
     pub(super) fn continue_exchange(&mut self, cell: Cell<AgentEntry>) {
-        self.push_agent_cell_below(Gap::None, cell);
+        self.push_agent_cell_after_gap(Gap::None, cell);
     }
 
     pub(super) fn push_agent_cell(&mut self, cell: Cell<AgentEntry>) {
-        self.push_agent_cell_below(Gap::BeforeEvent, cell);
+        self.push_agent_cell_after_gap(Gap::BeforeEvent, cell);
     }
 
-    fn push_agent_cell_below(&mut self, gap: Gap, cell: Cell<AgentEntry>) {
+    fn push_agent_cell_after_gap(&mut self, gap: Gap, cell: Cell<AgentEntry>) {
         self.push(&Row { agent_cell: Some(cell), ..Row::empty(cell.at, RowKind::Event) }, gap);
     }
 
@@ -199,7 +199,7 @@ impl<'a> RowsBuilder<'a> {
         //   ├──┬─ request 1 ─▶│
         //   │  ┃ copy         │
         let branches_off_original = if self.is_side_by_side {
-            // Side by side, even a quick request takes a lane, so the speed of the copy does not matter.
+            // Side by side, even a quick request takes a lane, so even a quick copy can branch off.
             let row_at_departure = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
             row_at_departure.and_then(|row| self.diagram.message_in(row)) == Some(original)
         } else {
@@ -236,10 +236,8 @@ impl<'a> RowsBuilder<'a> {
         self.awaiting_row.remove(&message.id);
         let lane = self.open_lanes.get(&message.id).copied();
         let arrow = lane.map_or(Arrow::SingleRow(message.id), Arrow::Landing);
-        self.push(
-            &Row { agent_cell: received, arrow: Some(arrow), ..Row::empty(at, RowKind::Event) },
-            Gap::BeforeEvent,
-        );
+        let row = Row { agent_cell: received, arrow: Some(arrow), ..Row::empty(at, RowKind::Event) };
+        self.push(&row, Gap::BeforeEvent);
         if let Some(lane) = lane {
             self.open_lanes.remove(&message.id);
             self.diagram.lanes[lane].landing_row = self.last_index();

@@ -71,8 +71,8 @@ impl Stage<'_> {
         let Some(line) = middle_item(free_lines.iter().copied()) else { return };
         // The arrow of a network's copy branches off the arrow above, near the left edge. Indent the words to keep them
         // clear of that branch. A request that the SDK resends gets the same indent.
-        let is_copy_or_resend = names::is_resend_or_copy(trace, second.message.id);
-        let indent = if is_copy_or_resend { line.width / 6 + 1 } else { 0 };
+        let branch_columns = line.width / 6 + 1;
+        let indent = if names::is_resend_or_copy(trace, second.message.id) { branch_columns } else { 0 };
         let [_, line] = split_at_column(line, indent);
         let clear_of_border = Rect { width: line.width.saturating_sub(1), ..line };
         if let Some(text) = first_fitting(comparison.one_line, clear_of_border.width.into()) {

@@ -32,7 +32,7 @@ const COPY_MARK: u16 = 1;
 
 impl Stage<'_> {
     /// Draws the row's ledger entry, if any, at the right edge. Returns the number of columns used, which includes a
-    /// space before the entry. The entry is shortened so that this space is not left of `left_limit`.
+    /// space before the entry. The entry and its space fit between `left_limit` and the right edge.
     pub(super) fn draw_narrow_ledger_entry(
         &self,
         frame: &mut Frame<'_>,
@@ -46,9 +46,8 @@ impl Stage<'_> {
         let line = areas.without_padding;
         let free_columns = line.right().saturating_sub(left_limit + SPACE);
         let is_beside_arrow = row.arrow.is_some();
-        let words = label
-            .fit_to_width(if is_beside_arrow { free_columns.min(ENTRY_COLUMNS_MAX) } else { free_columns })
-            .into_line();
+        let columns_max = if is_beside_arrow { free_columns.min(ENTRY_COLUMNS_MAX) } else { free_columns };
+        let words = label.fit_to_width(columns_max).into_line();
         let word_columns = capped_u16(words.width()).min(free_columns);
         write_line(frame, Rect { x: line.right() - word_columns, width: word_columns, ..line }, &words);
 
@@ -82,7 +81,7 @@ impl Stage<'_> {
 
             let (role, stroke) = self.lane_style(lane);
             self.draw_arrow_shaft(frame, areas, self.narrow_lane_x(lane)..tip_x, role, stroke);
-            write_clipped(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
+            write_clipped(frame, (tip_x, y), appearance.arrowhead(RIGHT), TIP.into(), appearance.line_style(role));
             self.draw_name_on_shaft(frame, areas, areas.after_lanes.x..tip_x, message, role);
         } else {
             // ≡──── copy ────▶ ch_2
@@ -95,8 +94,9 @@ impl Stage<'_> {
 
             let role = self.message_role(message);
             self.draw_arrow_shaft(frame, areas, mark_x..tip_x, role, Stroke::Light);
-            write_clipped(frame, (tip_x, y), appearance.arrowhead(RIGHT), 1, appearance.line_style(role));
-            write_clipped(frame, (mark_x, y), appearance.glyph(Glyph::COPY), 1, appearance.line_style(role));
+            write_clipped(frame, (tip_x, y), appearance.arrowhead(RIGHT), TIP.into(), appearance.line_style(role));
+            let mark = appearance.glyph(Glyph::COPY);
+            write_clipped(frame, (mark_x, y), mark, COPY_MARK.into(), appearance.line_style(role));
             self.draw_name_on_shaft(frame, areas, mark_x + COPY_MARK..tip_x, message, role);
         }
     }

@@ -91,7 +91,8 @@ impl Stage<'_> {
         // A run with a margin also has a blank column between its lanes: `│ ● ┃ ┃`. Otherwise it has neither: `│●┃┃`.
         let margin = padding(content_area);
         let symbol_x = content_area.x + margin;
-        let distance = 1 + margin;
+        let gap_between_lanes = margin;
+        let distance = 1 + gap_between_lanes;
 
         let lane_columns = content_area.width.saturating_sub(margin + LANE_TO_WORDS_COLUMNS + WORD_COLUMNS);
         let lanes_that_fit = (lane_columns / distance).max(LANES_MIN);
