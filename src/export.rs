@@ -15,7 +15,8 @@
 //!
 //! The formats share these modules:
 //!
-//! - `screen` opens the screen to export, and `drawing` turns it into shapes.
+//! - `screen` opens the screen to export, and `drawing` turns it into shapes. `live` encodes those for a seat's
+//!   browser.
 //! - `stops` and `playback` choose the frames of an animation, and `film` stores them for an HTML page.
 //! - `markup` builds HTML and SVG elements.
 //! - `spans` converts a run to tracing spans.

@@ -137,14 +137,8 @@ fn render(advice: &SpecAdvice, options: &AdviseArgs, is_default_client: bool) ->
         SummaryFormat::Text => {
             // A short report has a line limit, and must leave space for the note.
             let lines_reserved_for_note = if is_default_client { DEFAULT_CLIENT_NOTE.lines().count() } else { 0 };
-            (
-                advice_report::text(
-                    advice,
-                    &out_name,
-                    ReportLength::from_details_flag(options.details, lines_reserved_for_note),
-                ),
-                "\n",
-            )
+            let length = ReportLength::from_details_flag(options.details, lines_reserved_for_note);
+            (advice_report::text(advice, &out_name, length), "\n")
         }
     };
 

@@ -1,9 +1,11 @@
 //! `explore`: tests a retry policy against every fault plan within bounds. An interrupted search prints its partial
 //! result.
 //!
-//! A *fault plan* lists the faults of one run, such as "lose response 1, and delay request 2". The *bounds* limit the
-//! plans, for example to 3 faults in the first 4 calls. A *counterexample* is a run with a forbidden outcome, such as
-//! a duplicate.
+//! The *bounds* limit the plans, for example to 3 faults in the first 4 calls. A *counterexample* is a run with a
+//! forbidden outcome, such as a duplicate.
+//!
+//! Besides the plans, the check tries *extra runs*, such as an agent crash. If the user leaves a default kind of fault
+//! out of `--outcomes`, the extra runs are skipped.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -64,6 +66,7 @@ pub(super) struct ExploreArgs {
     /// Fault kinds to inject, comma-separated, or all
     #[arg(long, value_name = "NAMES", value_delimiter = ',', long_help = outcomes_help(), help_heading = "Search bounds")]
     pub(super) outcomes: Vec<FaultSelector>,
+    // With this option, the extra runs still happen. The help calls them "the rest of the check".
     /// Leave out requests that the network copies
     ///
     /// If the service takes no keys, no client survives a copy. Unlike --outcomes, this keeps the rest of the check.
@@ -74,6 +77,8 @@ pub(super) struct ExploreArgs {
     /// By default, every delay that changes the order of events is tried.
     #[arg(long, value_name = "TIMES", help_heading = "Search bounds", value_delimiter = ',')]
     pub(super) delays: Vec<SimDuration>,
+    // This counts the agent's random waits between retries, whereas `--delays` is about late messages. The length of a
+    // wait is "significant" if it changes the order of events.
     /// Jittered backoff delays to search [default: 4]
     ///
     /// The first N are tried at every significant length, and later ones use the scenario's seed. 0 to 16.
@@ -200,8 +205,7 @@ impl ExploreArgs {
             return Err(format!("--out needs a single scenario file, but {} were given", self.files.len()));
         }
 
-        // A run ends at its *horizon*, some time after the agent's last report. A message that would arrive later
-        // counts as lost. Extend the horizon, so that a message still arrives after the longest of `--delays`.
+        // A message that arrives after the horizon counts as lost, so extend the horizon to the longest of `--delays`.
         let longest_delay = self.delays.iter().max().copied().unwrap_or_default();
         let mut policies = Vec::new();
         for file in self.files.iter().chain(&self.scenario) {
@@ -248,8 +252,7 @@ impl ExploreArgs {
         self.outcomes.contains(&FaultSelector::All) || self.outcomes.contains(&fault)
     }
 
-    /// Whether to inject faults even into a policy that fails without any. The user asks for that by setting a bound,
-    /// or by choosing a report that has the search's statistics.
+    /// Whether the user has set a bound, or has chosen a report with the search's statistics.
     fn needs_full_search(&self) -> bool {
         let has_limit = self.calls.is_some() || self.faults.is_some() || self.pauses.is_some();
         let selects_faults = !self.outcomes.is_empty() || !self.delays.is_empty() || self.no_copies;
@@ -265,9 +268,7 @@ impl ExploreArgs {
 
     fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
         let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
-        // Besides the plans, a search normally tries some extra runs, such as an agent crash. It skips the extra runs
-        // if the bounds lack one of the usual kinds of fault. `--no-copies` removes the copies from the bounds, but
-        // must keep the extra runs, so it has its own constructor.
+        // Copies are a default kind of fault, so without them the usual constructor would skip the extra runs.
         if self.no_copies { spec.exploration_without_copies(bounds, forbid) } else { spec.exploration(bounds, forbid) }
     }
 }
@@ -277,7 +278,7 @@ impl ExploreArgs {
 fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String> {
     let bounds = args.requested_bounds();
 
-    // If the policy fails without any fault, a short report shows only that failure.
+    // If the policy fails without any fault, a short report shows only that failure, so there is no need to inject any.
     let faultless = Bounds { faults: 0, pauses: 0, ..bounds.clone() };
     if !args.needs_full_search() && args.fails_within(spec, &faultless) {
         return Ok(faultless);

@@ -39,9 +39,8 @@ const IMAGES: &str = "Images and recordings";
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent command-line flags")]
 pub(super) struct ExportArgs {
-    // The options that select a run: a file, or a strategy, a fault and a contract.
     #[command(flatten)]
-    pub(super) which: Which,
+    pub(super) run_selection: Which,
     /// Export incident N of `retryscope cases`
     #[arg(long, value_name = "N", conflicts_with = "Which",
           value_parser = clap::value_parser!(u16).range(1..=gallery::FILES.len() as i64))]
@@ -187,7 +186,7 @@ impl ExportArgs {
             return RunSpec::from_scenario(case).simulate().map_err(|error| error.to_string());
         }
         // `run_for_screen` is like `run`, but replaces `--strategy pinned-intent-key` with `pinned-key`.
-        if self.format.shows_screen() { self.which.run_for_screen() } else { self.which.run() }
+        if self.format.shows_screen() { self.run_selection.run_for_screen() } else { self.run_selection.run() }
     }
 
     fn render(&self) -> Result<String, Failure> {
@@ -226,7 +225,7 @@ impl ExportArgs {
         let mut app = screen
             .try_open(run, at, appearance)
             .map_err(|why| format!("--screen {} cannot be drawn for this run. {why}", value_name(&screen)))?;
-        // The Evidence screen computes its map in a background task, at a resolution that depends on the size.
+        // The Map tab is computed in a background task, at a resolution that depends on the size.
         app.resized(size.into());
         app.finish_tasks();
 

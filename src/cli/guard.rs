@@ -63,7 +63,7 @@ enum GuardSubcommand {
         #[arg(value_name = "ID", required = true)]
         ids: Vec<i64>,
         #[command(flatten)]
-        finding: ResolutionFlags,
+        flags: ResolutionFlags,
     },
 }
 
@@ -82,7 +82,7 @@ pub(super) fn run(args: &GuardArgs) -> Result<u8, Failure> {
     let journal = guard::journal_path(args.journal.as_deref()).map_err(|error| error.to_string())?;
     let result = match &args.command {
         Some(GuardSubcommand::List { format }) => list(&journal, *format),
-        Some(GuardSubcommand::Resolve { ids, finding }) => resolve(&journal, ids, finding),
+        Some(GuardSubcommand::Resolve { ids, flags }) => resolve(&journal, ids, flags),
         None => {
             // From now on, this holds the number of the latest termination signal, such as Ctrl-C.
             let signal = retryscope_platform::signals::record_termination();
@@ -140,16 +140,16 @@ fn describe(call: &UnresolvedCall) -> String {
     text + "\n"
 }
 
-fn resolve(journal: &Path, ids: &[i64], finding: &ResolutionFlags) -> Result<String, guard::Error> {
-    let resolution = if finding.applied { Resolution::Applied } else { Resolution::NotApplied };
+fn resolve(journal: &Path, ids: &[i64], flags: &ResolutionFlags) -> Result<String, guard::Error> {
+    let resolution = if flags.applied { Resolution::Applied } else { Resolution::NotApplied };
     let unanswered_ids = guard::resolve_all(journal, ids, resolution)?;
-    if finding.not_applied {
+    if flags.not_applied {
         for id in unanswered_ids {
             warn(&format!("the server has not responded to call {id}, so it may still take effect"));
         }
     }
 
-    let consequence = if finding.applied {
+    let consequence = if flags.applied {
         "applied. The next retry will be told that it is done"
     } else {
         "not applied. A retry will be sent"

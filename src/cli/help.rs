@@ -74,20 +74,20 @@ fn move_values_to_long_help(arg: Arg) -> Arg {
 
 /// clap has one heading for all subcommands, so the groups are written into the template.
 fn template(command: &Command) -> String {
-    // `{header}` switches the style of a heading on, and `{header:#}` switches it off.
+    // `{style}` switches the style of a heading on, and `{style:#}` switches it off.
     // The other placeholders, such as `{usage}`, are filled in later by clap.
-    let header = command.get_styles().get_header();
+    let style = command.get_styles().get_header();
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     let list = subcommand_list(command);
     for (unstyled, styled) in list.to_string().lines().zip(list.ansi().to_string().lines()) {
         // A group's heading goes above the line of its first subcommand, such as "Learn:" above `summary`.
         if let Some((heading, _)) = GROUPS.iter().find(|(_, names)| unstyled.starts_with(&format!("  {} ", names[0]))) {
-            _ = writeln!(text, "\n{header}{heading}:{header:#}");
+            _ = writeln!(text, "\n{style}{heading}:{style:#}");
         }
         _ = writeln!(text, "{styled}");
     }
-    _ = writeln!(text, "\n{header}Arguments:{header:#}\n{{positionals}}");
-    _ = write!(text, "\n{header}Walkthrough options:{header:#}\n{{options}}{{after-help}}");
+    _ = writeln!(text, "\n{style}Arguments:{style:#}\n{{positionals}}");
+    _ = write!(text, "\n{style}Walkthrough options:{style:#}\n{{options}}{{after-help}}");
     text
 }
 

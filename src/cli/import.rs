@@ -184,6 +184,7 @@ fn show_results(
     if is_interactive && has_run_to_open {
         let status = screen::show(analysis, args.finding_index(), errors.len(), &args.display)?;
         // The screen has shown the run's events, so only the findings and the policy are printed after it closes.
+        // `policy` may be empty, so trim the blank line that would then end the output.
         print(text_report(analysis, &format!("\n{policy}")).trim_end_matches('\n'))?;
         print("\n")?;
         return Ok(status);

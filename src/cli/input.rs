@@ -1,7 +1,6 @@
 //! Reads input files up to a size limit, detects their kind, and formats their errors.
 //!
-//! Here a *record* is a saved run, as `lab --out` writes it. A *spec* is everything in a scenario or challenge file,
-//! including `whatIf` and pinned or hashed keys, which `Scenario` and `Challenge` cannot hold.
+//! Here a *record* is a saved run, as `lab --out` writes it.
 
 mod detect;
 mod record_lines;

@@ -40,8 +40,7 @@ pub(super) fn open(options: &LabOptions, lab: &Lab, setup: &Setup, save: Option<
     app.go_live(Box::new(feed));
     let screen_status = terminal::run_tui(runtime_with_saving(app), display)?;
 
-    // The user has quit. Find out whether the run had already finished by itself. The poll only brings the session
-    // up to date. Its result is not used, because a run that has merely begun to end also counts as finished here.
+    // The user has quit. Bring the session up to date. A run that had begun to end by itself counts as finished.
     let mut session = session.borrow_mut();
     session.poll_ended();
     let had_finished = session.is_ending();

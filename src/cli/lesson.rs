@@ -1,6 +1,4 @@
 //! `lesson`: creates and checks lesson files.
-//!
-//! A *beat* is one step of a lesson: a page, or a question with its answer.
 
 mod rewording;
 
@@ -80,7 +78,7 @@ fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
     }
 }
 
-/// The task of a scenario file. The other fields are not needed, so a file may omit them.
+/// The task of a scenario file. If the file has a `task` field, it may omit all other fields.
 fn parse_task(file: &Path, text: &str) -> Result<Task, String> {
     #[derive(Deserialize)]
     struct WithTask {

@@ -31,8 +31,7 @@ impl From<String> for Failure {
 }
 
 impl Failure {
-    /// Prints the error and returns the exit status.
-    // This is the released name of the next method.
+    /// Prints the error and returns the exit status. This is the released name of `print_and_return_status`.
     pub fn tell(self) -> u8 {
         self.print_and_return_status()
     }
@@ -95,12 +94,12 @@ pub(super) fn with_lf_line_endings(embedded: &str) -> String {
     embedded.replace("\r\n", "\n")
 }
 
-/// Converts the result of a write. A closed pipe, as with `| head`, is not an error.
-// This is the released name of the next function.
+/// Converts the result of a write. This is the released name of `ignore_closed_pipe`.
 pub fn written(result: io::Result<()>) -> Result<(), Failure> {
     ignore_closed_pipe(result)
 }
 
+/// A closed pipe, as with `| head`, is not an error.
 pub(super) fn ignore_closed_pipe(result: io::Result<()>) -> Result<(), Failure> {
     match result {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(Failure::Output(error)),

@@ -1,4 +1,4 @@
-//! Parses the names of *presets*: the built-in strategies, faults and contracts, such as `lost-ack`.
+//! Parses the names of presets, such as `lost-ack`.
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use retryscope_core::internal::spec::{Policy, RunSpec};

@@ -25,8 +25,7 @@ pub(super) fn command() -> clap::Command {
 /// Runs the program with the arguments of this process.
 pub fn main() -> ExitCode {
     retryscope_platform::signals::init();
-    // `tell` prints a failure, and returns its exit status.
-    ExitCode::from(run().unwrap_or_else(Failure::tell))
+    ExitCode::from(run().unwrap_or_else(Failure::print_and_return_status))
 }
 
 fn run() -> Result<u8, Failure> {

@@ -24,7 +24,6 @@ pub(super) fn save_run(run: &Trace, ascii: bool) -> Result<String, String> {
     Ok(format!("Exported as a web page: {}", name_and_directory(&path)))
 }
 
-/// Saves a scenario file.
 pub(super) fn save_scenario(spec: &RunSpec) -> Result<String, String> {
     let path = write_under_free_name(&file_stem(spec.settings()), "json", &report::json::pretty(spec))
         .map_err(|reason| format!("This scenario was not saved: {reason}."))?;
@@ -42,7 +41,7 @@ pub(super) fn save_advice(advice: &SpecAdvice) -> Result<String, String> {
     Ok(format!("Saved {scenario} and {}.", name_and_directory(&checklist)))
 }
 
-/// Writes a file under the first unused name, and returns that name.
+/// Returns the name that was used.
 pub(super) fn write_under_free_name(stem: &str, extension: &str, content: &str) -> Result<PathBuf, String> {
     let name = format!("{stem}.{extension}");
     match files::numbered(Path::new(&name), 1..=NAMES_MAX, content) {

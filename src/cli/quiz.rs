@@ -56,7 +56,7 @@ pub(super) enum QuizSubcommand {
     },
 }
 
-/// Two forms that test the same six points, in different systems.
+/// Two forms that test the same six points, with different examples.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Form {
     /// The pre-test
@@ -107,8 +107,8 @@ pub(super) fn run(options: &QuizArgs) -> Result<u8, Failure> {
     terminal::run_walkthrough(&mut runtime_with_saving(app), &options.display)
 }
 
-/// The quiz as printable text. Each question is a *beat*, an entry of a lesson. Its sentences (`say`) start with the
-/// premise that all share, which is printed once, and end with its own situation.
+/// The quiz as printable text. Each question is a beat. Its first sentence (in `say`) is the premise of all questions,
+/// which is printed once. Its last sentence is the question's own situation.
 fn handout(quiz: &Lesson, with_answers: bool) -> String {
     let wrapped = |text: &str| wrap(text, HANDOUT_COLUMNS).join("\n   ");
     let mut text = format!("{}\n", quiz.title);

@@ -27,11 +27,11 @@ use crate::room::{Room, address};
 use crate::tui::app::App;
 use crate::tui::ballot::Phones;
 
-// The *reach* of an address is a sentence for the screen that says who can connect to it.
+// Sentences for the screen that say who can join.
 const ONLY_LOOPBACK: &str = "Only this machine can connect. Use --bind 0.0.0.0 to let phones join.";
 const NO_NETWORK: &str = "This computer is on no network, so phones cannot join yet.";
-const VOTING_REACH: &str = "Anyone on this network can join. Voting is anonymous.";
-const SEATS_REACH: &str = "Join the same network as this computer.";
+const WHO_CAN_VOTE: &str = "Anyone on this network can join. Voting is anonymous.";
+const WHO_CAN_PLAY: &str = "Join the same network as this computer.";
 
 #[derive(Clone, Debug, Args)]
 pub struct RoomOptions {
@@ -116,7 +116,7 @@ fn not_started(error: &io::Error) -> String {
 /// Starts the server for seats, which get the app's challenges. The caller has checked that there is a terminal.
 pub(super) fn open_seats(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     let room = listen(options, |address| SeatRoom::open(address, app.challenges()))?;
-    let JoinAddress { url, who_can_join } = best_join_address(room.address(), SEATS_REACH);
+    let JoinAddress { url, who_can_join } = best_join_address(room.address(), WHO_CAN_PLAY);
     start_hosting(app, room.audience(url, who_can_join));
     Ok(())
 }
@@ -136,22 +136,22 @@ fn phones_of(room: &Room) -> Phones {
     let bound = room.address();
     if bound.ip().is_unspecified() {
         // With `--bind 0.0.0.0`, the address to show can change during the talk, so the screen looks it up itself.
-        return phones_with_addresses(room.clone(), move || join_addresses(bound, VOTING_REACH));
+        return phones_with_addresses(room.clone(), move || join_addresses(bound, WHO_CAN_VOTE));
     }
-    let JoinAddress { url, who_can_join } = best_join_address(bound, VOTING_REACH);
+    let JoinAddress { url, who_can_join } = best_join_address(bound, WHO_CAN_VOTE);
     Phones::new(room.clone(), url, who_can_join)
 }
 
-fn best_join_address(bound: SocketAddr, reach: &'static str) -> JoinAddress {
-    join_addresses(bound, reach).swap_remove(0)
+fn best_join_address(bound: SocketAddr, who_can_join: &'static str) -> JoinAddress {
+    join_addresses(bound, who_can_join).swap_remove(0)
 }
 
 /// The addresses to show for a server that listens on `bound`: at least one, and the best first. If no other device
-/// can connect, a warning replaces `reach`.
-fn join_addresses(bound: SocketAddr, reach: &'static str) -> Vec<JoinAddress> {
+/// can connect, a warning replaces `who_can_join`.
+fn join_addresses(bound: SocketAddr, who_can_join: &'static str) -> Vec<JoinAddress> {
     let join_at = |address: SocketAddr, who_can_join| JoinAddress { url: format!("http://{address}"), who_can_join };
     if !bound.ip().is_unspecified() {
-        return vec![join_at(bound, if bound.ip().is_loopback() { ONLY_LOOPBACK } else { reach })];
+        return vec![join_at(bound, if bound.ip().is_loopback() { ONLY_LOOPBACK } else { who_can_join })];
     }
 
     let candidates = address::candidates(bound);
@@ -159,5 +159,5 @@ fn join_addresses(bound: SocketAddr, reach: &'static str) -> Vec<JoinAddress> {
         let loopback: IpAddr = if bound.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() };
         return vec![join_at(SocketAddr::new(loopback, bound.port()), NO_NETWORK)];
     }
-    candidates.into_iter().map(|address| join_at(address, reach)).collect()
+    candidates.into_iter().map(|address| join_at(address, who_can_join)).collect()
 }

@@ -40,7 +40,6 @@ const PRINTED_NOTES_COLUMNS: usize = 78;
 #[command(mut_arg("file", |file| file.help("Scenario, recorded run, log, lesson or challenge")))]
 #[command(mut_arg("room", |room| room.help("Let phones follow the talk, vote and play")))]
 pub(super) struct WalkthroughArgs {
-    // The file, strategy, fault and contract.
     #[command(flatten)]
     pub(super) run_selection: Which,
     /// Start on the summary
@@ -139,12 +138,12 @@ fn print_without_terminal(
         return commands::run(&args.run_selection, Format::Text);
     }
     // Each cell of the summary varies this run: a default one, the file's, or the one that the options select.
-    let base = match selected_spec {
-        None => summary::default_base(&args.summary_axes, None),
-        Some(spec) if file.is_some() => spec,
+    let base = match (selected_spec, file) {
+        (None, _) => summary::default_base(&args.summary_axes, None),
+        (Some(spec), Some(_)) => spec,
         // The screen replaces the older strategy `pinned-intent-key` with `pinned-key`, and `selected_spec` was made
         // for the screen. The printed summary must use the strategy that the user typed, so build the spec again.
-        Some(_) => args.run_selection.spec_from_presets()?,
+        (Some(_), None) => args.run_selection.spec_from_presets()?,
     };
     print(&summary::render(&args.summary_axes, &base, SummaryFormat::Text)?)?;
     Ok(EXIT_OK)
@@ -176,7 +175,8 @@ fn first_screen(args: &WalkthroughArgs, lesson: LessonState, selected_run: Optio
 /// watches the scenario file.
 fn run_app(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Result<u8, Failure> {
     let mut runtime = runtime_with_saving(app);
-    let saved_workshop = room::open_resumable_workshop(&args.room, args.short, app_of(&mut runtime))?;
+    // This is `None` without `--room`.
+    let autosave = room::open_resumable_workshop(&args.room, args.short, app_of(&mut runtime))?;
 
     // The talk still works if the notes cannot be shared.
     let presenter = NotesFolder::of_this_user().and_then(Presenter::register).ok();
@@ -192,8 +192,8 @@ fn run_app(app: App, args: &WalkthroughArgs, file: Option<(&Path, Kind)>) -> Res
     }
 
     let status = run_walkthrough(&mut runtime, &args.display);
-    if let Some(saved_workshop) = saved_workshop {
-        room::close_workshop(saved_workshop, app_of(&mut runtime));
+    if let Some(autosave) = autosave {
+        room::close_workshop(autosave, app_of(&mut runtime));
     }
     status
 }

@@ -8,7 +8,7 @@ use std::fmt::Display;
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::{Contract, Strategy, Text};
+use retryscope_core::model::{Contract, Text};
 use retryscope_core::sim::key_reuse_under;
 use retryscope_core::trace::Trace;
 use retryscope_outside::internal::summary_json;
@@ -78,25 +78,25 @@ fn column_specs(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
         parts.base_scenario.expect = None;
     });
 
-    let mut columns: Vec<RunSpec> = selected.strategies().iter().map(|strategy| column(&base, strategy)).collect();
+    let strategies = selected.strategies();
+    let mut columns: Vec<RunSpec> = if keeps_legacy_pinned_key(&base) {
+        strategies.iter().map(|strategy| base.with_strategy_and_its_key(strategy)).collect()
+    } else {
+        // This differs only in that it gives `pinned-intent-key` a record.
+        strategies.iter().map(|strategy| base.with_strategy_adding_record(strategy)).collect()
+    };
     if !columns.iter().any(|column| column.policy() == base.policy()) {
         columns.push(base);
     }
     columns
 }
 
-/// `base` with another strategy, and with the kind of key that belongs to that strategy, such as a hashed key.
-fn column(base: &RunSpec, strategy: &Strategy) -> RunSpec {
-    // The two branches differ only for the older strategy `pinned-intent-key`, which has no record of its own.
-    if base.is_bare_scenario() {
-        // This is the usual case. A *bare* base has no circumstance, hashed key or pinned key. Its table must stay as
-        // in earlier releases, so `pinned-intent-key` runs without a record.
-        base.with_strategy_and_its_key(strategy)
-    } else {
-        // Here `pinned-intent-key` gets a record. If the model rewords its retry, for example, the harness needs that
-        // record to resend the first arguments.
-        base.with_strategy_adding_record(strategy)
-    }
+/// Whether the summary of `base` runs the older strategy `pinned-intent-key` without a record, as earlier releases did.
+///
+/// It does if `base` uses no newer feature: no circumstance, hashed key or pinned key. Such a summary must not change.
+/// A newer feature may need the record. For example, if the model rewords its retry, the harness resends the record.
+const fn keeps_legacy_pinned_key(base: &RunSpec) -> bool {
+    base.is_bare_scenario()
 }
 
 /// The base if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
@@ -105,7 +105,7 @@ pub(super) fn default_base(selected: &SetOptions, contract: Option<Contract>) ->
     let mut first_row =
         selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_and_its_key(&strategy));
 
-    // A cell of `hashed-key` is not bare, so as the base it would give `pinned-intent-key` a record. Prefer a bare
-    // cell, so that `--strategies hashed-key,pinned-intent-key` has the same results as the opposite order.
-    first_row.find(RunSpec::is_bare_scenario).unwrap_or(first_cell)
+    // The order of `--strategies` must not change the results. So skip a cell such as that of `hashed-key`: as the
+    // base, it would give `pinned-intent-key` a record.
+    first_row.find(keeps_legacy_pinned_key).unwrap_or(first_cell)
 }

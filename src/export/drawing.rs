@@ -97,7 +97,7 @@ pub(super) enum Pen {
     SmoothFill,
 }
 
-/// The corners of a background that has no other background beside it.
+/// The corners of a background that has no other background beside it. Only the Evidence screen needs square ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Corners {
     Round,
@@ -138,13 +138,13 @@ impl Shape {
     }
 }
 
-/// The shapes of a picture's first `format.rows` rows, in painting order. Cells get no background shape if it would
+/// The shapes of a picture's first `grid.rows` rows, in painting order. Cells get no background shape if it would
 /// have the colour `background`.
-fn shapes(picture: &Picture, format: GridSize, background: Rgb, corners: Corners) -> Vec<Shape> {
-    let mut figures = Figures::new(format.row_height);
+fn shapes(picture: &Picture, grid: GridSize, background: Rgb, corners: Corners) -> Vec<Shape> {
+    let mut figures = Figures::new(grid.row_height);
     let mut labels = text::Labels::default();
-    for row in 0..format.rows {
-        let top = i32::from(row) * format.row_height;
+    for row in 0..grid.rows {
+        let top = i32::from(row) * grid.row_height;
         let mut left = 0;
         for (symbol, columns, style) in picture.row(row) {
             let width = i32::from(columns) * CELL_WIDTH;
@@ -157,7 +157,7 @@ fn shapes(picture: &Picture, format: GridSize, background: Rgb, corners: Corners
             if is_figure {
                 labels.end_label();
             } else if symbol != " " {
-                labels.add(symbol, left, top + format.row_height / 2, width, style);
+                labels.add(symbol, left, top + grid.row_height / 2, width, style);
             }
             left += width;
         }

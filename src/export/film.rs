@@ -39,10 +39,15 @@ pub(super) struct Film {
 }
 
 impl Film {
-    pub(super) fn new(rows: PictureHeight) -> Self {
+    pub(super) fn new(height: PictureHeight) -> Self {
         // The HTML page can switch between its themes.
         let fixed_theme = None;
-        Self { formats: rows.formats(), palette: Palette::new(fixed_theme), shapes: HashMap::new(), clips: Vec::new() }
+        Self {
+            formats: height.formats(),
+            palette: Palette::new(fixed_theme),
+            shapes: HashMap::new(),
+            clips: Vec::new(),
+        }
     }
 
     /// Moves the app to a frame and captures it.
@@ -93,7 +98,8 @@ impl Film {
             match shape {
                 Shape::Path { data, .. } => json!({ "classes": classes, "path": data }),
                 Shape::Text(label) => json!({
-                    "classes": classes, "text": label.text, "x": label.x(), "y": label.baseline, "length": label.text_length(),
+                    "classes": classes, "text": label.text,
+                    "x": label.x(), "y": label.baseline, "length": label.text_length(),
                 }),
             }
         });
@@ -144,6 +150,7 @@ pub(super) struct Step {
     /// stays until there has been time to read it.
     #[serde(skip_serializing_if = "Option::is_none")]
     caption_at_ms: Option<u64>,
+    /// This step's own caption.
     pub(super) caption: String,
     /// The CSS class of the caption.
     pub(super) tone: &'static str,

@@ -116,7 +116,8 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
         EventKind::Held { request, .. } => {
             note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
-        // The harness answers a call without sending it: from its record if it has one, or else from its cache.
+        // The harness answers a call without sending it: from its record if it has one, or else from its cache of
+        // successes.
         EventKind::Remembered if steps::call_ended_unsent(trace, event.agent, at).is_some() => {
             note("A", "answers from its record".to_owned())
         }
@@ -153,6 +154,7 @@ fn departure(trace: &Trace, message: &Message) -> Option<String> {
     let (from, _) = sender_and_receiver(message);
     let label = format!("{} {}", message.sent_at, label(trace, message));
     match message.delivery {
+        // A message whose arrival was not observed is also stored as `Lost`.
         Delivery::Lost if trace.is_unseen(message.id) => {
             Some(statement(&format!("{from}-)W"), &format!("{label}, then not seen")))
         }

@@ -1,4 +1,4 @@
-//! A self-contained HTML page: `--format html`.
+//! A self-contained HTML document: `--format html`.
 //!
 //! Each run, or each page of a lesson, is a `<section>` of plain HTML, which can be read without the script. The script
 //! (`assets/export`) shows one section at a time, and plays its pre-rendered frames below it. The Content Security
@@ -31,7 +31,7 @@ pub(crate) use stills::stills;
 
 const TEMPLATE: &str = include_str!("../../assets/export/page.html");
 const STYLE: &str = include_str!("../../assets/export/player.css");
-/// Draws one frame of a `Film`, which holds the pre-rendered pictures of a page.
+/// Draws one frame of a `Film`, which holds the pre-rendered pictures of the document.
 pub(crate) const STAGE_SCRIPT: &str = include_str!("../../assets/export/stage.js");
 const SCRIPTS: [&str; 4] = [
     STAGE_SCRIPT,
@@ -40,11 +40,11 @@ const SCRIPTS: [&str; 4] = [
     include_str!("../../assets/export/player.js"),
 ];
 
-/// Rows of the keyboard help: keys with spaces between them, and what they do.
+/// Each row has keys with spaces between them, and what they do.
 type KeyboardHelp = &'static [(&'static str, &'static str)];
 
 struct HtmlDocument<'a> {
-    /// The class of the body: `lesson`, `run` or `matrix`.
+    /// `lesson`, `run` or `matrix`.
     body_class: &'static str,
     title: &'a str,
     /// The preview of a shared link.

@@ -1,7 +1,7 @@
 //! Samples a schedule into the frames of an export, which therefore has the same pace as the terminal.
 //!
-//! A `PlaybackSchedule` maps *playing time*, the real time since playback began, to simulated time. Messages cross slowly, and
-//! waits are hurried.
+//! A `PlaybackSchedule` maps *playing time*, the real time since playback began, to simulated time. Messages cross
+//! slowly, and waits are hurried.
 //!
 //! There is a frame at each of the schedule's *boundaries*, where a movement, a wait or a caption starts. More frames
 //! fill the gaps evenly. If a message moves from 0 to 200 ms of playing time, the frames are at 0, 67, 133 and 200 ms.
@@ -24,11 +24,9 @@ const HURRIED_INTERVAL: Duration = Duration::from_millis(170);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Frame {
-    /// - `played` and `remaining`: the playing time before and after this frame.
-    /// - `exact_time`: the exact simulated time, such as 1.4 s.
-    /// - `at`: the clock on screen, such as 00:01. It advances only at an event or a *tick* (a whole second).
     pub(super) position: PlaybackPosition,
-    /// Whether the clock shows the same time as in the previous frame.
+    /// Whether the clock shows the same time as in the previous frame. It advances only at an event or a *tick* (a
+    /// whole simulated second).
     pub(super) is_between_ticks: bool,
     /// Whether a lesson page waits here for the speaker.
     pub(super) waits_for_speaker: bool,

@@ -20,17 +20,17 @@ const SCALE: f64 = 0.8;
 /// Renders the current screen at `size` (columns, rows), in one theme or in both light and dark.
 pub fn picture(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &str) -> String {
     let (columns, rows) = size;
-    let format = GridSize { columns, rows, row_height: ROW_HEIGHT };
+    let grid = GridSize { columns, rows, row_height: ROW_HEIGHT };
     let mut palette = Palette::new(theme);
-    let shapes = palette.draw(app, size, format);
-    let image = Image { title, format, header_height: 0, palette: &palette, style: String::new() };
+    let shapes = palette.draw(app, size, grid);
+    let image = Image { title, grid, header_height: 0, palette: &palette, style: String::new() };
     image.render(&elements(&shapes, &palette))
 }
 
 /// Everything around the shapes.
 struct Image<'a> {
     title: &'a str,
-    format: GridSize,
+    grid: GridSize,
     /// The height of the space above the cells, where `y` is negative.
     header_height: i32,
     palette: &'a Palette,
@@ -41,27 +41,28 @@ struct Image<'a> {
 impl Image<'_> {
     fn render(&self, content: &[Element]) -> String {
         let (x, y) = (-MARGIN, -MARGIN - self.header_height);
-        let width = self.format.width() + 2 * MARGIN;
-        let height = self.format.height() + self.header_height + 2 * MARGIN;
+        let width = self.grid.width() + 2 * MARGIN;
+        let height = self.grid.height() + self.header_height + 2 * MARGIN;
         let [pixels_wide, pixels_high] = [width, height].map(|units| (f64::from(units) * SCALE).round());
 
         // A media query chooses the theme, so the selectors need no prefix.
-        let colours = match self.palette.css_per_theme("").as_slice() {
+        let selector_prefix = "";
+        let colours = match self.palette.css_per_theme(selector_prefix).as_slice() {
             [dark, light] => format!("{dark}\n@media(prefers-color-scheme:light){{{light}}}"),
             styles => styles.concat(),
         };
-        // `background` is the CSS class that sets the rectangle's colour. The class `g` fills it with that colour.
-        let background = self.palette.css_class(self.palette.background_colour());
+        // This class sets the rectangle's colour, and the class `g` fills it with that colour.
+        let background_class = self.palette.css_class(self.palette.background_colour());
         let content: Vec<String> = content.iter().map(Element::to_string).collect();
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{pixels_wide}\" height=\"{pixels_high}\" \
              viewBox=\"{x} {y} {width} {height}\" font-size=\"{font_size}\" role=\"img\">\n\
              <title>{title}</title>\n\
              <style>\n{shape_style}{colours}\n{extra_style}</style>\n\
-             <rect class=\"{background} g\" x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\" rx=\"12\"/>\n\
+             <rect class=\"{background_class} g\" x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\" rx=\"12\"/>\n\
              {content}\n\
              </svg>\n",
-            font_size = self.format.font_size(),
+            font_size = self.grid.font_size(),
             title = escape(self.title),
             shape_style = drawing::STYLE,
             extra_style = self.style,

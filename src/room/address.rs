@@ -19,8 +19,8 @@ const CONTAINER_PREFIXES: &[&str] =
 #[expect(clippy::struct_excessive_bools, reason = "the fields are independent, and their order is the ranking")]
 struct Drawbacks {
     is_tunnel: bool,
-    /// A gateway counts for more than the fields below. The real network may have public addresses, as on a campus,
-    /// or a name like that of a container's network, such as `br-lan`.
+    /// A gateway counts for more than the fields below, because the real network may have public addresses, as on a
+    /// campus, or a name like that of a container's network, such as `br-lan`.
     has_no_gateway: bool,
     is_for_containers: bool,
     /// An address in 169.254.0.0/16, which a machine picks for itself if the network assigns none.

@@ -150,12 +150,12 @@ impl Saver {
     /// Saves at intervals until it is stopped, even after a failure. The same failure twice in a row is reported to the
     /// host only once.
     fn run(mut self, stopped: &Receiver<()>) -> Self {
-        let mut last_problem = None;
+        let mut last_error = None;
         while stopped.recv_timeout(SAVE_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            let problem = self.save().err().map(|error| cannot_save_message(&error));
-            if problem != last_problem {
-                self.room.update_workshop(|workshop| workshop.save_error.clone_from(&problem));
-                last_problem = problem;
+            let save_error = self.save().err().map(|error| cannot_save_message(&error));
+            if save_error != last_error {
+                self.room.update_workshop(|workshop| workshop.save_error.clone_from(&save_error));
+                last_error = save_error;
             }
         }
         self

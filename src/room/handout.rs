@@ -33,7 +33,7 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
 
     let export = Arc::new(OnceLock::new());
     room.state.lock().handout =
-        Handout { has_reached_summary: handout_offered_flag(phones), is_withheld: false, export: Arc::clone(&export) };
+        Handout { is_offered: handout_offered_flag(phones), is_withheld: false, export: Arc::clone(&export) };
 
     let lesson = lesson.clone();
     // The screen now says that the handout is being prepared. It keeps saying so until the returned cell is set.
@@ -50,8 +50,8 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
 /// The file, and whether phones may have it yet. The default is never offered.
 #[derive(Debug, Default)]
 pub(super) struct Handout {
-    /// The lesson's screen sets this flag.
-    has_reached_summary: Arc<AtomicBool>,
+    /// The lesson's screen sets this flag when the talk reaches its summary.
+    is_offered: Arc<AtomicBool>,
     /// True while a workshop's quiz is open, so that nobody can look up the answers in the lesson.
     pub(super) is_withheld: bool,
     /// The HTML file. The cell is empty while the export is running.
@@ -78,20 +78,20 @@ impl Handout {
 
     /// Withdraws the offer until the talk reaches its summary again.
     pub(super) fn withdraw(&self) {
-        self.has_reached_summary.store(false, Ordering::Relaxed);
+        self.is_offered.store(false, Ordering::Relaxed);
     }
 
     pub(super) fn response(&self) -> Result<BufferedResponse, Rejection> {
         let mut response = Response::new(self.file()?.into());
         set_header(&mut response, "content-type", "text/html; charset=utf-8");
         set_header(&mut response, "content-disposition", "inline; filename=\"retryscope-lesson.html\"");
-        // The file carries its own policy, but a `<meta>` element cannot set this directive.
+        // The file carries its own Content-Security-Policy, but a `<meta>` element cannot set this directive.
         set_header(&mut response, "content-security-policy", "frame-ancestors 'none'");
         Ok(response)
     }
 
     fn file(&self) -> Result<Bytes, Rejection> {
-        if self.is_withheld || !self.has_reached_summary.load(Ordering::Relaxed) {
+        if self.is_withheld || !self.is_offered.load(Ordering::Relaxed) {
             return Err(NOT_OFFERED);
         }
         match self.export.get() {

@@ -160,6 +160,7 @@ impl SeatSite {
         }
         let turn = Turn::parse(&body)?;
 
+        // A turn's purpose is to open a seat, to play, or only to watch.
         let ticket = self.registry.lock().admit(device, ip, turn.purpose(), Instant::now())?;
         // All turns of a seat go to the same worker, which owns the seat.
         let worker = &self.workers[ticket.seat_id % self.workers.len()];
@@ -167,8 +168,8 @@ impl SeatSite {
     }
 }
 
-/// Starts a thread for `worker` or `searches`. The thread has a rayon pool of its own. Parallel iterators in `work`
-/// therefore stay on that thread, and leave the global pool to the host's app.
+/// Starts a thread for the module `worker` or `searches`. The thread has a rayon pool of its own. Parallel iterators in
+/// `work` therefore stay on that thread, and leave the global pool to the host's app.
 fn spawn_isolated(name: &'static str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     let pool = ThreadPoolBuilder::new().num_threads(1).thread_name(move |_| name.to_owned()).build();
     // Dropping a pool lets its work finish.

@@ -66,8 +66,8 @@ pub(super) fn start(listener: TcpListener, site: Arc<impl Site>, signer: Signer)
     let cookie_name = format!("device-{}", address.port());
     let server = Arc::new(Server { site, cookie_name, signer, request_limiter: Mutex::default() });
     thread::Builder::new().name("room".to_owned()).spawn(move || {
-        // At the connection limit, the oldest connection is dropped, even during a download. Stalled downloads
-        // therefore cannot block a vote. Setting `has_request` would protect a connection, so it is left unset.
+        // At the connection limit, `accept` drops the oldest connection, unless its flag `has_request` is set. The flag
+        // is never set here, so that stalled downloads cannot block a vote.
         let serve =
             move |stream: TcpStream, peer: SocketAddr, _has_request| Arc::clone(&server).serve(stream, peer.ip());
         runtime.block_on(accept(listener, serve))

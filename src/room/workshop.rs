@@ -1,8 +1,8 @@
 //! The parts of a room that only a workshop has: pictures of the projector's page, the seats, and quiz scores.
 //!
 //! The projector animates a lesson page, but phones show a *still*: a picture of the animation at its start, at its
-//! pause for the speaker, or at its end. A *seat* is one browser's own instance of the game. The audience takes one
-//! quiz before the lesson and one after it, and each phone then shows its owner's two scores.
+//! pause for the speaker, or at its end. The audience takes one quiz before the lesson and one after it, and each phone
+//! then shows its owner's two scores.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -24,15 +24,15 @@ use crate::tui::app::App;
 use crate::tui::ballot::Phones;
 use crate::tui::challenges::Challenges;
 
-/// Runs a whole workshop around the lesson of `app`. Its stills are drawn on their own thread, once for all phones.
+/// Sets up a whole workshop around the lesson of `app`. Its stills are drawn on their own thread, once for all phones.
 pub fn open_workshop(room: &Room, phones: Phones, app: &mut App) -> io::Result<()> {
     room.state.lock().workshop = Some(WorkshopState::default());
     let handle = RoomHandle { room: room.clone(), join_url: phones.address.clone(), who_can_join: phones.reach };
 
     let lesson = app.lesson_state().clone();
     let room = room.clone();
-    let store_still = move |still, json: String| {
-        room.update_workshop(|workshop| _ = workshop.stills.insert(still, json.into()));
+    let store_still = move |id, json: String| {
+        room.update_workshop(|workshop| _ = workshop.stills.insert(id, json.into()));
     };
     // The thread's result is ignored, because drawing fails only for a lesson that the app could not have opened.
     thread::Builder::new().name("stills".to_owned()).spawn(move || page::stills(&lesson, store_still))?;
@@ -123,6 +123,7 @@ struct RoomHandle {
 impl WorkshopServer for RoomHandle {
     fn publish(&mut self, broadcast: Broadcast) {
         let mut state = self.room.state.lock();
+        // During a quiz, phones cannot download the lesson, and they number the questions.
         state.handout.is_withheld = broadcast.withholds_lesson;
         state.quiz_numbering.rounds.clone_from(&broadcast.quiz_rounds);
         state.workshop.get_or_insert_default().broadcast = broadcast;

@@ -6,9 +6,6 @@
 //! | `Read` | Find the fault that explains a given ledger and report |
 //! | `Mend` | Fix a retry policy |
 //!
-//! A *level* is a challenge that lists its tricks. A *trick* is a move that a healthy system would not make, such as
-//! losing a message, and a level's *par* is the fewest tricks that win.
-//!
 //! Each function returns text for the author. `Ok` describes the best solution, as in "its par is 1 trick". `Err` says
 //! what is wrong with the challenge, as in "it breaks without any trick, so there is nothing to play".
 
@@ -39,12 +36,11 @@ fn solve_break(challenge: &ChallengeSpec) -> Result<String, String> {
         Some(1) => Ok(format!("{} breaks it", challenge.moves_text(1))),
         Some(n) => Ok(format!("{} break it", challenge.moves_text(n))),
         None => {
-            // A challenge file can list *discouraged* faults in `rules.bestWithout`. A player may win with those
-            // faults, but does not earn the best mark, so `best_moves` does not try them. Here it found no moves:
-            // either nothing breaks the strategy, or only a discouraged fault does.
-            let has_untried_faults = !challenge.rules().discouraged_faults.is_empty();
+            // Either nothing breaks the strategy, or only a *discouraged* fault does (`rules.bestWithout` in the file).
+            // A win with such a fault does not earn the best mark, so `best_moves` leaves those faults out.
+            let has_discouraged_faults = !challenge.rules().discouraged_faults.is_empty();
             match claim_unbreakable(challenge) {
-                Err(_) if has_untried_faults => Err(NO_BEST_MARK.to_owned()),
+                Err(_) if has_discouraged_faults => Err(NO_BEST_MARK.to_owned()),
                 result => result,
             }
         }

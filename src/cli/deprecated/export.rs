@@ -101,7 +101,7 @@ pub fn export(options: &Export) -> Result<(), Failure> {
         Format::Jsonl => ExportFormat::Jsonl,
     };
     ExportArgs {
-        which: options.which.clone(),
+        run_selection: options.which.clone(),
         case: options.case,
         matrix: options.matrix,
         lesson: options.lesson.clone(),

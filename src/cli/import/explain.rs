@@ -57,10 +57,8 @@ impl LoggedEffects {
 
 impl Explanation {
     /// Simulates the run's inferred scenario. If the simulation and the log have different numbers of effects, the
-    /// scenario's `expect` field gets the logged number. `retryscope check`, which compares a run with that field, then
-    /// fails on the scenario.
-    ///
-    /// `finding` is the kind of the run's finding, if it has one.
+    /// scenario's `expect` field gets the logged number. Otherwise, if the log has two charges and the simulation one,
+    /// `retryscope check` would pass a policy that caused a duplicate.
     pub(super) fn new(mut run: ImportedRun, finding: Option<FindingKind>) -> Self {
         let logged_effects = LoggedEffects::of(&run.task_trace, finding);
         let simulated = RunSpec::from_scenario(run.proposal.scenario.clone()).simulate().ok();
@@ -97,8 +95,8 @@ impl Explanation {
         let logged = &self.run.task_trace;
         let has_report = logged.tally().reports.iter().any(Option::is_some);
 
-        // A job that was delivered twice is two attempts in the log, but one attempt with two requests in the
-        // simulation. So it is enough if either count agrees.
+        // A request that a queue delivered twice is two attempts in the log, but one attempt with two requests in
+        // the simulation. So it is enough if either count agrees.
         let has_same_calls =
             attempt_count(logged) == attempt_count(simulated) || request_count(logged) == request_count(simulated);
         // Each agent has an outcome, and the worst one stands for the run.
@@ -146,8 +144,7 @@ fn effect_count(trace: &Trace) -> usize {
     trace.ledger().iter().filter(|charge| charge.request.is_some()).count()
 }
 
-/// The `expect` field for a scenario whose simulation differs from the log. If the log has two charges and the
-/// simulation one, the scenario expects two. Otherwise `check` would pass a policy that caused a duplicate.
+/// The `expect` field for a scenario whose simulation differs from the log.
 fn expectation(effects: usize, logged: &Trace, simulated: &Trace) -> Expect {
     // This clamps the count to the range that a scenario allows.
     let charges = Charges::nearest(effects);

@@ -52,22 +52,22 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
     // With `--trace ID`, the importer keeps only the entries with that trace ID, so the file may have any size.
     let size_limit = if options.selection.trace.is_some() { u64::MAX } else { FILE_BYTES_MAX };
     let mut analysis = progress::with_bar("import", |progress| {
-        let mut meter = ByteCounter { progress, bytes_read: 0, total: files.iter().map(|file| file.bytes).sum() };
+        let mut counter = ByteCounter { progress, bytes_read: 0, total: files.iter().map(|file| file.bytes).sum() };
         let mut importer = Importer::new(options);
         for file in &files {
-            let done_after = meter.bytes_read + file.bytes;
+            let bytes_after_file = counter.bytes_read + file.bytes;
             let result = if file.bytes > size_limit {
                 Err(FileError::new(&file.path, ImportError::FileTooLarge))
             } else {
-                read(file, &mut importer, &mut meter)
+                read(file, &mut importer, &mut counter)
             };
             match result {
                 Ok(ReadOutcome::Imported) => {}
                 Ok(ReadOutcome::NotALog) => files_without_log.push(file.path.as_path()),
                 Err(error) => errors.push(error),
             }
-            // Count the whole file as done, even if reading it stopped early.
-            meter.bytes_read = done_after;
+            // Count the whole file as read, even if reading it stopped early.
+            counter.bytes_read = bytes_after_file;
         }
         importer.finish()
     });
@@ -102,12 +102,12 @@ enum ReadOutcome {
     NotALog,
 }
 
-fn read(listed: &ListedFile, importer: &mut Importer, meter: &mut ByteCounter<'_>) -> Result<ReadOutcome, FileError> {
+fn read(listed: &ListedFile, importer: &mut Importer, counter: &mut ByteCounter<'_>) -> Result<ReadOutcome, FileError> {
     let path = listed.path.as_path();
     let file_error = |error: ImportError| FileError::new(path, error);
     let file = input::open_bytes(path).map_err(|error| file_error(error.into()))?;
     // `decode` decompresses the file if necessary, and converts it to UTF-8.
-    let mut text = match import::decode(CountingReader { reader: file, meter }) {
+    let mut text = match import::decode(CountingReader { reader: file, counter }) {
         // A directory also holds unrelated files, which must not fail the import. So the importer takes a second look.
         // It reports an error if the file may be a log in an unsupported format, and otherwise skips the file.
         // `decode` has consumed the reader, so the file is opened again.
@@ -157,13 +157,13 @@ struct ByteCounter<'a> {
 
 struct CountingReader<'a, 'b, R> {
     reader: R,
-    meter: &'a mut ByteCounter<'b>,
+    counter: &'a mut ByteCounter<'b>,
 }
 
 impl<R: Read> Read for CountingReader<'_, '_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.reader.read(buffer)?;
-        let ByteCounter { progress, bytes_read, total } = self.meter;
+        let ByteCounter { progress, bytes_read, total } = self.counter;
         *bytes_read += count as u64;
         // Kilobytes fit in a `usize` on any machine.
         let kilobytes = |bytes: u64| usize::try_from(bytes / 1_000).unwrap_or(usize::MAX);

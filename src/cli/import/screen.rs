@@ -24,8 +24,7 @@ pub(super) fn show(
         Some(runtime_with_saving(App::showing(trace, LessonState::built_in(), look)))
     };
     if analysis.findings.is_empty() {
-        // Without findings, run 0 is one chosen task: preferably one that calls a tool, and then the one with the most
-        // calls.
+        // Without findings, run 0 shows a representative task.
         return match open_run(0, appearance(options)) {
             Some(run_screen) => terminal::run_tui(run_screen, options),
             None => Ok(EXIT_OK),

@@ -1,4 +1,4 @@
-//! Guesses the kind of a JSON file from its top-level field names.
+//! Guesses the kind of a JSON file from its top-level field names. For example:
 //!
 //! | Fields | Possible kinds |
 //! |---|---|

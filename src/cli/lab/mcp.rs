@@ -118,6 +118,7 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
         if let Some(evidence) = summary.evidence_text() {
             parts.push(format!("Evidence: {evidence}.\n"));
         }
+        // This is a failure that counts only under `--strict`, such as a task that no fault touched.
         if let Some(failure) = summary.strict_failure(expected.as_ref()) {
             parts.push(format!("Failed {failure}.\n"));
         }

@@ -1,13 +1,11 @@
 //! The options of `lab`, and their conversion into the lab's configuration.
 //!
-//! The lab is either a *mock* of a service, or a *proxy* for a real service, the *upstream*. A mock knows its own
-//! effects. A proxy learns them from a *count*, such as `--count "GET /orders"`, or infers them from the responses.
+//! The lab is either a mock of a service, or a *proxy* for a real one. A mock knows its own effects. A proxy counts
+//! them, as with `--count "GET /orders"`, or infers them from the responses.
 //!
-//! The *client command* follows `--`, as in `retryscope lab -- node pay.js`. If the lab runs a client command, its
-//! verdict sets the exit status.
-//!
-//! The lab runs no client if there is no command, or under `--mcp-stdio`. The verdict then sets the exit status only if
-//! the user passes `--expect`, `--strict` or `--at-most-once`.
+//! The *client command* follows `--`, as in `retryscope lab -- node pay.js`. The lab runs that command, and the verdict
+//! sets the exit status. Without a client command, the verdict does so only with `--expect`, `--strict` or
+//! `--at-most-once`. Under `--mcp-stdio`, there is never a client command.
 
 mod fault_list;
 
@@ -299,7 +297,7 @@ impl LabOptions {
     }
 
     pub(super) fn setup(&self) -> Result<Setup, String> {
-        let when = match (self.every, self.probability) {
+        let fault_schedule = match (self.every, self.probability) {
             (Some(n), _) => FaultSchedule::Every(n),
             (None, Some(probability)) => FaultSchedule::Chance(probability),
             (None, None) => FaultSchedule::AsPlanned,
@@ -308,14 +306,8 @@ impl LabOptions {
         let time_scale = self.time_scale;
         let annotations = self.mcp.annotations;
         let errors = self.mcp.error_style();
-        Ok(Setup {
-            scenario: scale::scaled(self.build_scenario()?, time_scale),
-            when,
-            lost,
-            annotations,
-            errors,
-            time_scale,
-        })
+        let scenario = scale::scaled(self.build_scenario()?, time_scale);
+        Ok(Setup { scenario, when: fault_schedule, lost, annotations, errors, time_scale })
     }
 
     fn build_scenario(&self) -> Result<Scenario, String> {
@@ -329,8 +321,7 @@ impl LabOptions {
             Scenario { contract, ..Scenario::new(unused_strategy, fault) }
         };
 
-        // The lab adds latency only if a scenario file asks for it. With `--upstream`, it never adds any, because the
-        // requests cross a real network.
+        // Simulate no latency if no scenario file asks for it, or if the requests already cross a real network.
         if self.scenario.is_none() || self.upstream.is_some() {
             scenario.network.latency = SimDuration::ZERO;
         }
@@ -390,16 +381,15 @@ impl LabOptions {
         Ok(options)
     }
 
-    /// Whether the user typed `--contract keyed`, or only got that contract by default.
-    ///
-    /// The difference matters to the mock of `--any-path`, if `--key` names a business ID such as `order_id`:
-    ///
-    /// - `Keyed`: the mock accepts the ID as an idempotency key.
-    /// - `Omitted`: it does not. Every retry repeats its order's ID, so even a client that sends no key would pass.
+    /// How the user chose the contract. Typing `--contract keyed` is not the same as getting that contract by default.
     fn contract_choice(&self) -> ContractChoice {
         match &self.contract {
+            // The lab's advice may then suggest `--contract keyed`.
             None if self.scenario.is_none() => ContractChoice::Omitted,
+            // Only then does the mock of `--any-path` accept `--key order_id` as an idempotency key. If it did so by
+            // default, even a client that sends no key would pass, because every retry repeats its order's ID.
             Some(contract) if contract.name.as_str() == "keyed" => ContractChoice::Keyed,
+            // The user chose another contract, or a scenario file. Neither rule above applies.
             None | Some(_) => ContractChoice::Other,
         }
     }

@@ -56,7 +56,8 @@ impl Rewording {
     }
 
     /// The paths of the fields that have no effect on the lesson: the retry's `unused_arguments`, and any overridden
-    /// drift. For example, an unused `memo` gives `strategy.drift.args.memo`.
+    /// drift. The lesson rewords only one text, so a change to any other argument is unused.
+    /// For example, an unused `memo` gives `strategy.drift.args.memo`.
     pub(super) fn ignored_paths(&self, unused_arguments: &[String]) -> Vec<String> {
         let unused_paths = unused_arguments.iter().map(|name| format!("{}.{name}", self.retry_path));
         unused_paths.chain(self.overridden_paths.iter().cloned()).collect()

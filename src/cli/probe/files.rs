@@ -33,12 +33,11 @@ pub(super) fn expand_file_arguments(mut options: Options) -> Result<Options, Str
 }
 
 /// The message of an error, which starts with the file's name if the invalid body came from an `@FILE`.
-/// `arguments` are the options as they were before [`expand_file_arguments`].
-pub(super) fn message_with_file_name(error: &Error, arguments: &Options) -> String {
+pub(super) fn message_with_file_name(error: &Error, unexpanded_options: &Options) -> String {
     let body = match error {
-        Error::Invalid { option: "--data", .. } => arguments.data.as_deref(),
-        Error::Invalid { option: "--other-data", .. } => arguments.other_data.as_deref(),
-        Error::Invalid { option: "--failing-data", .. } => arguments.failing_data.as_deref(),
+        Error::Invalid { option: "--data", .. } => unexpanded_options.data.as_deref(),
+        Error::Invalid { option: "--other-data", .. } => unexpanded_options.other_data.as_deref(),
+        Error::Invalid { option: "--failing-data", .. } => unexpanded_options.failing_data.as_deref(),
         _ => None,
     };
     let file = body.and_then(|body| body.strip_prefix('@')).map(Path::new);

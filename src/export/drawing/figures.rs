@@ -42,7 +42,7 @@ impl Figures {
             return false;
         }
 
-        // Each of these covers the whole cell. The methods below draw a part of it, with its pen and colour.
+        // These templates cover the whole cell. The methods below draw a part of a template, with its pen and colour.
         let cell = Piece { pen: Pen::Block, colour, x, y, width: CELL_WIDTH, height: self.row_height };
         let light = Piece { pen: Pen::LightLine, ..cell };
         let heavy = Piece { pen: Pen::HeavyLine, ..cell };

@@ -47,7 +47,7 @@ enum SentShape {
     },
 }
 
-/// The sequence of pictures that one browser receives.
+/// Encodes the pictures that one browser receives.
 #[derive(Default)]
 pub(crate) struct PictureEncoder {
     /// The index of each shape in the previous picture.
@@ -62,10 +62,10 @@ impl PictureEncoder {
         let stretched_height = ROW_HEIGHT * i32::from(window_rows) / i32::from(rows);
         // Round the row height down to a multiple of 4, so that the parts of characters such as `▘` and `┊` divide a
         // row evenly.
-        let format = GridSize { columns, rows, row_height: stretched_height / 4 * 4 };
+        let grid = GridSize { columns, rows, row_height: stretched_height / 4 * 4 };
         // The first cell always belongs to the title bar, which has the background colour of the whole screen.
         let background = picture.row(0).next().map(|(.., style)| style.ground).unwrap_or_default();
-        let shapes = shapes(picture, format, background, Corners::Round);
+        let shapes = shapes(picture, grid, background, Corners::Round);
 
         let sent = shapes.iter().map(|shape| match self.previous_indices.get(shape) {
             Some(index) => SentShape::Known(*index),
@@ -74,8 +74,8 @@ impl PictureEncoder {
         let drawing = Drawing {
             columns,
             rows,
-            width: format.width(),
-            height: format.height(),
+            width: grid.width(),
+            height: grid.height(),
             font_size: FONT_SIZE,
             background: background.to_string(),
             shapes: sent.collect(),

@@ -8,8 +8,8 @@
 //! | `c1`, the text | light grey | dark grey |
 //! | `c2` and so on, in the order of first use | bright red | dark red |
 //!
-//! A shape holds only its colour in the first theme, which identifies the entry. So a screen is rendered in the other
-//! themes only if it has a colour that the table lacks.
+//! A colour in the first theme determines the other colours of its entry, so a shape holds only that one. A screen is
+//! rendered in the other themes only if it has a colour that the table lacks.
 
 use std::fmt::Write as _;
 
@@ -47,12 +47,12 @@ impl Palette {
     }
 
     /// Renders the app at `size` (columns, rows), and adds its colours to the table. Returns the shapes of the first
-    /// `format.rows` lines of the screen.
-    pub(in crate::export) fn draw(&mut self, app: &mut App, size: (u16, u16), format: GridSize) -> Vec<Shape> {
+    /// `grid.rows` lines of the screen.
+    pub(in crate::export) fn draw(&mut self, app: &mut App, size: (u16, u16), grid: GridSize) -> Vec<Shape> {
         // The Evidence screen has a map of outcomes. Round corners would leave notches in its coloured regions.
         let corners = if app.screen == app::Screen::Evidence { Corners::Square } else { Corners::Round };
-        let shapes =
-            shapes(&render_in_theme(app, self.themes[FIRST_THEME], size), format, self.background_colour(), corners);
+        let picture = render_in_theme(app, self.themes[FIRST_THEME], size);
+        let shapes = shapes(&picture, grid, self.background_colour(), corners);
 
         let has_new_colour = shapes.iter().any(|shape| self.entry_index(shape.colour()).is_none());
         if has_new_colour {
@@ -88,7 +88,7 @@ impl Palette {
         }
     }
 
-    /// The CSS class of a colour, which must be in the table.
+    /// The colour must be in the table.
     pub(in crate::export) fn css_class(&self, colour: Rgb) -> String {
         format!("c{}", self.entry_index(colour).expect("a colour of this palette"))
     }

@@ -22,7 +22,7 @@ pub(in crate::export) struct Label {
     pub(super) colour: Rgb,
     is_bold: bool,
     is_underlined: bool,
-    script: LetterKind,
+    letter_kind: LetterKind,
 }
 
 /// Letters of different kinds never share a label, because they come from fonts with different widths.
@@ -52,7 +52,7 @@ impl LetterKind {
 
 impl Label {
     fn is_single_symbol(&self) -> bool {
-        self.script == LetterKind::Symbol && self.cells == 1
+        self.letter_kind == LetterKind::Symbol && self.cells == 1
     }
 
     /// The `x` attribute: the left edge, or the middle of a single symbol.
@@ -67,7 +67,7 @@ impl Label {
 
     /// Whether the letters themselves must be stretched to fit. For monospace letters, adjusting the spacing is enough.
     pub(in crate::export) fn needs_stretched_glyphs(&self) -> bool {
-        self.script != LetterKind::Monospace && !self.is_single_symbol()
+        self.letter_kind != LetterKind::Monospace && !self.is_single_symbol()
     }
 
     /// The CSS classes, each with a leading space: `b` for bold, `u` for underlined, and `m` for anchored in the
@@ -85,7 +85,7 @@ impl Label {
     /// equal and adjacent.
     fn may_continue_with(&self, cell_text: &str, left: i32) -> bool {
         let gap = left - self.right();
-        match self.script {
+        match self.letter_kind {
             LetterKind::Monospace | LetterKind::Proportional => gap == 0 || gap == CELL_WIDTH,
             LetterKind::Symbol => gap == 0 && self.text.ends_with(cell_text),
         }
@@ -106,12 +106,12 @@ pub(super) struct Labels {
 impl Labels {
     /// Adds a cell that is not blank. Cells must come in reading order.
     pub(super) fn add(&mut self, cell_text: &str, left: i32, middle_y: i32, width: i32, style: ResolvedStyle) {
-        let script = LetterKind::of(cell_text, width);
+        let letter_kind = LetterKind::of(cell_text, width);
         let baseline = middle_y + BASELINE_OFFSET;
         if self.is_open
             && let Some(label) = self.labels.last_mut()
             && label.baseline == baseline
-            && label.script == script
+            && label.letter_kind == letter_kind
             && label.has_style(style)
             && label.may_continue_with(cell_text, left)
         {
@@ -135,7 +135,7 @@ impl Labels {
             colour: style.text,
             is_bold: style.bold,
             is_underlined: style.underlined,
-            script,
+            letter_kind,
         });
     }
 

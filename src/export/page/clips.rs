@@ -1,7 +1,6 @@
 //! The animation of each page of a lesson. Pages that differ only in their words share one clip.
 //!
-//! A *clip* is a list of *steps*, each a frame with its caption, and the *film* holds all clips of the HTML file. A
-//! page's *staging* says how it looks, such as its headline and the columns that it hides.
+//! A *clip* is a list of *steps*, each a frame with its caption, and the *film* holds all clips of the HTML file.
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Staging;
@@ -15,11 +14,11 @@ use crate::tui::lesson::PageKind;
 
 #[derive(Default)]
 pub(super) struct Clips {
-    /// The subject of each clip so far, and the clip's index in the film.
+    /// The content of each clip so far, and the clip's index in the film.
     recorded: Vec<(ClipContent, usize)>,
 }
 
-/// What a clip shows. Pages with equal subjects share a clip, unless they have code.
+/// What a clip shows. Pages with equal content share a clip, unless they have code.
 #[derive(PartialEq)]
 struct ClipContent {
     spec: RunSpec,
@@ -44,7 +43,7 @@ impl Clips {
         let mut staging = app.lesson_state().staging().clone();
         staging.headline = None;
         staging.source = None;
-        let subject = ClipContent {
+        let content = ClipContent {
             last_step: capture_step(app, film, frames[frames.len() - 1]),
             spec: app.trace().spec().clone(),
             span: schedule.range(),
@@ -54,14 +53,14 @@ impl Clips {
 
         // A step highlights the executing line of code by its index. Each page shows its code as a diff against earlier
         // pages, so the same line can have another index on another page. A page with code therefore gets its own clip.
-        let is_shareable = subject.staging.code.is_none();
-        if is_shareable && let Some((_, clip)) = self.recorded.iter().find(|(known, _)| *known == subject) {
+        let is_shareable = content.staging.code.is_none();
+        if is_shareable && let Some((_, clip)) = self.recorded.iter().find(|(known, _)| *known == content) {
             return *clip;
         }
 
         let steps = frames.into_iter().map(|frame| capture_step(app, film, frame)).collect();
         let clip = film.add_clip(steps);
-        self.recorded.push((subject, clip));
+        self.recorded.push((content, clip));
         clip
     }
 }

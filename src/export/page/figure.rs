@@ -1,7 +1,7 @@
 //! The *figure* of a lesson page, which is the HTML that it has besides its text and its stage.
 //!
 //! A *slide* is a page without a stage, and its figure is a large text, a bar chart, a checklist or code. Any other
-//! page may have code or a QR code. A page's *staging* holds its settings from the lesson file.
+//! page may have code or a QR code.
 
 use retryscope_core::internal::lesson::{Bar, bars, code_steps, recipe_decisions};
 use retryscope_core::lesson::{Roles, Slide};
@@ -22,6 +22,7 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
             chart_bars => Some(chart(title.as_deref(), chart_bars, lesson.narration(), link.as_deref())),
         },
         Some(Slide::Diagram(roles)) => Some(checklist(roles)),
+        // A slide with code, or a page with a stage.
         _ => code_figure(app).or_else(|| source_qr_code(app)),
     }
 }

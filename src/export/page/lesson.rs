@@ -10,10 +10,9 @@
 //!   ending    the next steps, and the reader's score
 //! ```
 //!
-//! `data-clip` selects the page's animation. While that plays, or waits at a *stop*, a sentence called a *cue* replaces
-//! the text. A *slide*, such as a title or a chart, has no animation. A summary's animation is in `data-summary`.
-//!
-//! The content comes from `beat()`, the page's entry in the lesson file, and from `staging()`, which says how it looks.
+//! - `data-clip` selects the page's animation. A summary uses `data-summary` instead.
+//! - A *cue* is a sentence that replaces the text while the animation plays, or waits for the speaker at a *stop*.
+//! - A *slide*, such as a title or a chart, has no animation.
 
 use retryscope_core::internal::lesson::{bars, headline_while_playing, stop_of};
 use retryscope_core::internal::recipe;
@@ -57,7 +56,7 @@ pub fn lesson(state: &LessonState, ascii: bool) -> Result<String, String> {
     visit_pages(state, ascii, |app| sections.push(section(app, &mut recording)))?;
     sections.extend(recording.summaries.into_sections());
     let Lesson { title, about, .. } = &state.lesson;
-    Ok(HtmlDocument {
+    let document = HtmlDocument {
         body_class: "lesson",
         title,
         description: about,
@@ -65,8 +64,8 @@ pub fn lesson(state: &LessonState, ascii: bool) -> Result<String, String> {
         sections,
         aside: None,
         transcript: None,
-    }
-    .html(&recording.film))
+    };
+    Ok(document.html(&recording.film))
 }
 
 /// The animations of the pages so far.
@@ -113,7 +112,7 @@ pub(super) fn section_classes(app: &App) -> &'static str {
         (PageKind::Answer, _) => "answer",
         // A text slide looks like a title, unless it has a bar chart.
         (_, Some(Slide::Text { .. })) if bars(state.staging()).is_empty() => "title",
-        // The lesson opens with a conversation, in place of the explanation of its run.
+        // This lesson opens with a conversation, in place of the explanation of its run.
         _ if state.is_title_page() && state.staging().chat.is_some() => "plain opening",
         _ => "plain",
     }
@@ -134,17 +133,17 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
         .class(section_classes(app))
         .attribute("data-chapter", state.beat().chapter)
         .optional_attribute("data-clip", clip);
-    let text = text(app);
+    let narration = text(app);
 
     if is_summary {
         let table = summaries.record_table(film, app, &id);
         // This clip updates the cells of the table while their runs play.
         let table_clip = film.add_clip(progress::steps(app));
         let hint = element("p").class("hint").text("Select a cell to step through its run.");
-        let text = text.children(summary_facts(app)).child(hint).children(cues(app));
-        section = section.attribute("data-summary", table_clip).child(text).child(table);
+        let narration = narration.children(summary_facts(app)).child(hint).children(cues(app));
+        section = section.attribute("data-summary", table_clip).child(narration).child(table);
     } else {
-        section = section.child(text.children(cues(app))).children(figure::of_page(app));
+        section = section.child(narration.children(cues(app))).children(figure::of_page(app));
     }
     section.children(question_options(state)).children(ending(state))
 }

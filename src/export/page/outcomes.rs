@@ -23,11 +23,11 @@ pub(super) enum ShowReports {
     InLargeWindows,
 }
 
-/// The table of finished runs. `is_marked` highlights a cell, and `link` gives the ID of the section that it leads to.
+/// The table of finished runs. `link` gives the ID of the section that a cell leads to.
 pub(super) fn table(
     grid: &Grid,
     show_reports: ShowReports,
-    is_marked: impl Fn(Cell) -> bool,
+    is_highlighted: impl Fn(Cell) -> bool,
     link: impl Fn(Cell) -> Option<String>,
 ) -> Element {
     layout(grid, show_reports, |cell| {
@@ -36,7 +36,7 @@ pub(super) fn table(
             None => element("div"),
         };
         element("td")
-            .optional_attribute("class", is_marked(cell).then_some("marked"))
+            .optional_attribute("class", is_highlighted(cell).then_some("marked"))
             .child(with_outcome(content, grid, cell))
     })
 }

@@ -36,7 +36,7 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
     let sections = vec![film_section(&mut film, run, &title, ascii)?.attribute("id", "run")];
     let transcript = Some(transcript([run]));
     let description = "Step through the requests, the responses and the ledger of one run.";
-    Ok(HtmlDocument {
+    let document = HtmlDocument {
         body_class: "run",
         title: &title,
         description,
@@ -44,8 +44,8 @@ pub fn run(run: &Trace, ascii: bool) -> Result<String, String> {
         sections,
         aside: None,
         transcript,
-    }
-    .html(&film))
+    };
+    Ok(document.html(&film))
 }
 
 /// All sixteen runs, and the table of their outcomes.
@@ -76,7 +76,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
     let table = outcomes::table(&grid, ShowReports::Always, is_highlighted, link_target);
 
     let aside = element("nav").attribute("id", "runs").attribute("aria-label", "Runs");
-    let page = HtmlDocument {
+    let document = HtmlDocument {
         body_class: "matrix",
         title: "Four retry strategies, with and without faults",
         description: &totals,
@@ -85,7 +85,7 @@ pub fn matrix(ascii: bool) -> Result<String, String> {
         aside: Some(aside.child(table).child(element("p").text(&totals))),
         transcript: Some(transcript(&runs)),
     };
-    Ok(page.html(&film))
+    Ok(document.html(&film))
 }
 
 fn section_id(scenario: &Scenario) -> String {

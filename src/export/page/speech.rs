@@ -1,6 +1,6 @@
-//! Repeats as text what the user and the model say on the stage of a lesson page.
+//! Repeats as text what the user and the model say on the stage of a lesson page, or explains a copy's label.
 //!
-//! A narrow stage shortens their words, and a screen reader cannot read the picture. For example:
+//! A narrow stage shortens the words, and a screen reader cannot read the picture. For example:
 //!
 //! ```text
 //! Model: description: "March invoice", then description: "Invoice for March"
@@ -29,7 +29,6 @@ pub(super) fn paragraph(app: &App) -> Option<Element> {
         return None;
     }
 
-    // The staging holds the lesson file's settings for this page, such as the columns to hide.
     let staging = app.lesson_state().staging();
     if let Some(Chat { user, agent, .. }) = &staging.chat {
         // The class `unseen` hides the paragraph from all but screen readers.

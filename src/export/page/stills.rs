@@ -7,7 +7,7 @@
 //! question and the options of a vote, which the phone shows as a ballot.
 
 use retryscope_core::internal::lesson::{hides_picture, stop_of};
-use retryscope_screen::internal::{Moment, StillId, current_still_id as current_still, page_schedule};
+use retryscope_screen::internal::{Moment, StillId, current_still_id, page_schedule};
 use serde_json::json;
 
 use super::{clips, figure, lesson, outcomes, progress, speech, summary};
@@ -21,20 +21,20 @@ use crate::tui::lesson::{LessonState, PageKind};
 pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(StillId, String)) -> Result<(), String> {
     let ascii = false;
     lesson::visit_pages(state, ascii, |app| {
-        let page = current_still(app).page;
+        let page = current_still_id(app).page;
         for moment in moments(app) {
-            let still = StillId { page, moment };
+            let id = StillId { page, moment };
             let film = stage_film(app, moment);
             let section = if moment == Moment::End { finished_section(app) } else { unfinished_section(app, moment) };
             // `data-clip` is an index into the film, which has only one clip here.
             let clip = if film.is_some() { Some(0) } else { None };
             let json = json!({
-                "id": still.to_string(),
+                "id": id.to_string(),
                 "section": section.optional_attribute("data-clip", clip).to_string(),
                 "film": film.as_ref().map(Film::json),
                 "colours": film.map(|film| film.palette.colour_table()),
             });
-            keep(still, json.to_string());
+            keep(id, json.to_string());
         }
     })
 }

@@ -17,7 +17,6 @@ use std::fmt::Write as _;
 
 use retryscope_core::model::Time;
 use retryscope_core::model::text::{fit, wrap};
-use retryscope_screen::internal::PlaybackPosition;
 
 use super::{Image, ROW_HEIGHT, elements};
 use crate::export::drawing::{CELL_WIDTH, GridSize, Palette, Shape};
@@ -51,27 +50,27 @@ pub fn animation(app: &mut App, size: (u16, u16), theme: Option<Theme>, title: &
     let (columns, image_rows) = size;
     let (_, rows_min) = SIZE_MIN;
     let rows = image_rows.saturating_sub(HEADER_ROWS).max(rows_min);
-    let format = GridSize { columns, rows, row_height: ROW_HEIGHT };
+    let grid = GridSize { columns, rows, row_height: ROW_HEIGHT };
     let mut palette = Palette::new(theme);
 
-    let Recording { backgrounds, foregrounds, captions, total_ms } = record(app, &frames, format, &mut palette);
+    let Recording { backgrounds, foregrounds, captions, total_ms } = record(app, &frames, grid, &mut palette);
     let text_colour = palette.add_role(StyleRole::Text);
 
     let shapes = backgrounds.into_iter().chain(foregrounds);
     let mut layers: Vec<_> = shapes.map(|(interval, shapes)| (interval, elements(&shapes, &palette))).collect();
     for (interval, captions) in captions {
         let lines =
-            captions.iter().flat_map(|(colour, text)| caption_elements(text, &palette.css_class(*colour), format));
+            captions.iter().flat_map(|(colour, text)| caption_elements(text, &palette.css_class(*colour), grid));
         layers.push((interval, lines.collect()));
     }
 
     let style = HEADER_STYLE.to_owned() + &keyframes(layers.iter().map(|(interval, _)| *interval), total_ms);
     let title_line =
-        header_line(0, &fit(title, format.columns.into(), "...")).class(palette.css_class(text_colour) + " t");
+        header_line(0, &fit(title, grid.columns.into(), "...")).class(palette.css_class(text_colour) + " t");
     let mut content = vec![title_line];
     content.extend(layers.into_iter().map(|(interval, elements)| layer(interval, total_ms).children(elements)));
     let header_height = i32::from(HEADER_ROWS) * ROW_HEIGHT;
-    Ok(Image { title, format, header_height, palette: &palette, style }.render(&content))
+    Ok(Image { title, grid, header_height, palette: &palette, style }.render(&content))
 }
 
 /// Everything that a run shows, grouped by the interval in which it is visible.
@@ -84,7 +83,7 @@ struct Recording {
     total_ms: u32,
 }
 
-fn record(app: &mut App, frames: &[Frame], format: GridSize, palette: &mut Palette) -> Recording {
+fn record(app: &mut App, frames: &[Frame], grid: GridSize, palette: &mut Palette) -> Recording {
     let mut backgrounds = VisibilityLog::new();
     let mut foregrounds = VisibilityLog::new();
     let mut captions = VisibilityLog::new();
@@ -96,7 +95,7 @@ fn record(app: &mut App, frames: &[Frame], format: GridSize, palette: &mut Palet
         let now_ms = frame.start_ms();
         frame.show(app);
         let (behind, in_front): (Vec<_>, Vec<_>) =
-            palette.draw(app, format.size(), format).into_iter().partition(Shape::is_background);
+            palette.draw(app, grid.size(), grid).into_iter().partition(Shape::is_background);
         backgrounds.show_only(now_ms, behind);
         foregrounds.show_only(now_ms, in_front);
 
@@ -120,8 +119,7 @@ fn record(app: &mut App, frames: &[Frame], format: GridSize, palette: &mut Palet
 ///
 /// Only events and the end of the run get a caption. One that described a wait would change with every tick.
 const fn caption_time(frame: &Frame) -> Option<Time> {
-    let PlaybackPosition { clock_time, caption_event_time: event_time, .. } = frame.position;
-    if frame.is_last() { Some(clock_time) } else { event_time }
+    if frame.is_last() { Some(frame.position.clock_time) } else { frame.position.caption_event_time }
 }
 
 /// The part of the loop in which something is visible.
@@ -161,8 +159,8 @@ impl<T: Ord> VisibilityLog<T> {
     }
 }
 
-fn caption_elements(text: &str, colour_class: &str, format: GridSize) -> Vec<Element> {
-    let width_within_margins = format.width() - 2 * CELL_WIDTH;
+fn caption_elements(text: &str, colour_class: &str, grid: GridSize) -> Vec<Element> {
+    let width_within_margins = grid.width() - 2 * CELL_WIDTH;
     let columns = usize::try_from(width_within_margins / CAPTION_LETTER_WIDTH).unwrap_or(0);
     let lines = caption_lines(text, columns);
     lines.iter().zip(1..).map(|(line, index)| header_line(index, line).class(format!("{colour_class} e"))).collect()

@@ -88,7 +88,6 @@ impl fmt::Display for JournalError {
             }
             // `reason` gives a text such as "there is no such file" or "permission denied: cannot write it".
             Self::File(error) => write!(f, "the journal cannot be opened: {}", reason(error, "file", "write it")),
-            // `cause` gives the error's own message, without a suffix such as "(os error 5)".
             Self::Database(error) => write!(
                 f,
                 "the journal cannot be used: {}; check its permissions and whether the disk is full",

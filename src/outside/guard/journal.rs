@@ -119,7 +119,6 @@ impl Journal {
         Ok(result)
     }
 
-    /// Deletes the records whose retention has ended.
     pub(super) fn purge_expired(&mut self) -> Result<()> {
         let deleted = self.with_calls_table(Durability::SurvivesProcessCrash, |calls| calls.delete_expired(now()))?;
         if let Some(open) = &self.open
@@ -132,7 +131,8 @@ impl Journal {
         Ok(())
     }
 
-    /// Deletes the expired records, and this guard's finished calls that were never retried.
+    /// Deletes the expired records, and this guard's finished calls that were never retried. A retried call stays,
+    /// because another guard may have yet to read its result.
     pub(super) fn close(mut self) {
         if let Some(process) = self.process
             && self.open.is_some()

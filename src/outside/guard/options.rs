@@ -29,6 +29,7 @@ const DEFAULT_CLIENT_TIMEOUT: i64 = 59 * SECOND;
 #[derive(Clone, Debug, Args)]
 #[group(id = "guard-options")]
 pub struct Options {
+    // Setting this to 59s is not the same as omitting it. If it is omitted, a late result normally counts as seen.
     /// Time after which the client stops waiting [default: 59s]
     ///
     /// If you set it, the guard assumes that the client does not see a result that arrives later. Set it just below the

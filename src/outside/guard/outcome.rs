@@ -1,7 +1,7 @@
 //! Interprets MCP messages for the guard: what a response proves about its call, and why a client cancelled.
 //!
 //! [`reader`] recognises the wording of a message, and reports the [`Reason`] that matched. This module turns that
-//! reading into an [`SendOutcome`], which later decides whether a retry is safe. For example:
+//! reading into a [`SendOutcome`], which later decides whether a retry is safe. For example:
 //!
 //! | The tool's result | `isError` | Outcome | Did the call take effect? |
 //! |---|---|---|---|
@@ -32,10 +32,8 @@ use crate::mcp::message::Message;
 pub(super) fn classify(response: &Message, call: CallInfo<'_>, is_strict: bool) -> SendOutcome {
     let result = &response.json["result"];
     if let Some(id) = reader::background_task_id(result) {
-        return SendOutcome::BackgroundTask {
-            id,
-            lifetime_micros: task_lifetime(result.get("task").unwrap_or(result)),
-        };
+        let lifetime_micros = task_lifetime(result.get("task").unwrap_or(result));
+        return SendOutcome::BackgroundTask { id, lifetime_micros };
     }
     let reading = reader::classify(RawResponse::Rpc(&response.json), call);
     if reading.reason == Reason::InputRequired {
@@ -51,6 +49,7 @@ pub(super) fn classify(response: &Message, call: CallInfo<'_>, is_strict: bool) 
         ResponseKind::Rejection => SendOutcome::Rejected,
         ResponseKind::OrdinaryError => SendOutcome::Failed,
         ResponseKind::AmbiguousError if reading.reason == Reason::ErrorWithoutCause => SendOutcome::ErrorWithoutCause,
+        // The text may be mere data, as with "Closed issue #12: Login timed out" in a result without `isError`.
         ResponseKind::AmbiguousError if reading.is_guess() => SendOutcome::ReadsLikeTimeout,
         ResponseKind::AmbiguousError => SendOutcome::Unknown,
     }
@@ -113,23 +112,24 @@ pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
 
 /// Whether the message of an error may mean that something was not found.
 pub(super) fn may_mean_not_found(message: &str) -> bool {
-    let rule = reader::classify(RawResponse::ClientError(message), CallInfo::default()).reason;
+    let reason = reader::classify(RawResponse::ClientError(message), CallInfo::default()).reason;
     // `RefusalAfterPossibleEffect` covers messages such as "no such table".
-    matches!(rule, Reason::RefusalAfterPossibleEffect | Reason::ToolReportsRefusalStatus(404 | 410))
+    matches!(reason, Reason::RefusalAfterPossibleEffect | Reason::ToolReportsRefusalStatus(404 | 410))
 }
 
 /// Classifies the `reason` member of a `notifications/cancelled` message.
 ///
-/// - `Timeout`: the text names a timeout, a broken connection or a server error.
+/// - `TimeoutOrBrokenConnection`: the text names a timeout, a broken connection or a server error.
 /// - `CallerGotNoResult`: the cause is not known, but the client has no result, even if the guard has just sent one.
 /// - `Other`: the text proves nothing, so the client may have the result.
-pub(super) fn cancellation_reason(reason: &Value) -> CancellationReason {
-    let text = reason.as_str().unwrap_or_default().trim();
-    let rule = reader::classify(RawResponse::ClientError(text), CallInfo::default()).reason;
+pub(super) fn cancellation_reason(stated_reason: &Value) -> CancellationReason {
+    let text = stated_reason.as_str().unwrap_or_default().trim();
+    let reason = reader::classify(RawResponse::ClientError(text), CallInfo::default()).reason;
     if text.is_empty() {
         // The C# SDK never gives a reason, so the guard cannot tell its timeouts from a person's cancellations.
+        // It assumes the worse case.
         CancellationReason::CallerGotNoResult
-    } else if matches!(rule, Reason::Timeout | Reason::Disconnect | Reason::ServerError(_)) {
+    } else if matches!(reason, Reason::Timeout | Reason::Disconnect | Reason::ServerError(_)) {
         CancellationReason::TimeoutOrBrokenConnection
     } else if proves_missing_result(text) {
         CancellationReason::CallerGotNoResult

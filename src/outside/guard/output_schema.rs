@@ -1,11 +1,13 @@
 //! Predicts whether an official MCP SDK throws on the structured content of a result, given the tool's `outputSchema`.
+//! If it does, the model sees an error, and may retry a call that succeeded.
 //!
 //! The two SDKs read a schema differently, so the content is validated in the [`Dialect`] of each. For example, only
-//! Python rejects a `null` under `"nullable": true`, and only TypeScript rejects `/1` under `"format": "uri"`. Content
-//! is accepted only if both certainly accept it. `.ci/guard` compares this prediction with the real SDKs.
+//! Python rejects a `null` under `"nullable": true`, and only TypeScript rejects the path `/orders/1` under
+//! `"format": "uri"`. Content is accepted only if both certainly accept it. `.ci/guard` compares this prediction with
+//! the real SDKs.
 //!
 //! The server writes both the schema and the content, and the validation library has no limits of its own. So the
-//! library only gets a copy of the schema that [`rewrite()`] has bounded, and it runs on a thread with a known stack.
+//! library only gets a copy of the schema that [`rewrite()`] has bounded, and it runs on a thread with a large stack.
 //! Our wrapper, [`Validator`], adds a deadline.
 
 mod dialect;

@@ -1,20 +1,18 @@
-//! The event loop between a client on standard input and output, and a server that runs as a child process.
+//! The event loop between an MCP client on standard input and output, and a server that runs as a child process.
 //!
 //! One thread handles all messages, so they keep their order unless a call has to wait.
 //!
-//! A *request* is one message from the client. A *guarded* call is a write that is checked against the journal of
-//! earlier calls, and a *send* is its message to the server, under an id that the guard chooses. Other requests are
-//! *relayed* unchanged. A *Stop* is a cancellation by a person.
+//! A *guarded* call is a write that is checked against the journal, and a *send* is its message to the server, under an
+//! id that the guard chooses. Other requests are *relayed* unchanged.
 //!
 //! An ordinary guarded call takes these steps:
 //!
 //! 1. The module `client` reads the request, and submits it to the [`Coordinator`], which makes the decisions.
 //! 2. The coordinator records the call and returns [`ProxyAction::Send`], which [`Proxy::perform`] carries out.
 //! 3. The module `server` reads the response, and passes its outcome to the coordinator, which returns
-//!    [`ProxyAction::Reply`]. That action holds an [`ReplyContent`], which says what to tell the client. It also holds a
-//!    [`ReplyReceipt`], which says what to record in the journal once the client has been told.
-//! 4. The proxy turns the answer into a [`Reply`], which is a line of JSON. [`Proxy::write_and_record_reply`] writes that line, and
-//!    hands the receipt back to the coordinator.
+//!    [`ProxyAction::Reply`].
+//! 4. The proxy writes the reply. It then hands the action's [`ReplyReceipt`] back to the coordinator, which records
+//!    that the client was told.
 
 mod client;
 mod discovery;
@@ -54,8 +52,8 @@ use super::tools::ToolCatalog;
 const OPEN_CALLS_MAX: usize = 256;
 /// Several guard processes can share the journal. This is how often a waiting request looks there for their changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How often the journal is checked for two things: a Stop through another guard process, and the outcome of a call
-/// that the user is being asked about.
+/// How often the journal is checked for two things: a call that a person has stopped through another guard, and the
+/// outcome of a call that the user is being asked about.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 /// How long running writes may take after the client has left.
@@ -109,7 +107,6 @@ struct Proxy<'a> {
     transport: Transport,
     journal: Journal,
     coordinator: Coordinator<Rc<ToolRequest>>,
-    /// The tools that the server has listed.
     tool_catalog: ToolCatalog,
     /// The guard's own request for the list of tools.
     tool_discovery: ToolDiscovery,
@@ -120,9 +117,10 @@ struct Proxy<'a> {
     open_sends: HashMap<Value, OpenSend>,
     /// The client's other requests that have no response yet, by their id.
     relayed_requests: HashMap<Value, RelayedRequest>,
-    /// The relayed writes that may still take effect. Unlike `relayed_requests`, this includes cancelled and batched ones.
+    /// The relayed writes that may still take effect. Unlike `relayed_requests`, this includes cancelled and batched
+    /// ones.
     relayed_writes: OpenRelayedWrites,
-    /// The client's requests about tasks (MCP's background jobs), by their id.
+    /// The client's requests about background tasks, by their id.
     background_task_requests: HashMap<Value, BackgroundTaskRequest>,
     /// The output schema that each task's result must fit.
     background_task_schemas: BackgroundTaskSchemas,
@@ -139,7 +137,8 @@ struct OpenSend {
     request: Rc<ToolRequest>,
     /// From this time on, the send may be abandoned to make room for new calls.
     response_overdue_at: Timestamp,
-    /// Whether the server has asked the client anything since this send. If so, the tool may have started.
+    /// Whether the server has asked the client anything since this send. If so, the tool may have started, and an error
+    /// response no longer proves that the call had no effect.
     has_server_made_request: bool,
     /// Whether the server was told to cancel it. It then owes no response.
     is_cancelled: bool,
@@ -171,16 +170,7 @@ impl Proxy<'_> {
         self.transport.close_server_input();
         self.relay_while(EXIT_TIMEOUT, |proxy| proxy.caught_signal().is_none() && !proxy.has_server_finished());
 
-        let (time_to_exit, descendant_policy) = if self.is_server_open && !self.has_server_finished() {
-            self.transport.terminate_server();
-            self.relay_while(GRACE_PERIOD, |_| true);
-            // A server whose output is still open has ignored the signal, and gets no more time to exit.
-            let time_to_exit = if self.is_server_open { Duration::ZERO } else { GRACE_PERIOD };
-            (time_to_exit, DescendantPolicy::Kill)
-        } else {
-            // Processes that the server has started may outlive it, as they would without the guard.
-            (GRACE_PERIOD, DescendantPolicy::KeepIfServerExits)
-        };
+        let (time_to_exit, descendant_policy) = self.terminate_server_if_running();
 
         self.abandon_sends();
         let signal = self.caught_signal();
@@ -192,6 +182,19 @@ impl Proxy<'_> {
             None if has_server_left_first => server_status.unwrap_or(1),
             None => 0,
         }
+    }
+
+    /// Returns how much longer the server may take to exit, and what becomes of the processes that it has started.
+    fn terminate_server_if_running(&mut self) -> (Duration, DescendantPolicy) {
+        if !self.is_server_open || self.has_server_finished() {
+            // Those processes may outlive the server, as they would without the guard.
+            return (GRACE_PERIOD, DescendantPolicy::KeepIfServerExits);
+        }
+        self.transport.terminate_server();
+        self.relay_while(GRACE_PERIOD, |_| true);
+        // A server whose output is still open has ignored the signal, and gets no more time to exit.
+        let time_to_exit = if self.is_server_open { Duration::ZERO } else { GRACE_PERIOD };
+        (time_to_exit, DescendantPolicy::Kill)
     }
 
     fn caught_signal(&self) -> Option<u8> {
@@ -213,7 +216,7 @@ impl Proxy<'_> {
     /// Handles messages and timers until `condition` fails, the time is up, or the server closes its output.
     fn relay_while(&mut self, timeout: Duration, condition: impl Fn(&mut Self) -> bool) {
         let started = Instant::now();
-        let [mut polled_at, mut stops_checked_at, mut purged_at] = [started; 3];
+        let [mut polled_at, mut journal_checked_at, mut purged_at] = [started; 3];
         self.was_last_receive_empty = false;
         while self.is_server_open && condition(self) && started.elapsed() < timeout {
             let event = self.transport.receive(POLL_INTERVAL);
@@ -234,13 +237,13 @@ impl Proxy<'_> {
                 self.reconsider_waiting_requests();
                 polled_at = Instant::now();
             }
-            if stops_checked_at.elapsed() >= CHECK_INTERVAL {
-                // A person may have stopped a call through another guard process. The journal records that Stop, but
+            if journal_checked_at.elapsed() >= CHECK_INTERVAL {
+                // A person may have stopped a call through another guard process. The journal records the stop, but
                 // not the reason that the client gave.
                 let cancellation_reason = None;
                 self.cancel_stopped_calls_at_server(cancellation_reason);
                 self.close_settled_questions();
-                stops_checked_at = Instant::now();
+                journal_checked_at = Instant::now();
             }
             if purged_at.elapsed() >= PURGE_INTERVAL {
                 // If the journal is broken, the next guarded call reports that.
@@ -285,32 +288,31 @@ impl Proxy<'_> {
 
     fn submit(&mut self, request: Rc<ToolRequest>) {
         let id = request.message.id().to_string();
-        let call = request.to_new_request(self.options);
-        let action = self.coordinator.submit(&mut self.journal, id, request, call, now());
+        let new_request = request.to_new_request(self.options);
+        let action = self.coordinator.submit(&mut self.journal, id, request, new_request, now());
         self.perform(action);
     }
 
-    fn reply(&mut self, request: &ToolRequest, answer: ReplyContent, receipt: ReplyReceipt) {
-        let reply = self.log_and_compose_reply(request, answer);
+    fn reply(&mut self, request: &ToolRequest, content: ReplyContent, receipt: ReplyReceipt) {
+        let reply = self.log_and_compose_reply(request, content);
         self.write_and_record_reply(reply, receipt);
     }
 
-    fn log_and_compose_reply(&self, request: &ToolRequest, answer: ReplyContent) -> Reply {
-        if let Some(line) = wording::log_line(&answer, request.tool_name(), self.journal_path) {
+    fn log_and_compose_reply(&self, request: &ToolRequest, content: ReplyContent) -> Reply {
+        if let Some(line) = wording::log_line(&content, request.tool_name(), self.journal_path) {
             log_problem(&line);
         }
-        ReplyComposer { request, journal_path: self.journal_path }.compose(answer)
+        ReplyComposer { request, journal_path: self.journal_path }.compose(content)
     }
 
-    /// Writes a reply, and records whether it reached the client.
     fn write_and_record_reply(&mut self, reply: Reply, receipt: ReplyReceipt) {
         // Take the time first. The client may read the reply and make its next call before `send_to_client` returns,
         // and that call must count as later than the reply.
         let replied_at = now();
         let was_written = self.send_to_client(reply.line);
 
-        // The answer may be the handle of a background job. A client that does not support such jobs gets an error
-        // instead. That client has not received the answer, so the reply counts as lost.
+        // The content may be the handle of a background job. A client that does not support such jobs gets an error
+        // instead. That client has not received the content, so the reply counts as lost.
         if was_written && reply.conveys_content {
             self.coordinator.note_reply_written(&mut self.journal, receipt, replied_at);
         } else {

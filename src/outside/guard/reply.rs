@@ -30,8 +30,8 @@ const PREFIX: &str = "retryscope guard:";
 #[derive(Debug)]
 pub(super) struct Reply {
     pub(super) line: String,
-    /// False if the answer is a task handle that the client cannot read, so that `line` is only an error about it. The
-    /// proxy then records the answer as not seen.
+    /// False if the content is a task handle that the client cannot read, so that `line` is only an error about it. The
+    /// proxy then records the content as not seen.
     pub(super) conveys_content: bool,
 }
 
@@ -47,8 +47,8 @@ pub(super) struct ReplyComposer<'a> {
 }
 
 impl ReplyComposer<'_> {
-    pub(super) fn compose(&self, answer: ReplyContent) -> Reply {
-        let line = match answer {
+    pub(super) fn compose(&self, content: ReplyContent) -> Reply {
+        let line = match content {
             ReplyContent::ServerResponse(response) => self.with_request_id(&Message::parse(response)),
             // A joined request has waited for an identical call to end.
             ReplyContent::JoinedCallResponse(call, response) => {
@@ -60,14 +60,12 @@ impl ReplyComposer<'_> {
             // Only a call that a person has resolved has no stored response.
             ReplyContent::Replay(call, None) => self.confirmed_by_person(call),
             ReplyContent::NoResponse(call) => self.error(&wording::no_response_text(call, self.journal_path)),
-            // The repeat of a call with an unknown outcome is refused until a person has checked.
-            ReplyContent::RefusedUntilResolved(obstacle) => {
-                self.error(&wording::refusal_text(&obstacle, self.journal_path))
+            ReplyContent::RefusedUntilResolved(blocking_call) => {
+                self.error(&wording::refusal_text(&blocking_call, self.journal_path))
             }
-            // A possible retry, such as a reworded email after a timeout, is withheld. It is normally sent at the next
-            // try.
-            ReplyContent::WithheldWithWarning(obstacles) => {
-                self.error(&wording::warning_text(&obstacles, self.journal_path))
+            // The call may be a retry, such as a reworded email. It is normally sent if the client asks again.
+            ReplyContent::WithheldWithWarning(blocking_calls) => {
+                self.error(&wording::warning_text(&blocking_calls, self.journal_path))
             }
             ReplyContent::EndedElsewhereAndDeleted => self.error(
                 "This call was not sent. The same call has ended in another session, and its result is no longer \

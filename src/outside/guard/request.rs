@@ -86,34 +86,35 @@ impl ToolRequest {
         // but they still need a digest of their own.
         let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The guard generates a spare key, in case the client has sent none. `new_write::client_or_generated_key` also switches to
-        // the spare key once two calls under the client's key have had no effect.
+        // The guard generates a key, in case the client has sent none.
         let generated_key = self.tool.key_argument.as_ref().map(generate_key);
+        let identity_names = options.identity_arguments(self.tool_name());
 
         NewRequest {
             tool: self.tool_name().to_owned(),
             arguments: text.to_owned(),
             arguments_digest: arguments_digest(&arguments, options),
-            identity_digest: options
-                .identity_arguments(self.tool_name())
-                .and_then(|names| identity_digest(&arguments, names)),
-            answer_digests: input_response_digests(&params),
+            identity_digest: identity_names.and_then(|names| identity_digest(&arguments, names)),
+            answer_digests: answer_digests(&params),
             key: self.client_or_generated_key(&arguments, generated_key.as_deref()),
             generated_key,
             arrived_at: self.arrived_at,
         }
     }
 
-    /// The client's idempotency key, or else the spare key. A key is JSON text, such as `"a"` with its quotes, or `42`.
-    fn client_or_generated_key(&self, arguments: &BTreeMap<String, &str>, spare_key: Option<&str>) -> Option<String> {
+    /// A key is JSON text, such as `"a"` with its quotes, or `42`.
+    fn client_or_generated_key(
+        &self,
+        arguments: &BTreeMap<String, &str>,
+        generated_key: Option<&str>,
+    ) -> Option<String> {
         let client_key = non_empty_argument(arguments, self.key_name.as_deref()?);
-        client_key.or(spare_key).map(str::to_owned)
+        client_key.or(generated_key).map(str::to_owned)
     }
 
     /// The request for the server, with the guard's id and the journal's arguments and key.
     pub(super) fn line_for_server(&self, id: &Value, arguments: &str, key: Option<&str>) -> String {
-        // If the guard resends a call for a retry, it must use the first arguments and key, which the journal holds. A
-        // call without a key is never resent, so only its id changes.
+        // A resend must use the first arguments and key. A call without a key is never resent, so only its id changes.
         key.and_then(|key| self.line_for_server_with_key(id, arguments, key))
             .unwrap_or_else(|| self.message.with_id(id))
     }
@@ -141,10 +142,9 @@ fn arguments_digest(arguments: &BTreeMap<String, &str>, options: &Options) -> St
     digest(&json!(fields).to_string())
 }
 
-/// The digests of the client's answers, or `None` if there are none. For example, the server asks "Confirm?", and the
-/// client repeats the call with "yes" in `inputResponses`. It also echoes `requestState`, in which the server keeps the
-/// answers to any earlier questions.
-fn input_response_digests(params: &BTreeMap<String, &str>) -> Option<String> {
+/// A server may ask a question, such as "Confirm?". The client then repeats the call with its answer, "yes", and with
+/// an opaque state that the server supplied. This hashes both. `None` if the call has neither.
+fn answer_digests(params: &BTreeMap<String, &str>) -> Option<String> {
     let read = |name: &str| params.get(name).map(|text| canonical(text)).filter(|text| text != "null" && text != "{}");
     let answers = read("inputResponses");
     let state = read("requestState");
@@ -152,9 +152,9 @@ fn input_response_digests(params: &BTreeMap<String, &str>) -> Option<String> {
         return None;
     }
 
-    // Two calls normally have the same answers only if the earlier answers, in the state, match too.
+    // Two calls are normally compared by the answer and the state, which holds the dialogue so far.
     let with_state = digest(&json!([answers, state]).to_string());
-    // But if the guard resends a call, the server asks again with a new state. Then only the "yes" can be compared.
+    // But if the guard resends a call, the server asks again with a new state. Then only the answer is compared.
     let without_state = digest(&json!(answers).to_string());
     Some(AnswerDigests { with_state: &with_state, without_state: &without_state }.encode())
 }

@@ -19,7 +19,7 @@ use crate::evidence::json_text;
 use crate::evidence::secrets::Masker;
 use crate::mcp::message::Message;
 
-/// The guard refuses a request that is nested more deeply.
+/// The guard refuses a request that is nested more deeply, so this depth reads any stored call.
 const JSON_DEPTH_MAX: usize = 128;
 
 /// A call whose outcome the client does not know, with its secrets masked.
@@ -146,7 +146,7 @@ enum ResolveOutcome {
     HadNoEffect(CallId),
 }
 
-/// Deletes the expired calls, and runs `work` in a transaction. `None` if the journal does not exist.
+/// `None` if the journal does not exist.
 fn purge_and_transact_if_exists<T>(
     path: &Path,
     work: impl FnOnce(&mut CallsTable<'_>) -> store::Result<T>,

@@ -1,9 +1,10 @@
 //! The guard's interface to its journal, which has a record of each tool call to a server.
 //!
-//! A [`JournalStore`] runs transactions, and each transaction reads and writes a [`JournalTable`]. The real journal implements both
-//! with `SQLite`, and the tests implement them in memory. Several guard processes can share one journal.
+//! A [`JournalStore`] runs transactions, and each transaction reads and writes a [`JournalTable`]. The real journal
+//! implements both with `SQLite`, and the tests implement them in memory. Several guard processes can share one
+//! journal.
 //!
-//! Most changes to the journal are an [`JournalUpdate`], such as "call 7 has finished, with this response". The module
+//! Most changes to the journal are a [`JournalUpdate`], such as "call 7 has finished, with this response". The module
 //! [`update`] applies them in the same way for both implementations.
 
 mod update;
@@ -49,7 +50,7 @@ pub(super) enum RecordSelector {
         task_id: String,
         client: Client,
     },
-    /// All calls that have a *warning period* ([`Record::warning_period_ends_at`]). For example, for 10 minutes after a call fails,
+    /// All calls that have a *warning period*. For example, for 10 minutes after a call fails,
     /// a client that repeats the call first gets a warning.
     AllWithWarningPeriod,
 }
@@ -80,11 +81,11 @@ impl JournalUpdate {
 
 /// The records of the calls to one server.
 pub(super) trait JournalTable {
-    /// The records that can affect `call`, oldest first. It may include others of the same tool.
-    fn records_affecting(&self, call: &NewRequest) -> Result<Vec<Record>>;
-    /// For [`RecordSelector::BackgroundTask`], this returns every call with that task id. [`Self::update`] then picks the
-    /// client's.
-    fn select(&self, target: &RecordSelector) -> Result<Vec<Record>>;
+    /// The records that can affect `request`, oldest first. It may include others of the same tool.
+    fn records_affecting(&self, request: &NewRequest) -> Result<Vec<Record>>;
+    /// For [`RecordSelector::BackgroundTask`], this returns every call with that task id. [`Self::update`] then picks
+    /// the client's.
+    fn select(&self, selector: &RecordSelector) -> Result<Vec<Record>>;
     fn payload(&self, id: CallId) -> Result<CallPayload>;
     /// Returns the new id, which was never used before.
     fn insert(&mut self, record: &Record, arguments: &str) -> Result<CallId>;
@@ -103,10 +104,10 @@ pub(super) trait JournalTable {
         self.mark_results_outdated_except(None)
     }
 
-    /// The record of a target that names one call. If several records match, this is the last that [`Self::select`]
-    /// returns.
-    fn find(&self, target: &RecordSelector) -> Result<Option<Record>> {
-        Ok(self.select(target)?.pop())
+    /// The record of a selector that names one call. If several records match, as when a task id was reused, this is
+    /// the last that [`Self::select`] returns.
+    fn find(&self, selector: &RecordSelector) -> Result<Option<Record>> {
+        Ok(self.select(selector)?.pop())
     }
 
     /// Adds the facts that depend on the time and on live processes. For example, a running call whose guard has died
@@ -124,7 +125,7 @@ pub(super) trait JournalTable {
         }
     }
 
-    /// Applies a change to each record that its target selects. There may be none, because records expire.
+    /// Applies a change to each record that its selector matches. There may be none, because records expire.
     fn update(&mut self, update: &JournalUpdate) -> Result<()> {
         update::apply(self, update)
     }

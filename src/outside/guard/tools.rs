@@ -51,8 +51,8 @@ impl ToolCatalog {
         warnings
     }
 
-    /// `None` if the tool has no output schema. If two different schemas have the `$id` "order", the second is
-    /// *shadowed*: a client may validate with the first, so the guard cannot tell which results it will accept.
+    /// `None` if the tool has no output schema. If two different schemas have the `$id` "order", the second has a
+    /// conflicting ID: a client may validate with the first, so the guard cannot tell which results it will accept.
     fn learn_schema(&mut self, source: &Value) -> Option<OutputSchema> {
         let Some(id) = source.as_object()?.get("$id").and_then(Value::as_str) else {
             return Some(OutputSchema::new(source.clone()));
@@ -62,8 +62,8 @@ impl ToolCatalog {
         if self.schemas_by_id.len() < TOOLS_MAX {
             self.schemas_by_id.entry(id.to_owned()).or_insert_with(|| source.clone());
         }
-        // An empty ID, as from `"$id": "#"`, always counts as shadowed. The TypeScript SDK uses that ID for the schemas
-        // that have no `$id`.
+        // An empty ID, as from `"$id": "#"`, always counts as conflicting. The TypeScript SDK uses that ID for the
+        // schemas that have no `$id`.
         let owns_id = !id.is_empty() && self.schemas_by_id.get(id) == Some(source);
         Some(if owns_id {
             OutputSchema::new(source.clone())
@@ -118,6 +118,8 @@ impl Tool {
         let no_properties = Map::new();
         let properties = definition["inputSchema"]["properties"].as_object().unwrap_or(&no_properties);
         let key_from_option = options.key.as_ref().and_then(|name| properties.get_key_value(name));
+        // A request ID does not count as a key, because it may name a business object, as in `approve(requestId)`. The
+        // guard ignores the key when it compares calls, so it would take two different approvals for repeats.
         let key = key_from_option.or_else(|| properties.iter().find(|(name, _)| is_key(name)));
         Self {
             is_read_only: definition["annotations"]["readOnlyHint"] == true,
@@ -134,10 +136,6 @@ impl Tool {
 
 /// Whether a schema has a key or a request ID at any depth. Such a tool is idempotent only while that value stays the
 /// same.
-///
-/// A request ID does not become the tool's key, because it may also name a business object, as in `approve(requestId)`.
-/// The guard ignores the key when it compares calls, so it would take the approvals of two different requests for
-/// repeats.
 fn takes_request_id(schema: &Value) -> bool {
     match schema {
         Value::Object(keywords) => {

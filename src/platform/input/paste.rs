@@ -76,7 +76,7 @@ impl Burst {
         let printable = self.keys.into_iter().filter(|key| !key.modifiers.contains(KeyModifiers::CONTROL));
         let text: String = printable.filter_map(character).collect();
 
-        // The burst may be the reply to the query for the background colour. That reply's text starts after the `]`.
+        // The burst may report the background colour, as in `ESC ]11;rgb:ffff/ffff/ffff ESC \`. Read after the `]`.
         match text.find("]11;rgb:") {
             Some(start) => background_event(&text.as_bytes()[start + 1..]).into_iter().collect(),
             None => vec![InputEvent::Pasted(text)],

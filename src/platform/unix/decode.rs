@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use crossterm::event::KeyCode;
 
-use self::keys::{control_key, csi_key, final_key, typed, unmodified_key};
+use self::keys::{control_key, csi_key, key_for_final_byte, typed, unmodified_key};
 use super::replies::Replies;
 use crate::input::{InputEvent, background_event};
 
@@ -112,7 +112,7 @@ impl Decoder {
             // In the states below, a control character aborts the sequence, so that Ctrl-C still works.
             (State::Idle, _) | (_, ..b' ') => self.start(byte),
             (State::Csi { parameters }, _) => self.continue_csi(parameters, byte),
-            (State::EscapeO, _) => final_key(byte).map(unmodified_key),
+            (State::EscapeO, _) => key_for_final_byte(byte).map(unmodified_key),
             (State::LinuxFunctionKey, b'A'..=b'E') => Some(unmodified_key(KeyCode::F(byte - b'A' + 1))),
             (State::LinuxFunctionKey | State::X10Mouse { bytes_left: 1 }, _) => None,
             (State::X10Mouse { bytes_left }, _) => self.wait_in(State::X10Mouse { bytes_left: bytes_left - 1 }),

@@ -13,7 +13,8 @@ use rustix::process::getuid;
 /// The directory for saved progress and the guard's journal, following the XDG Base Directory Specification. `None`
 /// without a home directory.
 pub fn state_dir() -> Option<PathBuf> {
-    let base = absolute_path("XDG_STATE_HOME").or_else(|| Some(absolute_path("HOME")?.join(".local/state")))?;
+    let base = absolute_path_from_env("XDG_STATE_HOME")
+        .or_else(|| Some(absolute_path_from_env("HOME")?.join(".local/state")))?;
     Some(base.join("retryscope"))
 }
 
@@ -69,6 +70,6 @@ pub fn lock_dir(dir: &Path) -> io::Result<File> {
     Ok(file)
 }
 
-fn absolute_path(variable: &str) -> Option<PathBuf> {
+fn absolute_path_from_env(variable: &str) -> Option<PathBuf> {
     env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute())
 }

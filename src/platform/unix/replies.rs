@@ -31,8 +31,8 @@ enum DoubleLineSupport {
     Unsupported,
 }
 
-/// The first version of iTerm2 that draws lines in double size.
-const ITERM_DOUBLES_FROM: [u32; 2] = [3, 7];
+/// The major and minor version.
+const FIRST_ITERM_WITH_DOUBLE_LINES: [u32; 2] = [3, 7];
 
 #[derive(Debug, Default)]
 pub(super) struct Replies {
@@ -61,6 +61,7 @@ impl Replies {
             }
             Expected::EndOfNormalLine => {
                 let normal_columns = column?;
+                // A real line is wider than any "column" that F3 can send.
                 if normal_columns > F3_COLUMN_MAX {
                     self.expected = Expected::EndOfDoubleLine { normal_columns };
                 }
@@ -90,7 +91,11 @@ fn double_line_support(name_and_version: &str) -> DoubleLineSupport {
         Some(("iTerm2", version)) => {
             let numbers = version.split(|c: char| !c.is_ascii_digit()).map_while(|number| number.parse::<u32>().ok());
             // `ge` compares number by number, so 3.10 is later than 3.7.
-            if numbers.ge(ITERM_DOUBLES_FROM) { DoubleLineSupport::Supported } else { DoubleLineSupport::Unsupported }
+            if numbers.ge(FIRST_ITERM_WITH_DOUBLE_LINES) {
+                DoubleLineSupport::Supported
+            } else {
+                DoubleLineSupport::Unsupported
+            }
         }
         _ => DoubleLineSupport::Unknown,
     }
@@ -133,6 +138,7 @@ mod tests {
     #[test]
     fn f3_is_not_mistaken_for_a_reply() {
         assert!(!has_double_lines("", &[4, 2]));
+        // After the last reply, anything that looks like a position is ignored.
         assert!(!has_double_lines("", &[120, 120, 60]));
     }
 }

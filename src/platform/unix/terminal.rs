@@ -27,7 +27,7 @@ pub fn capture_mouse(enabled: bool) -> io::Result<()> {
     write_all(if enabled { b"\x1b[?1000h\x1b[?1006h" } else { b"\x1b[?1006l\x1b[?1000l" })
 }
 
-/// Whether standard output is a pipe, whose reader may decode it with a code page.
+/// Whether standard output is a pipe, whose reader may decode it with a code page, and so garble UTF-8.
 ///
 /// Through WSL, SSH or Docker, the reader may be Windows PowerShell 5.1, which does that for `> file`.
 pub fn may_recode_output() -> bool {

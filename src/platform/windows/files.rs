@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 /// The directory for saved progress: below `XDG_STATE_HOME` if that is set, otherwise below `%LOCALAPPDATA%`.
 pub fn state_dir() -> Option<PathBuf> {
-    Some(absolute_path("XDG_STATE_HOME").or_else(local_app_data)?.join("retryscope"))
+    Some(absolute_path_from_env("XDG_STATE_HOME").or_else(local_app_data)?.join("retryscope"))
 }
 
 /// Creates and returns the private directory through which this user's retryscope processes find each other.
@@ -48,9 +48,9 @@ pub fn lock_dir(dir: &Path) -> io::Result<File> {
 }
 
 fn local_app_data() -> Option<PathBuf> {
-    absolute_path("LOCALAPPDATA").or_else(|| Some(env::home_dir()?.join(r"AppData\Local")))
+    absolute_path_from_env("LOCALAPPDATA").or_else(|| Some(env::home_dir()?.join(r"AppData\Local")))
 }
 
-fn absolute_path(variable: &str) -> Option<PathBuf> {
+fn absolute_path_from_env(variable: &str) -> Option<PathBuf> {
     env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute())
 }

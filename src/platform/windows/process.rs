@@ -75,6 +75,6 @@ impl Drop for ProcessTree {
 ///
 /// cmd keeps single quotes as a part of the argument. Both cmd and PowerShell remove double quotes, which no path
 /// contains.
-pub fn quoted(argument: &str) -> String {
-    format!("\"{argument}\"")
+pub fn quoted(path: &str) -> String {
+    format!("\"{path}\"")
 }

@@ -13,7 +13,7 @@ const SIGINT: u8 = 2;
 
 type Handler = Arc<dyn Fn(Signal) + Send + Sync>;
 
-/// ctrlc allows one handler per process, which calls all of these.
+/// The crate `ctrlc` allows one handler per process, which calls all of these.
 static HANDLERS: Mutex<Vec<Handler>> = Mutex::new(Vec::new());
 
 /// Does nothing: Windows needs no set-up.

@@ -1,8 +1,8 @@
 //! Restores the votes that version 0.1.5 saved, by matching them to the current lesson's questions.
 //!
-//! A *beat* is one entry of a lesson file, and votes are saved under the index of their question's beat. If a beat has
-//! been inserted since, the votes for beat 2 may now belong to beat 3. To move them, `resume` needs the old index of
-//! every question. Later versions save those indices, but for version 0.1.5 they have to be reconstructed.
+//! Votes are saved under the index of their question's beat. If a beat has been inserted since, the votes for beat 2
+//! may now belong to beat 3. To move them, `resume` needs the old index of every question. Later versions save those
+//! indices, but for version 0.1.5 they have to be reconstructed.
 
 use retryscope_screen::internal::QuestionBeats;
 

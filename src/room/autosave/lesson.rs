@@ -23,7 +23,7 @@ pub(super) struct LessonOutline {
     #[serde(rename = "id")]
     pub(super) questions_hash: String,
     pub(super) is_short: bool,
-    /// The number of *beats*, the entries of the lesson file. If it or `question_beats` changes, pages have moved.
+    /// If this or `question_beats` changes, pages have moved.
     #[serde(rename = "beats")]
     beat_count: usize,
     /// The indices of the beats that have a question.

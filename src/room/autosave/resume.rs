@@ -1,6 +1,6 @@
 //! Resumes a saved workshop when a room starts.
 //!
-//! Workshops are saved by port, and a port may have several. The first screen says what became of them.
+//! Workshops are saved by port, and a port may have one for each lesson. The first screen says what became of them.
 //!
 //! | The saved workshop is | Then |
 //! |---|---|

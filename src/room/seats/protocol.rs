@@ -122,12 +122,12 @@ impl Target {
 }
 
 impl Screen {
-    /// Draws the seat. `stream` remembers the previous frame, so that unchanged shapes are not sent again.
-    pub(super) fn new(seat: &mut Seat, stream: &mut PictureEncoder, (columns, rows): (u16, u16)) -> Self {
+    /// Draws the seat. `encoder` remembers the previous frame, so that unchanged shapes are not sent again.
+    pub(super) fn new(seat: &mut Seat, encoder: &mut PictureEncoder, (columns, rows): (u16, u16)) -> Self {
         let SeatFrame { picture, click_targets, buttons, announcement } = seat.frame(columns, rows);
         Self {
             targets: click_targets.iter().map(|area| Target::new(*area, &picture)).collect(),
-            picture: stream.encode(&picture, rows),
+            picture: encoder.encode(&picture, rows),
             buttons,
             announcement,
             is_list: seat.shows_list(),

@@ -1,10 +1,10 @@
 //! Tracks which device has which seat, and enforces the limits on seats and their turns.
 //!
-//! A *seat* is one browser's own instance of the program, and a *turn* is one request from its page. A player's
-//! *standing* is their open challenge and their *marks*: which challenges they solved, and whether at par.
+//! A *turn* is one request from a seat's page. A player's *standing* is their open challenge and their *marks*:
+//! which challenges they solved, and whether at par.
 //!
-//! For each turn, the server calls [`Registry::admit`] and gets a [`TurnTicket`]. A worker thread, which owns the seat's
-//! instance, plays the turn, and then calls [`Registry::finish_turn`]. A seat has only one turn at a time.
+//! For each turn, the server calls [`Registry::admit`] and gets a [`TurnTicket`]. A worker thread, which owns the
+//! seat's instance, plays the turn, and then calls [`Registry::finish_turn`]. A seat has only one turn at a time.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -59,8 +59,7 @@ pub(super) struct Registry {
 struct SeatEntry {
     id: usize,
     ip: IpAddr,
-    /// Tickets hold weak references to this. They expire when the entry is dropped, which tells the worker that the
-    /// seat has closed.
+    /// Each ticket holds a weak reference to this, through which a worker sees whether the seat is still open.
     liveness: Arc<()>,
     turn_limiter: TokenBucket,
     work_limiter: TokenBucket,
@@ -273,7 +272,6 @@ mod tests {
         room.now += Duration::from_secs(60);
         assert_eq!(room.fill(HALL), (30, ADDRESS_FULL));
         assert_eq!(room.fill(OTHER), (60, TOO_MANY_NEW_SEATS));
-        // The room has 161 of its 200 seats, so again 39 are free and one is idle.
         assert_eq!(room.fill(LOOPBACK), (40, ROOM_FULL));
         assert!(room.turn(0, HALL, Purpose::Open, Duration::ZERO).is_ok(), "a reload needs no new seat");
     }
@@ -332,6 +330,7 @@ mod tests {
 
         assert_eq!(room.fill(LOOPBACK), (60, TOO_MANY_NEW_SEATS));
         room.now += Duration::from_secs(60);
+        // The room has 161 of its 200 seats, so again 39 are free and one is idle.
         assert_eq!(room.fill(LOOPBACK), (40, ROOM_FULL));
         assert_eq!(room.turn(0, OTHER, Purpose::Watch, Duration::ZERO).err(), Some(SEAT_CLOSED));
     }

@@ -36,8 +36,7 @@ pub(super) struct SearchAccount {
 #[derive(Clone, Copy, Debug)]
 struct RunningSearch {
     started_at: Instant,
-    /// Identifies the result that the search computes. If two players submit the same fix, their jobs have the same
-    /// subject, and share one result. A job with `None` shares with no other.
+    /// If two players submit the same fix, their jobs have the same ID. A job with `None` shares no result.
     shared_result_id: Option<usize>,
 }
 

@@ -149,12 +149,11 @@ impl WorkerState {
             applied_turns: 0,
             frame_number: 0,
             size: turn.size,
-            sent_shapes: PictureEncoder::default(),
+            encoder: PictureEncoder::default(),
             clock_advanced_at: Instant::now(),
         }
     }
 
-    /// Drops the seats that the registry has closed, and stops the searches that have exceeded their time limit.
     fn drop_closed_and_stop_overdue(&mut self, now: Instant) {
         // Dropping a seat cancels its searches.
         self.sessions.retain(|_, session| session.ticket.is_seat_open());
@@ -180,8 +179,8 @@ struct SeatSession {
     frame_number: u64,
     /// The columns and rows of the latest frame.
     size: (u16, u16),
-    /// The shapes of the previous frame, which the next one need not send again.
-    sent_shapes: PictureEncoder,
+    /// Remembers the shapes of the previous frame, which the next one need not send again.
+    encoder: PictureEncoder,
     /// When the seat's clock was last moved forward.
     clock_advanced_at: Instant,
 }
@@ -214,11 +213,11 @@ impl SeatSession {
 
         // The browser lacks the previous frame, so it needs every shape again.
         if !browser_has_latest_frame {
-            self.sent_shapes = PictureEncoder::default();
+            self.encoder = PictureEncoder::default();
         }
         self.frame_number += 1;
         self.size = turn.size;
-        let screen = Screen::new(&mut self.seat, &mut self.sent_shapes, turn.size);
+        let screen = Screen::new(&mut self.seat, &mut self.encoder, turn.size);
         Reply {
             count: self.applied_turns,
             frame: self.frame_number,

@@ -16,7 +16,7 @@ pub(super) struct ListedFile {
     pub(super) path: PathBuf,
     /// 0 if unknown.
     pub(super) bytes: u64,
-    /// Whether the user named this file on the command line, and not only its directory.
+    /// False if the user named only its directory.
     pub(super) is_named_by_user: bool,
 }
 

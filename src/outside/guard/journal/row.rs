@@ -17,8 +17,8 @@ pub(super) const RECORD_COLUMN_COUNT: usize = 29;
 pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECORD_COLUMN_COUNT] {
     [
         record.tool.clone().into(),
-        record.arguments_digest.clone().into(),
-        record.identity_digest.clone().into(),
+        record.arguments_digest.clone().into(), // operation
+        record.identity_digest.clone().into(),  // identity
         record.key.clone().into(),
         record.directory.into(),
         <&str>::from(record.state).to_owned().into(),
@@ -28,22 +28,22 @@ pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECOR
         record.sending_process.into(),            // sender
         record.latest_send_number.into(),         // send
         record.is_resent.into(),
-        record.response_overdue_at.into(),
+        record.response_overdue_at.into(),      // overdue_at
         record.latest_request_process.into(),   // waiter
         record.latest_request_number.into(),    // attempt
         record.client_deadline.into(),          // deadline
         record.client_may_have_given_up.into(), // was_abandoned
-        record.client_saw_result_at.into(),
-        record.warning_period_ends_at.into(), // held_until
+        record.client_saw_result_at.into(),     // seen_at
+        record.warning_period_ends_at.into(),   // held_until
         record.replay_until.into(),
-        serde_json::json!(record.warnings_given).to_string().into(),
+        serde_json::json!(record.warnings_given).to_string().into(), // warnings
         record.environment.map(|it| it.salt).into(),
         record.environment.map(|it| it.hash).into(),
         record.answer_digests.clone().into(),       // inputs
         record.is_key_from_not_applied_call.into(), // has_failed_key
-        record.background_task_expires_at.into(),
+        record.background_task_expires_at.into(),   // task_expires_at
         record.was_result_quoted_in_warning.into(), // was_shown
-        record.relevant_until().into(),             // relevant_until
+        record.relevant_until().into(),
         record.expires_at(now).into(),
     ]
 }

@@ -1,7 +1,7 @@
 //! The SQL queries on the `calls` table, which has one row for each tool call that a guard has sent.
 //!
-//! A row holds a [`Record`], the server that it belongs to, and a [`CallPayload`]: the arguments and the response, which
-//! can be large and are loaded separately. [`JournalTable`] documents most of the methods, and [`Record`] the columns.
+//! A row holds a [`Record`], the server that it belongs to, and a [`CallPayload`]: the arguments and the response,
+//! which can be large and are loaded separately. [`JournalTable`] documents most of the methods.
 //!
 //! Four columns hold time limits:
 //!
@@ -44,15 +44,18 @@ impl CallsTable<'_> {
         Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [now])?)
     }
 
-    /// Cleans up when the guard `process` exits, by deleting some of its calls a few seconds early.
-    ///
-    /// A finished call is kept for [`FINISHED_CALL_RETENTION`], in case its client cancels late, or a retry through another
-    /// guard has yet to read the result. Neither can happen if the guard has exited and the call was never retried.
+    /// When the guard `process` exits, this deletes its finished calls a few seconds early.
     pub(super) fn delete_unretried_calls(&self, process: GuardProcessId, now: Timestamp) -> Result<()> {
-        // Spare the calls that are kept longer, such as one whose result the client has not seen.
-        let expiring_by = now + FINISHED_CALL_RETENTION;
-        // `attempt` counts the client's requests for a call, and `waiter` is the guard that got the latest request.
-        self.execute("DELETE FROM calls WHERE expires_at <= ? AND waiter = ? AND attempt = 1", [expiring_by, process])
+        // A call is deleted only if it meets all three conditions.
+        let statement = concat!(
+            // The call would soon expire anyway. It is kept only for a late cancellation, or for a waiting retry.
+            "DELETE FROM calls WHERE expires_at <= ?",
+            // The client's latest request came through the exiting guard, so no cancellation can follow.
+            " AND waiter = ?",
+            // That request was the only one, so no retry is waiting in another guard.
+            " AND attempt = 1",
+        );
+        self.execute(statement, [now + FINISHED_CALL_RETENTION, process])
     }
 
     fn execute(&self, statement: &str, parameters: impl Params) -> Result<()> {
@@ -69,9 +72,8 @@ impl CallsTable<'_> {
     fn changed_columns(&self, record: &Record) -> Result<Vec<(&'static str, Value)>> {
         let compare = |stored: &Row<'_>| {
             let mut changes = Vec::new();
-            for (index, (column, value)) in
-                RECORD_COLUMNS.split(", ").zip(row::record_to_values(record, now())).enumerate()
-            {
+            let values = row::record_to_values(record, now());
+            for (index, (column, value)) in RECORD_COLUMNS.split(", ").zip(values).enumerate() {
                 if stored.get_ref(index)? != ValueRef::from(&value) {
                     changes.push((column, value));
                 }
@@ -87,22 +89,22 @@ fn select_statement(condition: &str) -> String {
 }
 
 impl JournalTable for CallsTable<'_> {
-    fn records_affecting(&self, call: &NewRequest) -> Result<Vec<Record>> {
+    fn records_affecting(&self, request: &NewRequest) -> Result<Vec<Record>> {
         let server = &self.server.digest;
         let condition = "server = ? AND tool = ? AND relevant_until > ?";
-        let mut records = self.query(condition, params![server, call.tool, call.arrived_at])?;
-        if let Some(identity) = &call.identity_digest {
+        let mut records = self.query(condition, params![server, request.tool, request.arrived_at])?;
+        if let Some(identity) = &request.identity_digest {
             // With `--identity`, an operation may run only once, so its record matters even after `relevant_until`.
-            records.extend(self.query("server = ? AND tool = ? AND identity = ?", [server, &call.tool, identity])?);
+            records.extend(self.query("server = ? AND tool = ? AND identity = ?", [server, &request.tool, identity])?);
         }
         records.sort_by_key(|record| record.id);
         records.dedup_by_key(|record| record.id);
         Ok(records)
     }
 
-    fn select(&self, target: &RecordSelector) -> Result<Vec<Record>> {
+    fn select(&self, selector: &RecordSelector) -> Result<Vec<Record>> {
         let server = &self.server.digest;
-        match target {
+        match selector {
             RecordSelector::Call(id) => self.query("id = ?", [id]),
             RecordSelector::BackgroundTask { task_id, .. } => self.query("server = ? AND task = ?", [server, task_id]),
             RecordSelector::AllWithWarningPeriod => self.query("server = ? AND held_until IS NOT NULL", [server]),

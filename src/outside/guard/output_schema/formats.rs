@@ -12,7 +12,7 @@ use super::validator::{PORTABLE_PATTERN_FORMAT, undecidable_unless};
 const MONTH_AND_DAY: &str = "(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31";
 /// A year that is divisible by 4 and does not end in 00, or one that is divisible by 400.
 const LEAP_YEAR: &str = "[0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00";
-/// With more decimals, JavaScript may round the seconds up to 60.
+/// With more than 12 decimals, JavaScript may round the seconds up to 60.
 const TIME: &str = r"([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,12})?";
 const OFFSET: &str = "([Zz]|[+-]([01][0-9]|2[0-3])(:?[0-5][0-9])?)";
 

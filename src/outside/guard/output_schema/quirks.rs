@@ -3,8 +3,8 @@
 //!
 //! The client's MCP SDK checks the result against the tool's JSON Schema. The guard predicts that check with its own
 //! validator, but the two can disagree. For example, 2⁵³ + 1 exceeds a `maximum` of 2⁵³, yet JavaScript rounds it down
-//! and accepts it. For such a keyword, this module returns a second schema, which allows only the *decidable* values:
-//! those whose verdict the guard can predict.
+//! and accepts it. For each keyword on which they can disagree, this module returns a second schema, which allows only
+//! the *decidable* values: those whose verdict the guard can predict.
 
 use serde_json::{Value, json};
 

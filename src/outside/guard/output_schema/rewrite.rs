@@ -1,13 +1,13 @@
-//! Copies a tool's output schema, which may be huge or circular, into a form that is safe to validate with.
+//! Translates a tool's output schema into a standard JSON Schema that accepts what one MCP SDK accepts. With that copy,
+//! the guard predicts whether the SDK will reject a result.
 //!
-//! The guard predicts whether a client's SDK will reject a result, and the SDKs read a schema differently. So each copy
-//! says, in draft 2020-12, what the source means in one [`Dialect`]. Besides the SDKs' dialects there is the lenient
-//! *shape*, which finds plainly wrong results by checking only the required fields and the types.
+//! Each SDK reads a schema in its own [`Dialect`]. For example, only the TypeScript SDK honours `"nullable": true`.
+//! [`Dialect::ShapeOnly`] imitates no SDK, and checks only required fields and types.
 //!
-//! The source's own `$ref`s could make a validator loop for ever, so none of them survives. There are two rules:
+//! The tool's schema may be circular, and must not make the validator loop for ever. So the copy follows two rules:
 //!
-//! 1. A `$ref` in the source is replaced with `{"allOf": [a copy of its target]}`. For a schema that is only `{"$ref":
-//!    "#"}`, the copying would never end, so the rewrite fails at [`DEPTH_MAX`].
+//! 1. Each `$ref` is replaced with a copy of its target. If the copying would never end, as for the schema
+//!    `{"$ref": "#"}`, the rewrite fails at [`DEPTH_MAX`].
 //! 2. A *child* is the schema of an object's member or of an array's item. Each child is copied only once, into a
 //!    numbered definition, and its parent gets a new `$ref` to that definition. These new references may form a cycle.
 //!    That is safe, because each one takes the validator a level deeper into a finite value.
@@ -67,9 +67,7 @@ struct Rewriter<'a> {
     root: &'a Value,
     dialect: Dialect,
     /// Whether the schema has a keyword such as `not`, which turns a failed check into a pass.
-    ///
-    /// If the guard cannot predict one of an SDK's checks, it cautiously assumes that the check fails. Under `not`, the
-    /// same assumption could let a bad result pass.
+    /// The validator then does not trust a pass if it had to guess the result of any check.
     has_negation: bool,
 
     /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
@@ -143,8 +141,9 @@ impl<'a> Rewriter<'a> {
             }
         }
 
-        // `additionalProperties` applies to the members that neither `properties` nor `patternProperties` covers. The
-        // shape dialect drops `patternProperties`, so `additionalProperties` would apply to too many members.
+        // `additionalProperties` applies to the members that neither `properties` nor `patternProperties` covers.
+        // `ShapeOnly` drops `patternProperties`, so it must drop `additionalProperties` too, or that would apply to too
+        // many members.
         if source.contains_key("patternProperties") && !copy.keywords.contains_key("patternProperties") {
             copy.keywords.remove("additionalProperties");
         }

@@ -1,4 +1,4 @@
-//! Checks a tool's output schema itself, including the parts that no result reaches.
+//! Checks a tool's output schema itself, including its unused definitions.
 //!
 //! The Python SDK makes such a check only after the tool has run. So with an invalid `"type": "text"`, even in an
 //! unused definition, it throws on every result. The guard therefore expects a client to accept a result only if the

@@ -107,8 +107,9 @@ fn a_value_is_accepted_only_if_both_sdks_accept_it() {
         // An unknown format is ignored, and the other keywords still apply.
         [{ "format": "currency", "maxLength": 3 }, "EUR", "EURO"],
         [{ "anyOf": [{ "format": "date" }, { "format": "time" }] }, "10:00:00Z", "noon"],
-        // `oneOf` needs exactly one branch to fit. The number 1 fits only the second branch, since formats do not apply
-        // to numbers. "10:00:00Z" fits both branches in Python, which ignores formats.
+        // `oneOf` needs exactly one branch to fit. The number 1 fails the first branch because of its type, and fits
+        // the second because formats do not apply to numbers. "10:00:00Z" fits both branches in Python, which ignores
+        // formats.
         [{ "oneOf": [{ "type": "string", "format": "date" }, { "format": "time" }] }, 1, "10:00:00Z"],
         [{ "$schema": DRAFT_7, "pattern": r"^(?!\.)(?=.*a)[a-z.]+$" }, "b.a", ".a"],
         // `\w` matches `é` only in Python.

@@ -23,6 +23,14 @@ use crate::mcp::rpc::{self, ErrorCode};
 /// How many relayed requests are tracked until their response. Further ones are still relayed.
 const RELAYED_MAX: usize = 4_096;
 
+/// Whether the server may have seen the id of a cancelled request.
+#[derive(PartialEq, Eq)]
+enum CancelledId {
+    /// The request is still held back, or was sent under an id of the guard's own.
+    UnknownToServer,
+    MaybeRelayed,
+}
+
 impl Proxy<'_> {
     pub(super) fn on_client_line(&mut self, line: Line, arrived_at: Timestamp) {
         let message = match line {
@@ -58,10 +66,10 @@ impl Proxy<'_> {
     /// Acts on any cancellations in the message, and relays it unless it concerns only the guard.
     fn on_other_client_message(&mut self, message: Message) {
         for cancellation in message.items().filter(|item| item["method"] == "notifications/cancelled") {
-            let is_unknown_to_server = self.cancel_request(&cancellation["params"]);
+            let cancelled_id = self.cancel_request(&cancellation["params"]);
             // A batch is always relayed whole. The server ignores the cancellation of an id that it never saw.
             let is_batch = message.json.is_array();
-            if is_unknown_to_server && !is_batch {
+            if cancelled_id == CancelledId::UnknownToServer && !is_batch {
                 return;
             }
         }
@@ -82,7 +90,7 @@ impl Proxy<'_> {
         self.transport.send_to_server(message.text);
     }
 
-    /// Relays or guards a call, depending on what the server's list of tools (`tool_catalog`) says about the tool.
+    /// Relays or guards a call, depending on what the server's list of tools says about the tool.
     pub(super) fn on_tool_call(&mut self, message: Message, arrived_at: Timestamp) {
         let name = message.called_tool_name().unwrap_or_default();
         if !self.tool_catalog.is_guarded(name, self.options) {
@@ -100,7 +108,7 @@ impl Proxy<'_> {
         // If the user's answer to a question is attached, record it first. If that fails, the client gets an error.
         let Some(request) = self.apply_attached_choice(request) else { return };
 
-        // Two things are limited: the messages that await the server's response (`open_sends`), and the client's requests
+        // Two things are limited: the messages that await the server's response, and the client's requests
         // that await the guard's reply (`pending_count`).
         if self.open_sends.len() >= OPEN_CALLS_MAX {
             self.abandon_overdue_sends();
@@ -114,15 +122,14 @@ impl Proxy<'_> {
         self.submit(Rc::new(request));
     }
 
-    /// Cancels a request within the guard. Returns `true` if the request is guarded or still held back. In both cases,
-    /// the server has never seen the request's id.
-    fn cancel_request(&mut self, params: &Value) -> bool {
+    /// Cancels a request within the guard.
+    fn cancel_request(&mut self, params: &Value) -> CancelledId {
         let id = &params["requestId"];
         self.relayed_requests.remove(id);
         self.cancel_task_request(id);
-        // A call may be held back for the list of tools (`tool_discovery`), or for the user's answer to a question.
+        // A call may be held back for the list of tools, or for the user's answer to a question.
         if self.tool_discovery.drop_held_request(id) || self.questions.drop_held_request(id) {
-            return true;
+            return CancelledId::UnknownToServer;
         }
 
         // A client cancels because it has timed out, or because a person has pressed Stop. The coordinator works out
@@ -132,8 +139,9 @@ impl Proxy<'_> {
             self.coordinator.cancel(&mut self.journal, &id.to_string(), cancellation_reason(reason), now());
         if is_guarded {
             self.cancel_stopped_calls_at_server(reason.as_str());
+            return CancelledId::UnknownToServer;
         }
-        is_guarded
+        CancelledId::MaybeRelayed
     }
 
     /// Cancels every call that the journal marks as stopped. A call whose client has merely timed out runs on, because

@@ -81,7 +81,7 @@ impl Proxy<'_> {
         }
     }
 
-    /// Takes the response to the guard's own `tools/list`, whose tools `on_response` has already added to `tool_catalog`. A
+    /// Takes the response to the guard's own `tools/list`, whose tools are already in the catalog. A
     /// late response to an earlier request is ignored.
     pub(super) fn continue_discovery(&mut self, response: &Message) {
         if !matches!(&self.tool_discovery, ToolDiscovery::Listing { request_id, .. } if request_id == response.id()) {
@@ -121,14 +121,13 @@ impl Proxy<'_> {
     }
 
     fn end_discovery(&mut self) {
-        if let ToolDiscovery::Listing { held_requests, .. } =
-            std::mem::replace(&mut self.tool_discovery, ToolDiscovery::Done)
-        {
+        let previous = std::mem::replace(&mut self.tool_discovery, ToolDiscovery::Done);
+        if let ToolDiscovery::Listing { held_requests, .. } = previous {
             for (call, arrived_at) in held_requests {
                 self.on_tool_call(call, arrived_at);
             }
-            // The client may have disconnected while its calls were held, and so not yet in the journal. Handle the
-            // disconnection now, to record that nobody waits for these calls.
+            // Held calls are not in the journal, so an earlier disconnection has missed them. Handle the disconnection
+            // again, to record that nobody waits for these calls.
             if !self.is_client_open {
                 self.disconnect_client();
             }

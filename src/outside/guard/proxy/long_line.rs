@@ -4,9 +4,8 @@
 //! the guard *streams* the pieces straight to the client if it can. If it needs to read the message, it *collects* the
 //! pieces. If a message is meant only for the guard but is too long to collect, the guard *discards* it.
 //!
-//! The choice depends on the message's `id`, which [`IdScanner`] looks for while the pieces arrive. When the guard
-//! checks a client's write for repeats, it passes that write to the server under an id of its own. That request to the
-//! server is a *send*. The client's other requests are *relayed* unchanged, and keep their ids.
+//! A *send* is a write that the guard has passed to the server under an id of its own. The client's other requests are
+//! relayed unchanged, and keep their ids. So the choice depends on the message's `id`, which [`IdScanner`] looks for:
 //!
 //! | The message responds to | Up to [`MESSAGE_BYTES_MAX`] (16 MiB) | Longer |
 //! |---|---|---|

@@ -1,13 +1,12 @@
 //! Asks the user whether an earlier call took effect, instead of refusing its retry.
 //!
 //! For example, `send_email` returns a 502, and the model calls it again. The guard shows a form through MCP's
-//! *elicitation*. If the user chooses "It did not happen", the retry is sent. The earlier call is the question's
-//! *subject*, and the user's decision is the *choice*. An [`ReplyContent`] is always the guard's reply to a tool call.
+//! *elicitation*. If the user chooses "It did not happen", the retry is sent. The user's decision is the *choice*.
 //!
 //! - Up to MCP 2025-11-25, the guard sends `elicitation/create`. It holds the retry in a [`Question`] until the client
 //!   responds ([`Proxy::on_question_response`]).
 //! - From 2026-07-28, MCP is *stateless*. The guard returns `input_required`, and stores no question. The client
-//!   repeats the call with the subject and the choice attached ([`Proxy::apply_attached_choice`]).
+//!   repeats the call with the earlier call's id and the choice attached ([`Proxy::apply_attached_choice`]).
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -60,13 +59,13 @@ impl Questions {
     pub(super) fn drop_held_request(&mut self, id: &Value) -> bool {
         let mut dropped = 0;
         for question in self.open.values_mut() {
-            dropped += question.held_requests.extract_if(.., |call| call.request.message.id() == id).count();
+            dropped += question.held_requests.extract_if(.., |held| held.request.message.id() == id).count();
         }
         dropped > 0
     }
 
-    fn open_question_id(&self, subject: SendId) -> Option<Value> {
-        self.open.iter().find(|(_, question)| question.send_in_doubt == subject).map(|(id, _)| id.clone())
+    fn open_question_id(&self, send_in_doubt: SendId) -> Option<Value> {
+        self.open.iter().find(|(_, question)| question.send_in_doubt == send_in_doubt).map(|(id, _)| id.clone())
     }
 
     /// Each held call counts towards the limit, and so does each question whose calls were all cancelled.
@@ -76,16 +75,16 @@ impl Questions {
 }
 
 impl Proxy<'_> {
-    /// Replies with `answer`, unless a call with an unknown outcome blocks the request and the user can be asked about
+    /// Replies with `content`, unless a call with an unknown outcome blocks the request and the user can be asked about
     /// that call.
-    pub(super) fn ask_user_or_reply(&mut self, request: Rc<ToolRequest>, answer: ReplyContent, receipt: ReplyReceipt) {
+    pub(super) fn ask_user_or_reply(&mut self, request: Rc<ToolRequest>, content: ReplyContent, receipt: ReplyReceipt) {
         if request.has_user_declined_to_decide || !self.is_client_open {
-            return self.reply(&request, answer, receipt);
+            return self.reply(&request, content, receipt);
         }
-        let Some(obstacle) = answer.call_to_ask_about() else { return self.reply(&request, answer, receipt) };
-        let subject =
-            SendId { call: obstacle.earlier.record.id, send_number: obstacle.earlier.record.latest_send_number };
-        let params = form_params(obstacle);
+        let Some(blocking_call) = content.call_to_ask_about() else { return self.reply(&request, content, receipt) };
+        let record = &blocking_call.earlier.record;
+        let send_in_doubt = SendId { call: record.id, send_number: record.latest_send_number };
+        let params = form_params(blocking_call);
 
         // Only a stateless client puts its capabilities into each request.
         let capabilities = &request.message.meta()[META_CAPABILITIES];
@@ -93,43 +92,40 @@ impl Proxy<'_> {
         let is_supported =
             if is_stateless { can_show_form(capabilities) } else { self.questions.handshake_allows_forms };
         if !is_supported || self.questions.is_full() {
-            return self.reply(&request, answer, receipt);
+            return self.reply(&request, content, receipt);
         }
 
-        log_problem(&format!(
-            "holding {}: asking the user whether call {} took effect",
-            request.tool_name(),
-            subject.call
-        ));
+        let SendId { call, send_number } = send_in_doubt;
+        log_problem(&format!("holding {}: asking the user whether call {call} took effect", request.tool_name()));
         if is_stateless {
             let result = json!({
                 "resultType": "input_required",
                 "inputRequests": { QUESTION_NAME: { "method": "elicitation/create", "params": params } },
-                "requestState": format!("{QUESTION_NAME} {} {}", subject.call, subject.send_number),
+                "requestState": format!("{QUESTION_NAME} {call} {send_number}"),
             });
             self.send_to_client(rpc::result(request.message.id(), &result).to_string());
         } else {
-            self.hold_for_question(subject, &params, HeldRequest { request, refusal: answer, receipt });
+            self.hold_for_question(send_in_doubt, &params, HeldRequest { request, refusal: content, receipt });
         }
     }
 
-    /// Holds the call until the user has decided about `subject`.
+    /// Holds the call until the user has decided about `send_in_doubt`.
     ///
     /// Parallel calls should cause only one question. So the call is added to an open question if that question is
-    /// recent (within `wait_max_micros`, which is at most 4 s) and another call still waits for it. Otherwise the guard asks
+    /// recent (4 s old at most) and another call still waits for it. Otherwise the guard asks
     /// again, because the client may have dropped the old question without saying so.
-    fn hold_for_question(&mut self, send_in_doubt: SendId, params: &Value, call: HeldRequest) {
+    fn hold_for_question(&mut self, send_in_doubt: SendId, params: &Value, held: HeldRequest) {
         let open_id = self.questions.open_question_id(send_in_doubt);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
             let is_recent = now() < question.asked_at + self.settings.wait_max_micros();
             if is_recent && !question.held_requests.is_empty() {
-                question.held_requests.push(call);
+                question.held_requests.push(held);
                 return;
             }
         }
 
         let mut held_requests = open_id.map(|id| self.withdraw_question(&id)).unwrap_or_default();
-        held_requests.push(call);
+        held_requests.push(held);
         let id = self.new_guard_request_id();
         let line = json!({ "jsonrpc": "2.0", "id": id, "method": "elicitation/create", "params": params });
         self.send_to_client(line.to_string());
@@ -148,8 +144,8 @@ impl Proxy<'_> {
     pub(super) fn close_settled_questions(&mut self) {
         let open: Vec<_> =
             self.questions.open.iter().map(|(id, question)| (id.clone(), question.send_in_doubt)).collect();
-        for (id, subject) in open {
-            let status = self.coordinator.question_status(&mut self.journal, subject, now());
+        for (id, send_in_doubt) in open {
+            let status = self.coordinator.question_status(&mut self.journal, send_in_doubt, now());
             if status == QuestionStatus::Open || !self.is_client_open || !self.is_server_open {
                 continue;
             }
@@ -167,18 +163,18 @@ impl Proxy<'_> {
     pub(super) fn on_question_response(&mut self, response: &Message) {
         let Some(question) = self.questions.open.remove(response.id()) else { return };
         let Some(choice) = read_choice(&response.json["result"]) else {
-            for call in question.held_requests {
-                self.reply(&call.request, call.refusal, call.receipt);
+            for held in question.held_requests {
+                self.reply(&held.request, held.refusal, held.receipt);
             }
             return;
         };
 
         let recorded = self.record_choice(question.send_in_doubt, choice);
-        for call in question.held_requests {
+        for held in question.held_requests {
             match &recorded {
                 // Decide on the request again. Its timeout still counts from its first arrival, as the client's does.
-                Ok(()) => self.submit(call.request),
-                Err(failure) => self.reply(&call.request, failure.clone(), call.receipt),
+                Ok(()) => self.submit(held.request),
+                Err(failure) => self.reply(&held.request, failure.clone(), held.receipt),
             }
         }
     }
@@ -187,7 +183,9 @@ impl Proxy<'_> {
     /// If the choice cannot be recorded, this replies with an error and returns `None`.
     pub(super) fn apply_attached_choice(&mut self, mut request: ToolRequest) -> Option<ToolRequest> {
         let params = &request.message.json["params"];
-        let Some(subject) = params["requestState"].as_str().and_then(parse_subject) else { return Some(request) };
+        let Some(send_in_doubt) = params["requestState"].as_str().and_then(parse_send_in_doubt) else {
+            return Some(request);
+        };
         let choice = read_choice(&params["inputResponses"][QUESTION_NAME]);
 
         if let Some(text) = without_attached_choice(&request.message.text) {
@@ -196,7 +194,7 @@ impl Proxy<'_> {
         request.has_user_declined_to_decide = choice.is_none();
 
         if let Some(choice) = choice
-            && let Err(failure) = self.record_choice(subject, choice)
+            && let Err(failure) = self.record_choice(send_in_doubt, choice)
         {
             let reply = self.log_and_compose_reply(&request, failure);
             self.send_to_client(reply.line);
@@ -205,9 +203,9 @@ impl Proxy<'_> {
         Some(request)
     }
 
-    /// Fails if the journal is broken or no longer has the subject. The error is the reply for the waiting calls.
-    fn record_choice(&mut self, subject: SendId, choice: Resolution) -> Result<(), ReplyContent> {
-        self.coordinator.resolve(&mut self.journal, subject, choice, now())
+    /// Fails if the journal is broken or no longer has the earlier call. The error is the reply for the waiting calls.
+    fn record_choice(&mut self, send_in_doubt: SendId, choice: Resolution) -> Result<(), ReplyContent> {
+        self.coordinator.resolve(&mut self.journal, send_in_doubt, choice, now())
     }
 }
 
@@ -225,7 +223,7 @@ fn can_show_form(capabilities: &Value) -> bool {
 }
 
 /// The choice without consequences comes first and there is no default, in case a client fills in forms by itself.
-fn form_params(obstacle: &BlockingCall) -> Value {
+fn form_params(blocking_call: &BlockingCall) -> Value {
     let outcome = json!({
         "type": "string",
         "title": "Did the call take effect?",
@@ -233,7 +231,7 @@ fn form_params(obstacle: &BlockingCall) -> Value {
         "enumNames": ["Leave it open", "It happened", "It did not happen"],
     });
     json!({
-        "message": wording::question_text(obstacle),
+        "message": wording::question_text(blocking_call),
         "requestedSchema": { "type": "object", "properties": { "outcome": outcome }, "required": ["outcome"] },
     })
 }
@@ -248,7 +246,7 @@ fn read_choice(result: &Value) -> Option<Resolution> {
 }
 
 /// Reads a `requestState` such as `retryscope-guard 7 1`. `None` if the guard did not write it.
-fn parse_subject(request_state: &str) -> Option<SendId> {
+fn parse_send_in_doubt(request_state: &str) -> Option<SendId> {
     let (call, send) = request_state.strip_prefix(QUESTION_NAME)?.trim_start().split_once(' ')?;
     Some(SendId { call: call.parse().ok()?, send_number: send.parse().ok()? })
 }

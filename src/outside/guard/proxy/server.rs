@@ -101,13 +101,12 @@ impl Proxy<'_> {
 
     fn read_outcome(&self, send: &OpenSend, response: &Message) -> SendOutcome {
         let request = &send.request;
-        let may_be_clients_error = send.has_server_made_request && !response.json["error"].is_null();
+        // A running tool may ask the client something, get an error, and return that error as its own.
+        let may_echo_client_error = send.has_server_made_request && !response.json["error"].is_null();
         let lacks_result_type = request.requires_result_type() && response.json["result"]["resultType"].is_null();
         let outcome = match classify(response, request.tool_and_arguments(), self.options.strict) {
-            // `Rejected` means that the call had no effect. But a tool that is already running may ask the client
-            // something, get an error, and return that error as its own. This only looks like a rejection. So it
-            // becomes `Failed`, which does not rule out an effect.
-            SendOutcome::Rejected if may_be_clients_error => SendOutcome::Failed,
+            // `Rejected` means that the call had no effect, whereas `Failed` does not rule out an effect.
+            SendOutcome::Rejected if may_echo_client_error => SendOutcome::Failed,
             // The Python SDK throws on a result without `resultType`, so the model may see an error.
             SendOutcome::Success if lacks_result_type => SendOutcome::SuccessButSdkMayThrow,
             outcome => outcome,

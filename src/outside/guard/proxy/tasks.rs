@@ -7,8 +7,8 @@
 //! `{"taskId": "t1", "status": "working"}`. In the 2026-07-28 extension, the last report includes the tool's result. In
 //! revision 2025-11-25, the client fetches the result with `tasks/result`.
 //!
-//! A response does not say which method it answers. So [`Proxy::note_task_request`] keeps a [`BackgroundTaskRequest`], until the
-//! server responds ([`Proxy::on_task_response`]) or the client cancels ([`Proxy::cancel_task_request`]).
+//! A response does not say which method it answers. So [`Proxy::note_task_request`] keeps a [`BackgroundTaskRequest`],
+//! until the server responds ([`Proxy::on_task_response`]) or the client cancels ([`Proxy::cancel_task_request`]).
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -48,13 +48,13 @@ enum Method {
 pub(super) struct BackgroundTaskSchemas(VecDeque<(String, Rc<OutputSchema>)>);
 
 impl BackgroundTaskSchemas {
-    pub(super) fn insert(&mut self, task: &str, schema: &Rc<OutputSchema>) {
-        self.0.push_front((task.to_owned(), Rc::clone(schema)));
+    pub(super) fn insert(&mut self, task_id: &str, schema: &Rc<OutputSchema>) {
+        self.0.push_front((task_id.to_owned(), Rc::clone(schema)));
         self.0.truncate(OPEN_CALLS_MAX);
     }
 
-    fn get(&self, task: &str) -> Option<&OutputSchema> {
-        let (_, schema) = self.0.iter().find(|(id, _)| id == task)?;
+    fn get(&self, task_id: &str) -> Option<&OutputSchema> {
+        let (_, schema) = self.0.iter().find(|(id, _)| id == task_id)?;
         Some(schema)
     }
 }
@@ -78,7 +78,7 @@ impl Proxy<'_> {
         }
     }
 
-    /// Records that the client has stopped waiting for a task. Its next tool call may then be a retry.
+    /// The client cancels its poll, not the task. It has stopped waiting, so its next tool call may be a retry.
     pub(super) fn cancel_task_request(&mut self, id: &Value) {
         if let Some(request) = self.background_task_requests.remove(id) {
             self.coordinator.note_task_abandoned(&mut self.journal, request.task_id, now());
@@ -114,8 +114,7 @@ impl Proxy<'_> {
         self.send_to_client(response.text);
     }
 
-    /// Records the task's end, and passes the response on. `finish_task` returns a receipt, with which `write_and_record_reply`
-    /// records whether the result has reached the client.
+    /// Records the task's end, and passes the response on.
     fn deliver_task_end(&mut self, request: BackgroundTaskRequest, end: BackgroundTaskEnd, response: Message) {
         let id = response.id().to_string();
         let receipt = self.coordinator.finish_task(&mut self.journal, request.task_id, end, id, request.arrived_at);
@@ -123,12 +122,12 @@ impl Proxy<'_> {
     }
 
     pub(super) fn on_task_notification(&mut self, notification: Message) {
-        let task = unquoted_text(&notification.json["params"]["taskId"]);
+        let task_id = unquoted_text(&notification.json["params"]["taskId"]);
         if let Some(report) = member(&notification.text, "params")
-            && let Some(end) = self.read_status_report(&task, report)
+            && let Some(end) = self.read_status_report(&task_id, report)
         {
             // A notification answers no request, so the request id is empty.
-            let receipt = self.coordinator.finish_task(&mut self.journal, task, end, String::new(), now());
+            let receipt = self.coordinator.finish_task(&mut self.journal, task_id, end, String::new(), now());
             self.write_and_record_reply(Reply::new(notification.text), receipt);
         } else {
             self.send_to_client(notification.text);
@@ -137,11 +136,11 @@ impl Proxy<'_> {
 
     /// Builds the response that the tool call would have had without a task, and reads its outcome. `report` is JSON
     /// text. `None` if the task is still running, or has completed with a result that the report does not include.
-    fn read_status_report(&self, task: &str, report: &str) -> Option<BackgroundTaskEnd> {
+    fn read_status_report(&self, task_id: &str, report: &str) -> Option<BackgroundTaskEnd> {
         for name in ["result", "error"] {
             if let Some(value) = member(report, name).filter(|value| *value != "null") {
                 let response = with_member(r#"{"jsonrpc":"2.0","id":null}"#, name, value)?;
-                return Some(self.read_tool_response(task, &Message::parse(response)));
+                return Some(self.read_tool_response(task_id, &Message::parse(response)));
             }
         }
 
@@ -156,7 +155,7 @@ impl Proxy<'_> {
         let cause = fields["statusMessage"].as_str().map(|cause| format!(": {cause}")).unwrap_or_default();
         let response =
             rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {status}{cause}"));
-        let mut end = self.read_tool_response(task, &Message::parse(response.to_string()));
+        let mut end = self.read_tool_response(task_id, &Message::parse(response.to_string()));
         // A cancelled task normally counts as stopped by a person. But if its message gives a more specific outcome, as
         // "timed out" gives `Unknown`, that outcome is kept.
         if status == "cancelled" && matches!(end.outcome, SendOutcome::Failed | SendOutcome::ErrorWithoutCause) {
@@ -166,7 +165,7 @@ impl Proxy<'_> {
     }
 
     /// Reads the call's outcome from the final result or error of its task.
-    fn read_tool_response(&self, task: &str, response: &Message) -> BackgroundTaskEnd {
+    fn read_tool_response(&self, task_id: &str, response: &Message) -> BackgroundTaskEnd {
         // The tool's name and arguments are not at hand here, so the response is judged on its own.
         let outcome = classify(response, CallInfo::default(), self.options.strict);
 
@@ -179,7 +178,7 @@ impl Proxy<'_> {
             SendOutcome::Unknown
         } else {
             // A result that breaks the tool's output schema makes the client's SDK throw.
-            revise_if_sdk_may_throw(outcome, response, self.background_task_schemas.get(task))
+            revise_if_sdk_may_throw(outcome, response, self.background_task_schemas.get(task_id))
         };
         BackgroundTaskEnd { outcome, response: response.text.clone() }
     }
@@ -202,7 +201,7 @@ fn server_forgot_task(request: &BackgroundTaskRequest, response: &Message) -> bo
     }
 }
 
-fn mentions_task(message: &str, task: &str) -> bool {
-    let names_id = message.split([' ', '"', '\'', ':']).any(|word| word == task);
+fn mentions_task(message: &str, task_id: &str) -> bool {
+    let names_id = message.split([' ', '"', '\'', ':']).any(|word| word == task_id);
     names_id || message.to_lowercase().contains("task not found")
 }

@@ -1,7 +1,7 @@
 //! The pipes to the client and the server.
 //!
-//! The guard must tell what the client knew when it made a call. So these pipes note when each request arrived, and
-//! [`send_to_client`] returns whether a reply was written.
+//! When a call arrives, the guard must know whether the client had already received the earlier reply. So these pipes
+//! note when each request arrived, and [`send_to_client`] returns whether a reply was written.
 //!
 //! Three threads do the blocking work. Only replies to the client are written by the event loop itself.
 //!

@@ -1,8 +1,7 @@
 //! The guard's sentences for the model, the person and the log. Each says whether the call was sent, why, and what to
 //! do.
 //!
-//! An *obstacle* is an earlier call that keeps the new one from being sent. Its `reason` says how the two are related,
-//! and how long the new one is blocked. Here, call 7 is an obstacle:
+//! A *blocking call* is an earlier call that keeps the new one from being sent. Here, that is call 7:
 //!
 //! ```text
 //! This call was not sent, because it is the same as an earlier one.
@@ -11,11 +10,16 @@
 //! If doing this twice would do harm, tell the user instead. Otherwise call the tool again, and it will be sent.
 //! ```
 //!
-//! That new call is *withheld*: it gets a warning, and is normally sent if the model tries again. A call is *refused*
-//! instead if it repeats a call whose outcome is unknown. Trying again does not help then, until a person has checked.
+//! If the new call repeats a call whose outcome is unknown, it is *refused*, and the model is told to ask a person. Any
+//! other blocked call is *withheld*, as in the example:
 //!
-//! Several guards share their calls. So an obstacle may come from another working *directory*, or from another
-//! *environment*, which means that its guard had other environment variables.
+//! | Withheld until | If |
+//! |---|---|
+//! | `ClientWarnedOnce` | The new call may be a retry. This is the usual case. |
+//! | `ClientWarnedTwice` | The first warning comes after the client's timeout, and may never be read. |
+//! | `EarlierCallEnds` | The server is still working on the same call. |
+//! | `ResolvedByPerson` | `--strict` or `--identity` demands a person's check. |
+//! | `Forever` | `--identity` allows only one effect, and a person has confirmed that effect. |
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -36,6 +40,7 @@ const RESULT_COLUMNS_MAX: usize = 2_000;
 /// For anything that only has to be recognised.
 const REMINDER_COLUMNS_MAX: usize = 300;
 const LISTED_CALLS_MAX: usize = 20;
+/// Several guards share the journal. This is for a call whose guard had other environment variables.
 const OTHER_ENVIRONMENT_NOTE: &str = "It may come from another environment, such as another account or database, so its \
     response is not shown.";
 
@@ -51,66 +56,63 @@ pub(super) fn cite_call(CallLabel { call, sent_at }: CallLabel) -> String {
     format!("{call} at {time} ({age} ago)")
 }
 
-pub(super) fn no_response_text(label: CallLabel, journal: &Path) -> String {
+pub(super) fn no_response_text(label: CallLabel, journal_path: &Path) -> String {
     format!(
         "unknown: escalate. Call {} was sent, but the server gave no usable response. {}",
         cite_call(label),
-        escalation(label.call, journal)
+        escalation(label.call, journal_path)
     )
 }
 
-pub(super) fn refusal_text(obstacle: &BlockingCall, journal: &Path) -> String {
+pub(super) fn refusal_text(blocking: &BlockingCall, journal_path: &Path) -> String {
     format!(
         "unknown: escalate. This call was not sent, because it repeats an earlier one.\n{}\n{}",
-        describe_blocking_call(obstacle),
-        escalation(obstacle.reason.earlier_call, journal)
+        describe_blocking_call(blocking),
+        escalation(blocking.reason.earlier_call, journal_path)
     )
 }
 
-fn escalation(call: CallId, journal: &Path) -> String {
+fn escalation(call: CallId, journal_path: &Path) -> String {
     format!(
         "Do not repeat or reword it, even if a lookup finds nothing. Ask the user to check whether it took effect, and \
         then to run: {}. Do not run that command yourself.",
-        resolve_command(call, journal)
+        resolve_command(call, journal_path)
     )
 }
 
-pub(super) fn warning_text(obstacles: &[BlockingCall], journal: &Path) -> String {
-    let is_repeat = obstacles.iter().any(|obstacle| obstacle.reason.relation.is_repeat());
+pub(super) fn warning_text(blocking_calls: &[BlockingCall], journal_path: &Path) -> String {
+    let is_repeat = blocking_calls.iter().any(|call| call.reason.relation.is_repeat());
     let cause = if is_repeat { "it is the same as an earlier one" } else { "of an earlier call to this tool" };
     let mut text = format!("This call was not sent, because {cause}.\n");
-    for obstacle in obstacles.iter().take(LISTED_CALLS_MAX) {
-        _ = writeln!(text, "{}", describe_blocking_call(obstacle));
+    for blocking in blocking_calls.iter().take(LISTED_CALLS_MAX) {
+        _ = writeln!(text, "{}", describe_blocking_call(blocking));
     }
-    if obstacles.len() > LISTED_CALLS_MAX {
-        _ = writeln!(text, "There are {} more such calls.", obstacles.len() - LISTED_CALLS_MAX);
+    if blocking_calls.len() > LISTED_CALLS_MAX {
+        _ = writeln!(text, "There are {} more such calls.", blocking_calls.len() - LISTED_CALLS_MAX);
     }
-    text + &next_step(obstacles, is_repeat, journal)
+    text + &next_step(blocking_calls, is_repeat, journal_path)
 }
 
-/// Tells the model what to do. The obstacle that is hardest to lift decides.
-fn next_step(obstacles: &[BlockingCall], is_repeat: bool, journal: &Path) -> String {
-    if call_blocking_until(obstacles, WithheldUntil::Forever).is_some() {
-        // The operation may run only once, and a person has confirmed that it has run.
+/// Tells the model what to do. The longest block decides.
+fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Path) -> String {
+    if call_blocking_until(blocking_calls, WithheldUntil::Forever).is_some() {
         return "Do not send it again, because it may run only once. Tell the user that it is done.".to_owned();
     }
-    if let Some(call) = call_blocking_until(obstacles, WithheldUntil::ResolvedByPerson) {
+    if let Some(call) = call_blocking_until(blocking_calls, WithheldUntil::ResolvedByPerson) {
         return format!(
             "Do not send it again. Ask the user to check each earlier call, and then to run: {}. Do not run that command \
             yourself.",
-            resolve_command(call, journal)
+            resolve_command(call, journal_path)
         );
     }
-    if call_blocking_until(obstacles, WithheldUntil::EarlierCallEnds).is_some() {
+    if call_blocking_until(blocking_calls, WithheldUntil::EarlierCallEnds).is_some() {
         return "It is not sent while the earlier call is running. Wait for that call to end, or tell the user."
             .to_owned();
     }
 
     let risk =
         if is_repeat { "doing this twice would do harm" } else { "this call would do the same thing a second time" };
-    // A call is normally sent after one warning. But if the guard has held this call for long, the client may have
-    // timed out, and may never read the warning. The guard will then warn a second time.
-    let how_to_send = if call_blocking_until(obstacles, WithheldUntil::ClientWarnedTwice).is_some() {
+    let how_to_send = if call_blocking_until(blocking_calls, WithheldUntil::ClientWarnedTwice).is_some() {
         "call the tool again. This warning comes after a long wait, so you will get it once more before the call is sent"
     } else {
         "call the tool again, and it will be sent"
@@ -118,23 +120,23 @@ fn next_step(obstacles: &[BlockingCall], is_repeat: bool, journal: &Path) -> Str
     format!("If {risk}, tell the user instead. Otherwise {how_to_send}.")
 }
 
-/// The latest call that blocks the new one until the given event. The obstacles are ordered from the latest.
-fn call_blocking_until(obstacles: &[BlockingCall], withheld_until: WithheldUntil) -> Option<CallId> {
-    obstacles
+/// The latest call that blocks the new one until the given event. The latest call is listed first.
+fn call_blocking_until(blocking_calls: &[BlockingCall], withheld_until: WithheldUntil) -> Option<CallId> {
+    blocking_calls
         .iter()
-        .map(|obstacle| obstacle.reason)
+        .map(|call| call.reason)
         .find(|reason| reason.withheld_until == withheld_until)
         .map(|reason| reason.earlier_call)
 }
 
 /// Says what became of an earlier call, and quotes its arguments and its response if they help.
-fn describe_blocking_call(obstacle: &BlockingCall) -> String {
-    let BlockingCall { reason, earlier, payload, .. } = obstacle;
+fn describe_blocking_call(blocking: &BlockingCall) -> String {
+    let BlockingCall { reason, earlier, payload, .. } = blocking;
     let record = &earlier.record;
-    let outcome = outcome_phrase(obstacle);
+    let outcome = outcome_phrase(blocking);
     let mut text = format!("Call {} {outcome}", cite_call(CallLabel { call: record.id, sent_at: record.started_at }));
 
-    if let Some(explanation) = why_not_replayed(obstacle) {
+    if let Some(explanation) = why_not_replayed(blocking) {
         text.push(' ');
         text.push_str(explanation);
     }
@@ -157,8 +159,7 @@ fn describe_blocking_call(obstacle: &BlockingCall) -> String {
     text
 }
 
-/// A client that has missed a result normally gets it when it repeats the call. Returns a sentence that explains why
-/// the earlier call's result cannot be used, if such a sentence is needed.
+/// If the client repeats a call whose result it has missed, that result is normally replayed. This says why it was not.
 fn why_not_replayed(
     BlockingCall { reason, earlier, is_from_other_environment, .. }: &BlockingCall,
 ) -> Option<&'static str> {
@@ -182,8 +183,8 @@ fn why_not_replayed(
 }
 
 /// Completes the sentence "Call 7 ...".
-fn outcome_phrase(obstacle: &BlockingCall) -> &'static str {
-    let BlockingCall { reason, earlier, .. } = obstacle;
+fn outcome_phrase(blocking: &BlockingCall) -> &'static str {
+    let BlockingCall { reason, earlier, .. } = blocking;
     if reason.relation == RelationToEarlierCall::RepeatInOtherDirectory {
         return "came from another directory, and may have taken effect.";
     }
@@ -214,22 +215,22 @@ fn outcome_phrase(obstacle: &BlockingCall) -> &'static str {
             "returned an error that hides its cause. It may have timed out after it took effect."
         }
         State::Stopped => "was stopped, but may have taken effect.",
-        // Only `Unknown` occurs, because a call without an effect is not an obstacle.
-        State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => unknown_outcome_phrase(obstacle),
+        // Only `Unknown` occurs, because a call without an effect blocks nothing.
+        State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => unknown_outcome_phrase(blocking),
     }
 }
 
 /// Says why a call's outcome is unknown.
-fn unknown_outcome_phrase(obstacle: &BlockingCall) -> &'static str {
-    if obstacle.is_from_other_environment {
+fn unknown_outcome_phrase(blocking: &BlockingCall) -> &'static str {
+    if blocking.is_from_other_environment {
         // A response from another environment is not shown, so do not mention it.
         return "may have taken effect: its outcome is unknown.";
     }
 
-    // After a response such as "timed out", the guard stores the state `Unknown`. An outcome is also unknown if the
-    // call's guard has died, but the stored state then remains `Running`.
-    let stored_state = obstacle.earlier.record.state;
-    if stored_state == State::Unknown && obstacle.payload.response.is_some() {
+    // `record.state` is `Unknown` after a response such as "timed out". If the call's guard died instead, only
+    // `current_state` is `Unknown`, because nobody updated the record.
+    let stored_state = blocking.earlier.record.state;
+    if stored_state == State::Unknown && blocking.payload.response.is_some() {
         "may have taken effect: its response leaves the outcome unknown."
     } else {
         "may have taken effect: it has no result, so its outcome is unknown."
@@ -256,37 +257,45 @@ pub(in crate::guard) fn question_text(
     )
 }
 
-/// The line for standard error, if a person should know of this answer. It quotes nothing, because clients keep logs.
-pub(in crate::guard) fn log_line(answer: &ReplyContent, tool: &str, journal: &Path) -> Option<String> {
+/// The line for standard error, if a person should know of this reply. It quotes nothing, because clients keep logs.
+pub(in crate::guard) fn log_line(content: &ReplyContent, tool: &str, journal_path: &Path) -> Option<String> {
     let needs_person = |verb: &str, call| {
-        format!("{verb} {tool}: check whether call {call} took effect, then run: {}", resolve_command(call, journal))
+        format!(
+            "{verb} {tool}: check whether call {call} took effect, then run: {}",
+            resolve_command(call, journal_path)
+        )
     };
-    Some(match answer {
+    Some(match content {
         ReplyContent::ServerResponse(_) | ReplyContent::JoinedCallResponse(..) | ReplyContent::Replay(..) => {
             return None;
         }
         ReplyContent::NoResponse(label) => needs_person("no response from", label.call),
-        ReplyContent::RefusedUntilResolved(obstacle) => needs_person("refused", obstacle.reason.earlier_call),
-        ReplyContent::WithheldWithWarning(obstacles) => {
-            if let Some(call) = call_blocking_until(obstacles, WithheldUntil::Forever) {
+        ReplyContent::RefusedUntilResolved(blocking) => needs_person("refused", blocking.reason.earlier_call),
+        ReplyContent::WithheldWithWarning(blocking_calls) => {
+            if let Some(call) = call_blocking_until(blocking_calls, WithheldUntil::Forever) {
                 format!("withheld {tool}: call {call} took effect, as a person confirmed")
-            } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::ResolvedByPerson) {
+            } else if let Some(call) = call_blocking_until(blocking_calls, WithheldUntil::ResolvedByPerson) {
                 needs_person("withheld", call)
-            } else if let Some(call) = call_blocking_until(obstacles, WithheldUntil::EarlierCallEnds) {
+            } else if let Some(call) = call_blocking_until(blocking_calls, WithheldUntil::EarlierCallEnds) {
                 format!("withheld {tool}: call {call} is still running")
             } else {
-                format!("withheld {tool} once: call {} may have taken effect", obstacles.first()?.reason.earlier_call)
+                format!(
+                    "withheld {tool} once: call {} may have taken effect",
+                    blocking_calls.first()?.reason.earlier_call
+                )
             }
         }
         ReplyContent::EndedElsewhereAndDeleted => format!("refused {tool}: the same call has ended in another session"),
-        ReplyContent::JournalUnavailable(reason) => format!("refused {tool}: {}: {reason}", printable_path(journal)),
+        ReplyContent::JournalUnavailable(reason) => {
+            format!("refused {tool}: {}: {reason}", printable_path(journal_path))
+        }
     })
 }
 
 /// The command includes the journal's path. The default path depends on environment variables, which may differ between
 /// the guard and the user's shell.
-fn resolve_command(call: CallId, journal: &Path) -> String {
-    let path = printable_path(journal);
+fn resolve_command(call: CallId, journal_path: &Path) -> String {
+    let path = printable_path(journal_path);
     let is_shell_safe = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
     let path = if is_shell_safe { path.to_string() } else { retryscope_platform::process::quoted(&path) };
     format!("retryscope guard resolve {call} --journal {path} --applied (or --not-applied)")

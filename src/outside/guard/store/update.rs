@@ -22,6 +22,7 @@ pub(super) fn apply(journal: &mut (impl JournalTable + ?Sized), update: &Journal
         records = choose_task_call(journal, records, client).into_iter().collect();
     }
 
+    // A send ends when the server responds, or when the guard stops waiting for the response.
     // A call that ends may have undone other calls. That holds even if its own record has expired.
     let ends_call = matches!(update.change, RecordChange::SendEnded { .. } | RecordChange::ServerForgotTask);
     if ends_call {
@@ -38,7 +39,7 @@ fn apply_to_record(
     mut record: Record,
     update: &JournalUpdate,
 ) -> Result<()> {
-    // A task's result may be replayed only if it was fetched from the call's own working directory and environment.
+    // A client is recognised by its directory and environment. A result that another client fetched is not replayed.
     // If task "1" was started in `/a`, the result that a client in `/b` fetches may belong to another task "1".
     if let RecordSelector::BackgroundTask { client, .. } = &update.selector
         && !record.matches_directory_and_environment(client)
@@ -75,11 +76,11 @@ fn apply_to_record(
 /// Several calls may have started a task with the same id. Guesses which of them `client` is asking about.
 fn choose_task_call(
     journal: &(impl JournalTable + ?Sized),
-    with_task_id: Vec<Record>,
+    records_with_task_id: Vec<Record>,
     client: &Client,
 ) -> Option<Record> {
     let this_guard = client.process;
-    let candidates = with_task_id.into_iter().filter(|record| {
+    let candidates = records_with_task_id.into_iter().filter(|record| {
         if record.sending_process == this_guard || record.matches_directory_and_environment(client) {
             return true;
         }

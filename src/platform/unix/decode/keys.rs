@@ -31,7 +31,7 @@ pub(super) fn control_key(byte: u8) -> Option<InputEvent> {
 }
 
 /// The key that the final byte of a CSI sequence names, or the byte after `ESC O`.
-pub(super) const fn final_key(byte: u8) -> Option<KeyCode> {
+pub(super) const fn key_for_final_byte(byte: u8) -> Option<KeyCode> {
     Some(match byte {
         b'A' => KeyCode::Up,
         b'B' => KeyCode::Down,
@@ -60,7 +60,7 @@ pub(super) fn csi_key(parameters: &[u8], final_byte: u8) -> Option<InputEvent> {
         (b'M', ..) => None,
         // If a letter names the key, the key's number is either missing (0) or the placeholder 1.
         (b'Z', 0 | 1, 0) => Some(KeyCode::BackTab),
-        (b'A'..=b'S', 0 | 1, 0) => final_key(final_byte),
+        (b'A'..=b'S', 0 | 1, 0) => key_for_final_byte(final_byte),
         (b'~', 1 | 7, 0) => Some(KeyCode::Home),
         (b'~', 2, 0) => Some(KeyCode::Insert),
         (b'~', 3, 0) => Some(KeyCode::Delete),

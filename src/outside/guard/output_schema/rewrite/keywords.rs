@@ -1,7 +1,5 @@
-//! A client's MCP SDK throws if a tool's result does not fit the tool's JSON schema, and the model may then retry a
-//! call that succeeded. To predict that, the guard validates the result too. But each SDK reads a schema in its own
-//! way, its [`Dialect`]. So the guard makes a copy that says in draft 2020-12 what the schema means to that SDK. This
-//! file copies the keywords, one at a time.
+//! Translates the keywords of a tool's output schema into standard JSON Schema (draft 2020-12), so that the copy
+//! accepts what one MCP SDK accepts. With that copy, the guard predicts whether the SDK will throw on a result.
 //!
 //! Most keywords are copied unchanged. But to the TypeScript SDK, for example, `{"type": "string", "nullable": true}`
 //! means `{"type": ["string", "null"]}`.
@@ -54,9 +52,9 @@ impl<'a> Rewriter<'a> {
             // matches `é` in Python, but not in JavaScript.
             "patternProperties" => {
                 for source in value.as_object()?.keys() {
-                    let undecidable_names = self.parse_pattern(source)?.disputed_text_schema();
-                    let has_no_such_name = json!({ "propertyNames": { "not": undecidable_names } });
-                    copy.mark_undecidable_unless(has_no_such_name);
+                    let disputed_name = self.parse_pattern(source)?.disputed_text_schema();
+                    let sdks_agree_on_all_names = json!({ "propertyNames": { "not": disputed_name } });
+                    copy.mark_undecidable_unless(sdks_agree_on_all_names);
                 }
                 copy.set_keyword(keyword, self.copy_keyword_value(kind, value, depth)?);
             }
@@ -73,10 +71,11 @@ impl<'a> Rewriter<'a> {
         Some(())
     }
 
-    /// Like [`Self::copy_keyword`], but for [`Dialect::Shape`], which imitates no SDK.
+    /// Like [`Self::copy_keyword`], but for [`Dialect::ShapeOnly`], which imitates no SDK.
     ///
     /// Once the guard has found that an SDK may throw, it asks a second question: is the result so wrong that it does
     /// not even prove a success? For that, it checks only the result's *shape*: its required fields and its types.
+    /// The caller has already dropped other keywords, such as `pattern`.
     pub(super) fn copy_shape_keyword(
         &mut self,
         schema: &'a Value,
