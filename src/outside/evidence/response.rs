@@ -89,6 +89,7 @@ struct BodyFingerprints {
     /// Every id that could be that of the returned object.
     candidate_ids: Fingerprint,
     has_several_ids: bool,
+    null_id_count: usize,
     /// The names of its fields.
     field_names: Option<Fingerprint>,
 }
@@ -178,6 +179,11 @@ impl Response {
             && body.candidate_ids != other_body.candidate_ids
     }
 
+    /// Whether `later` has fewer null ids, as when an order's `paymentId` has been set since.
+    pub(crate) fn has_id_filled_in_by(&self, later: &Self) -> bool {
+        self.body.zip(later.body).is_some_and(|(body, later)| later.null_id_count < body.null_id_count)
+    }
+
     /// Whether both responses have an id, or both have a `Location`.
     pub(super) fn has_comparable_id(&self, other: &Self) -> bool {
         self.same_object(other).is_some()
@@ -249,6 +255,7 @@ impl BodyFingerprints {
             wording: Fingerprint::of(()),
             candidate_ids: Fingerprint::of(&ids),
             has_several_ids: ids.len() > 1,
+            null_id_count: ids.iter().filter(|id| *id == "null").count(),
             field_names: None,
         };
         body.add(value);
@@ -296,7 +303,6 @@ fn candidate_ids(value: &Value) -> Vec<String> {
         Value::Object(_) if !value["id"].is_null() => vec![unquoted_text(&value["id"])],
         Value::Object(object) => object
             .iter()
-            .filter(|(_, field)| !field.is_null())
             .flat_map(
                 |(name, field)| {
                     if is_object_id_field(name) { vec![unquoted_text(field)] } else { candidate_ids(field) }
@@ -386,6 +392,7 @@ mod tests {
     fn a_change_in_a_further_id_can_raise_a_doubt_but_proves_no_duplicate() {
         for (first, second, is_surely_same) in [
             // The id that changes could be that of the returned object.
+            (r#"{"authorId":7,"commentId":null}"#, r#"{"authorId":7,"commentId":2}"#, false),
             (r#"{"authorId":7,"commentId":1}"#, r#"{"authorId":7,"commentId":2}"#, false),
             (r#"{"authorId":7,"commentId":1}"#, r#"{"authorId":7,"commentId":2,"parentId":1}"#, false),
             (r#"{"cartId":7,"request":{"id":"a1"}}"#, r#"{"cartId":7,"request":{"id":"a2"}}"#, false),

@@ -39,6 +39,8 @@ fn two_successes_that_differ_in_a_further_id_are_a_possible_duplicate() {
         (r#"{"orderId":7,"requestId":1}"#, r#"{"orderId":7,"requestId":2}"#, 0),
         (r#"{"orderId":7}"#, r#"{"orderId":7,"paymentId":3}"#, 0),
         (r#"{"orderId":7,"paymentId":null}"#, r#"{"orderId":7,"paymentId":3}"#, 0),
+        (r#"{"orderId":7,"shopId":1,"paymentId":null}"#, r#"{"orderId":7,"shopId":1,"paymentId":3}"#, 0),
+        (r#"{"authorId":7,"commentId":1,"parentId":null}"#, r#"{"authorId":7,"commentId":2,"parentId":null}"#, 1),
         (r#"{"id":7,"workerId":1}"#, r#"{"id":7,"workerId":2}"#, 0),
     ] {
         let findings_of = |tool| findings(&[first, second].map(|result| call(tool, &json!({"text": "hi"}), result)));
