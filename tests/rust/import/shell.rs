@@ -470,6 +470,8 @@ fn a_status_in_a_file_counts_if_head_prints_the_whole_file() {
         ("cat s | head -20", refusal, 0),
         ("cat s | tail -n 5", refusal, 0),
         ("head -1 s", "404", 0),
+        ("head -3 s", cut_off, 1),
+        ("head -n 20 -c 23 s", "timed out on order\n404", 1),
         ("head -2 s", cut_off, 1),
         ("head -n -1 s", cut_off, 1),
         ("head -c 29 s", cut_off, 1),

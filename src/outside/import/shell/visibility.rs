@@ -34,7 +34,12 @@ impl Visibility {
         match self {
             Self::Hidden => false,
             // If `head` has reached its limit, its last line may be from the body, unless it printed only a number.
-            Self::FirstLines(limit) => printed.lines().count() < limit || printed.trim().parse::<u16>().is_ok(),
+            // A harness that trims blank lines hides that, so the number must also have a line to itself.
+            Self::FirstLines(limit) => {
+                let is_number = |text: &str| text.trim().parse::<u16>().is_ok();
+                let ends_with_number = printed.trim_end().lines().next_back().is_some_and(is_number);
+                is_number(printed) || (ends_with_number && printed.lines().count() < limit)
+            }
             Self::End => true,
         }
     }
@@ -69,6 +74,8 @@ fn visibility_through(command: &Command) -> Option<Visibility> {
     let words: Vec<&str> = command.words.iter().map(String::as_str).collect();
     let lines = match words[..] {
         ["cat" | "tail", ..] => return Some(Visibility::End),
+        // A second option, such as `-c 29`, may cut the output sooner.
+        ["head", _, ref rest @ ..] if rest.iter().any(|word| word.starts_with('-')) => return None,
         ["head", "-n", lines, ..] => lines.parse().ok()?,
         ["head", option, ..] if option.starts_with('-') => option[1..].trim_start_matches('n').parse().ok()?,
         ["head"] | ["head", _] => HEAD_DEFAULT_LINES,
