@@ -55,6 +55,15 @@ pub fn is_volatile(name: &str) -> bool {
     role(name) == FieldRole::Volatile
 }
 
+/// Whether a field of a response usually describes the exchange, as `reqId` and `"request": {"id": 1}` do.
+pub(super) fn is_for_tracing(name: &str) -> bool {
+    let letters = normalized(name);
+    let subject = letters.strip_suffix("id").unwrap_or(&letters);
+    // `x_request_id` is the header `X-Request-Id`, copied into the body.
+    let subject = subject.strip_prefix('x').unwrap_or(subject);
+    ["request", "req", "log", "trace", "span", "correlation"].contains(&subject)
+}
+
 /// Whether a field holds a remark that an agent may reword when it retries.
 pub fn is_free_text(name: &str) -> bool {
     role(name) == FieldRole::FreeText

@@ -89,6 +89,8 @@ struct BodyFingerprints {
     /// Every id that could be that of the returned object.
     candidate_ids: Fingerprint,
     has_several_ids: bool,
+    /// The candidates that do not look like tracing ids. `None` unless there are several.
+    likely_ids: Option<Fingerprint>,
     null_id_count: usize,
     /// The names of its fields.
     field_names: Option<Fingerprint>,
@@ -179,6 +181,13 @@ impl Response {
             && body.candidate_ids != other_body.candidate_ids
     }
 
+    /// Like `differs_only_in_further_id`, but ignores tracing ids such as `logId`. Use it only to raise a doubt, since
+    /// a service that stores logs may return such an id for a new object.
+    pub(crate) fn suggests_second_object(&self, other: &Self) -> bool {
+        let [ids, other_ids] = [self, other].map(|response| response.body?.likely_ids);
+        self.differs_only_in_further_id(other) && ids.zip(other_ids).is_some_and(|(ids, other_ids)| ids != other_ids)
+    }
+
     /// Whether `later` has fewer null ids, as when an order's `paymentId` has been set since.
     pub(crate) fn has_id_filled_in_by(&self, later: &Self) -> bool {
         self.body.zip(later.body).is_some_and(|(body, later)| later.null_id_count < body.null_id_count)
@@ -249,12 +258,14 @@ fn parse_body(body: &[u8], is_json: bool) -> Option<Value> {
 
 impl BodyFingerprints {
     fn of(value: &Value) -> Self {
-        let ids = candidate_ids(value);
+        let ids = candidate_ids(value, |_| false);
+        let likely_ids = candidate_ids(value, fields::is_for_tracing);
         let mut body = Self {
             numbers: Fingerprint::of(()),
             wording: Fingerprint::of(()),
             candidate_ids: Fingerprint::of(&ids),
             has_several_ids: ids.len() > 1,
+            likely_ids: (likely_ids.len() > 1).then(|| Fingerprint::of(&likely_ids)),
             null_id_count: ids.iter().filter(|id| *id == "null").count(),
             field_names: None,
         };
@@ -298,18 +309,21 @@ pub fn object_id(body: &Value) -> Option<String> {
 }
 
 /// An object's own `id`. Without one, any id in it could be the object's, so all of them are listed.
-fn candidate_ids(value: &Value) -> Vec<String> {
+fn candidate_ids(value: &Value, is_ignored: fn(&str) -> bool) -> Vec<String> {
     match value {
         Value::Object(_) if !value["id"].is_null() => vec![unquoted_text(&value["id"])],
-        Value::Object(object) => object
-            .iter()
-            .flat_map(
-                |(name, field)| {
-                    if is_object_id_field(name) { vec![unquoted_text(field)] } else { candidate_ids(field) }
-                },
-            )
-            .collect(),
-        Value::Array(items) => items.iter().flat_map(candidate_ids).collect(),
+        Value::Object(object) => {
+            let mut ids = Vec::new();
+            for (name, field) in object.iter().filter(|(name, _)| !is_ignored(name)) {
+                if is_object_id_field(name) {
+                    ids.push(unquoted_text(field));
+                } else {
+                    ids.extend(candidate_ids(field, is_ignored));
+                }
+            }
+            ids
+        }
+        Value::Array(items) => items.iter().flat_map(|item| candidate_ids(item, is_ignored)).collect(),
         _ => Vec::new(),
     }
 }

@@ -167,9 +167,7 @@ fn suggests_unintended_repeat(call: &Call) -> bool {
 fn may_name_two_objects(task: &Task) -> bool {
     let successes: Vec<_> =
         task.calls.iter().map(Call::client_view).filter(|view| view.outcome == ClientOutcome::Success).collect();
-    successes
-        .windows(2)
-        .any(|pair| pair[0].differs_only_in_further_id(&pair[1]) && !pair[0].has_id_filled_in_by(&pair[1]))
+    successes.windows(2).any(|pair| pair[0].suggests_second_object(&pair[1]) && !pair[0].has_id_filled_in_by(&pair[1]))
 }
 
 impl KeyBehavior {

@@ -242,6 +242,6 @@ impl Judge<'_> {
     /// the new number could belong to a second effect. Proof also takes equal ids, or equal content.
     fn proves_same_operation(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame
-            && (reply.is_surely_same_object(original) || reply.has_same_content(original))
+            && (reply.has_same_ids(original) || reply.has_same_content(original))
     }
 }

@@ -193,8 +193,9 @@ impl Reply {
     }
 
     /// Like `has_same_object_id`, but false if a further id differs, as `commentId` may beside an equal `authorId`.
-    pub(super) fn is_surely_same_object(&self, other: &Self) -> bool {
-        self.evidence.is_surely_same_object(&other.evidence)
+    /// Tracing ids, such as `reqId`, may differ.
+    pub(super) fn has_same_ids(&self, other: &Self) -> bool {
+        self.has_same_object_id(other) && !self.evidence.suggests_second_object(&other.evidence)
     }
 
     pub(super) fn has_different_object_id(&self, other: &Self) -> bool {

@@ -41,6 +41,12 @@ fn two_successes_that_differ_in_a_further_id_are_a_possible_duplicate() {
         (r#"{"orderId":7,"paymentId":null}"#, r#"{"orderId":7,"paymentId":3}"#, 0),
         (r#"{"orderId":7,"shopId":1,"paymentId":null}"#, r#"{"orderId":7,"shopId":1,"paymentId":3}"#, 0),
         (r#"{"authorId":7,"commentId":1,"parentId":null}"#, r#"{"authorId":7,"commentId":2,"parentId":null}"#, 1),
+        (r#"{"data":{"id":7},"meta":{"reqId":1}}"#, r#"{"data":{"id":7},"meta":{"reqId":2}}"#, 0),
+        (r#"{"order_id":7,"x_request_id":1}"#, r#"{"order_id":7,"x_request_id":2}"#, 0),
+        (r#"{"orderId":7,"request":{"id":1}}"#, r#"{"orderId":7,"request":{"id":2}}"#, 0),
+        (r#"{"Id":7,"logId":1}"#, r#"{"Id":7,"logId":2}"#, 0),
+        (r#"{"logId":1}"#, r#"{"logId":2}"#, 1),
+        (r#"{"authorId":7,"pullRequestId":1}"#, r#"{"authorId":7,"pullRequestId":2}"#, 1),
         (r#"{"id":7,"workerId":1}"#, r#"{"id":7,"workerId":2}"#, 0),
     ] {
         let findings_of = |tool| findings(&[first, second].map(|result| call(tool, &json!({"text": "hi"}), result)));

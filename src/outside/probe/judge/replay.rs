@@ -144,6 +144,6 @@ impl Judge<'_> {
 
     fn has_replay_mark_or_first_id(&self, retry: &Exchange) -> bool {
         let results = retry.success().zip(self.trial.first().success());
-        retry.is_marked_replay() || results.is_some_and(|(reply, original)| reply.is_surely_same_object(original))
+        retry.is_marked_replay() || results.is_some_and(|(reply, original)| reply.has_same_ids(original))
     }
 }

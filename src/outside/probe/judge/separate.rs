@@ -62,7 +62,7 @@ impl Judge<'_> {
         if reply.status == Some(202) {
             return false;
         }
-        self.observations.count_reliability == CountReliability::StoppedRising && reply.is_surely_same_object(original)
+        self.observations.count_reliability == CountReliability::StoppedRising && reply.has_same_ids(original)
     }
 
     /// The check sends two payloads under one key, and expects the second to be refused with 422.

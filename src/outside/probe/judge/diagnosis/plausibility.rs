@@ -78,6 +78,6 @@ impl Diagnosis<'_> {
     fn different_payloads_got_same_order(&self) -> bool {
         let [book_trial, lamp_trial, ..] = self.observations.trials_of(Check::ChangedBody) else { return false };
         let responses = book_trial.first().success().zip(lamp_trial.first().success());
-        responses.is_some_and(|(book, lamp)| lamp.is_surely_same_object(book))
+        responses.is_some_and(|(book, lamp)| lamp.has_same_ids(book))
     }
 }
