@@ -315,7 +315,7 @@ fn candidate_ids(value: &Value, is_ignored: fn(&str) -> bool) -> Vec<String> {
         Value::Object(object) => {
             let mut ids = Vec::new();
             for (name, field) in object.iter().filter(|(name, _)| !is_ignored(name)) {
-                if is_object_id_field(name) {
+                if is_object_id_field(name) || is_id_list(name, field) {
                     ids.push(unquoted_text(field));
                 } else {
                     ids.extend(candidate_ids(field, is_ignored));
@@ -326,6 +326,12 @@ fn candidate_ids(value: &Value, is_ignored: fn(&str) -> bool) -> Vec<String> {
         Value::Array(items) => items.iter().flat_map(|item| candidate_ids(item, is_ignored)).collect(),
         _ => Vec::new(),
     }
+}
+
+/// True for `"commentIds": [1, 2]`.
+fn is_id_list(name: &str, field: &Value) -> bool {
+    let has_plain_items = field.as_array().is_some_and(|items| items.iter().any(|id| id.is_string() || id.is_number()));
+    has_plain_items && name.strip_suffix('s').is_some_and(is_object_id_field)
 }
 
 /// Whether a field holds the id of the returned object, as `orderId` does. `request_id` changes although the object is

@@ -15,6 +15,7 @@ use retryscope_core::trace::Report;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::access::Access;
 use super::task::{Call, CallOutcome, Found, LoggedKey, Task};
 use crate::evidence::history::LinkReason;
 use crate::evidence::{Outcome as ClientOutcome, Source};
@@ -128,8 +129,11 @@ impl FindingKind {
             return Some(Self::Duplicate);
         }
 
-        let allows_several_effects = effects + task.uncertain_effects > 1 && !task.is_safe_to_repeat();
-        if allows_several_effects && (task.calls.iter().any(suggests_unintended_repeat) || may_name_two_objects(task)) {
+        let allows_several_effects = effects + task.uncertain_effects > 1;
+        let has_unsafe_repeat = !task.is_safe_to_repeat() && task.calls.iter().any(suggests_unintended_repeat);
+        // A shared key does not excuse a second object, because the service may ignore the key.
+        let may_have_created_two = task.access != Access::Idempotent && may_name_two_objects(task);
+        if allows_several_effects && (has_unsafe_repeat || may_have_created_two) {
             return Some(Self::PossibleDuplicate);
         }
 

@@ -47,11 +47,15 @@ fn two_successes_that_differ_in_a_further_id_are_a_possible_duplicate() {
         (r#"{"Id":7,"logId":1}"#, r#"{"Id":7,"logId":2}"#, 0),
         (r#"{"logId":1}"#, r#"{"logId":2}"#, 1),
         (r#"{"authorId":7,"pullRequestId":1}"#, r#"{"authorId":7,"pullRequestId":2}"#, 1),
+        (r#"{"authorId":7,"commentIds":[1]}"#, r#"{"authorId":7,"commentIds":[2]}"#, 1),
         (r#"{"id":7,"workerId":1}"#, r#"{"id":7,"workerId":2}"#, 0),
     ] {
         let findings_of = |tool| findings(&[first, second].map(|result| call(tool, &json!({"text": "hi"}), result)));
         assert_eq!(findings_of("create_comment"), expected, "{first} {second}");
         assert_eq!(findings_of("get_comment"), 0, "{first} {second}");
+
+        let keyed = [first, second].map(|result| call("create_comment", &json!({"idempotency_key": "k"}), result));
+        assert_eq!(findings(&keyed), expected, "{first} {second}");
     }
 }
 
