@@ -39,6 +39,7 @@ mod misattribution;
 mod split_operations;
 mod tested;
 mod unfaulted_writers;
+mod unmatched;
 
 // Answering the lab's other questions.
 mod advice;
@@ -59,6 +60,7 @@ use self::effects::TaskResult;
 use self::interference::Interference;
 use self::retries::ChangedRetries;
 pub(crate) use self::retries::ChangedRetry;
+pub(crate) use self::unmatched::UnmatchedRetry;
 pub(crate) use self::writes::KnownNonWrites;
 use super::assessment::{Doubt, Expectation, Remark};
 use super::identity::Identity;
@@ -130,8 +132,8 @@ pub struct Ledger {
     expectation: Option<Expectation>,
     /// How the lab itself may have kept a write from taking effect.
     interference: Interference,
-    /// How many possible retries went to a route outside `--match`, and may have taken effect there.
-    unmatched_retries: usize,
+    /// The possible retries that went to a route outside `--match`, and may have taken effect there.
+    unmatched_retries: Vec<UnmatchedRetry>,
     /// Whether the client's final report was anything but "completed".
     has_client_failed: bool,
     /// Whether the time of `--settle` has passed, so that no further effects are expected.
@@ -202,16 +204,6 @@ impl Ledger {
     /// [`Self::end_call`] for the same call is ignored.
     pub(crate) fn reject_call(&mut self, call: usize) {
         self.tasks.reject_call(call);
-    }
-
-    /// Records a possible retry on a route outside `--match`. Only a count can show its effect.
-    pub(crate) const fn add_unmatched_retry(&mut self) {
-        self.unmatched_retries += 1;
-    }
-
-    /// Records that one such retry had no effect.
-    pub(crate) const fn dismiss_unmatched_retry(&mut self) {
-        self.unmatched_retries = self.unmatched_retries.saturating_sub(1);
     }
 
     /// Records that the client reported something other than success.

@@ -95,7 +95,7 @@ impl Proxy {
             let possible_retry = self.forwarder.engine.check_for_retry_on_wrong_path(&head);
             let reply = self.forwarder.pass_through(&head, body).await?;
             if let Some(retry) = possible_retry {
-                self.forwarder.engine.end_unmatched_retry(retry, &reply);
+                self.forwarder.engine.end_unmatched_retry(&retry, &reply);
             }
             // An MCP client may fetch the result of an earlier tool call with a GET, which also passes through here.
             return Ok(self.mcp.watch_for_tool_results(&head, reply));

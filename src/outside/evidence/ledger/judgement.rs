@@ -153,7 +153,7 @@ impl Judge<'_> {
         if self.may_have_credited_repeat_to_other_task() {
             assessment.doubts.insert(Doubt::Attribution);
         }
-        if self.ledger.unmatched_retries > 0 && self.ledger.infers_effects_from_responses() {
+        if self.ledger.uncounted_retry().is_some() {
             assessment.doubts.insert(Doubt::Uncounted);
         }
 

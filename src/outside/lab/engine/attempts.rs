@@ -26,6 +26,7 @@ pub(super) use self::suspicions::RunEffects;
 use self::suspicions::{DefectSuspicion, DefectSuspicions};
 use super::key::KeyPlace;
 use super::retry::{PathChange, RetryCertainty, RetryDifference, SentRequest, TaskHints};
+use crate::evidence::UnmatchedRetry;
 
 /// The recent requests of one run, oldest first.
 #[derive(Default)]
@@ -134,13 +135,15 @@ impl RecentAttempts {
         }
     }
 
-    /// Whether a request outside the routes under test may repeat a write that has not succeeded.
-    fn may_be_unmatched_retry(&self, head: &Parts, hints: &TaskHints<'_>) -> bool {
+    /// Describes a request outside the routes under test, if it may repeat a write that has not succeeded.
+    fn unmatched_retry(&self, head: &Parts, hints: &TaskHints<'_>) -> Option<UnmatchedRetry> {
         // After a timeout, the retry can arrive before the lab notices that the first attempt has failed.
         self.entries
             .iter()
             .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.ending.is_none()))
-            .any(|entry| entry.request.may_be_retried_on_other_path(head, hints))
+            .filter_map(|entry| entry.request.retry_on_other_path(head, hints))
+            // Prefer the stronger suspicion.
+            .min_by_key(|retry| retry.lacks_key)
     }
 
     fn end(&mut self, id: u64, ending: AttemptEnding, hints: &TaskHints<'_>) {

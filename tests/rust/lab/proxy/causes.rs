@@ -237,3 +237,21 @@ fn without_a_count_a_retry_that_no_longer_matches_is_no_pass() {
         assert_eq!(summary.result.verdict.is_none(), is_doubted, "{path} {key} {status}");
     }
 }
+
+#[test]
+fn a_keyless_request_outside_the_match_is_doubted_by_name_unless_the_write_is_resent() {
+    for is_resent in [false, true] {
+        let server = serve(|_, stream| respond(stream, 201, "", r#"{"id":1}"#));
+        let address = server.url().trim_start_matches("http://").parse().expect("an address");
+        let lab = in_front_of(address, "POST /orders", None, setup("lost-ack"));
+        assert!(order(&lab, Some("k")).is_err());
+        _ = exchange(&lab, &request("POST", "/other/orders", "", ORDER));
+        if is_resent {
+            assert!(order(&lab, Some("k")).is_ok());
+        }
+
+        let text = finish(&lab).text(None);
+        assert_eq!(text.contains("POST /other/orders is outside --match"), !is_resent, "{text}");
+        assert!(!text.contains("never retried"), "{text}");
+    }
+}

@@ -11,7 +11,7 @@ use hyper::body::Bytes;
 use hyper::http::request::Parts;
 
 use super::{AttemptEnding, RecentAttempts};
-use crate::evidence::{Expectation, Ledger, Outcome, Response, fields};
+use crate::evidence::{Expectation, Ledger, Outcome, Response, UnmatchedRetry, fields};
 use crate::http::Reply;
 use crate::http::broken::is_broken;
 use crate::http::client::header_pairs;
@@ -41,9 +41,9 @@ enum Stage {
     Ignored,
 }
 
-/// A possible retry on a route outside `--match`.
-#[derive(Clone, Copy)]
-pub(crate) struct UnmatchedRetry {
+/// A possible retry on a route outside `--match`, which awaits its reply.
+pub(crate) struct PendingRetry {
+    retry: UnmatchedRetry,
     run: u32,
 }
 
@@ -55,25 +55,22 @@ impl Engine {
 
     /// Checks whether a request is a retry that went to the wrong path. This is the only check for a request that the
     /// proxy streams through, because the proxy does not read its body.
-    pub(crate) fn check_for_retry_on_wrong_path(&self, head: &Parts) -> Option<UnmatchedRetry> {
+    pub(crate) fn check_for_retry_on_wrong_path(&self, head: &Parts) -> Option<PendingRetry> {
         let run = self.run_number();
-        let may_be_retry = self.update_attempts(run, |attempts, hints| {
+        let retry = self.update_attempts(run, |attempts, hints| {
             attempts.check_path_change(head, hints);
-            attempts.may_be_unmatched_retry(head, hints)
-        })?;
-        if !may_be_retry {
-            return None;
-        }
-        self.update_ledger_of_run(run, Ledger::add_unmatched_retry);
-        Some(UnmatchedRetry { run })
+            attempts.unmatched_retry(head, hints)
+        })??;
+        self.update_ledger_of_run(run, |ledger| ledger.add_unmatched_retry(retry.clone()));
+        Some(PendingRetry { retry, run })
     }
 
     /// Dismisses the retry if the head of its reply rules out a new effect.
-    pub(crate) fn end_unmatched_retry(&self, retry: UnmatchedRetry, reply: &Reply) {
+    pub(crate) fn end_unmatched_retry(&self, pending: &PendingRetry, reply: &Reply) {
         let is_replay = header_pairs(reply.headers()).any(|(name, value)| fields::marks_replay(name, value));
         let is_rejected = Response::http(reply.status().as_u16(), [], None).outcome == Outcome::Rejected;
         if is_replay || is_rejected {
-            self.update_ledger_of_run(retry.run, Ledger::dismiss_unmatched_retry);
+            self.update_ledger_of_run(pending.run, |ledger| ledger.dismiss_unmatched_retry(&pending.retry));
         }
     }
 

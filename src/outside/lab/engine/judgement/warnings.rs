@@ -79,10 +79,14 @@ impl EngineState {
             warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
         }
 
-        if self.should_suggest_reset(judgement) {
+        let uncounted_retry = self.ledger_state.as_ref().and_then(|state| state.ledger.uncounted_retry());
+        if let Some(retry) = uncounted_retry {
+            warnings.push(format!("{} is outside --match, and may have been a retry.", retry.route));
+        }
+        if uncounted_retry.is_none() && self.should_suggest_reset(judgement) {
             warnings.push(TRY_RESET.to_owned());
         }
-        if self.may_retry_only_over_https(judgement) {
+        if uncounted_retry.is_none() && self.may_retry_only_over_https(judgement) {
             warnings.push(NEVER_RETRIED.to_owned());
         }
         if judgement.has_several_request_kinds {

@@ -190,6 +190,6 @@ pub(super) fn changed_names(body: &FieldDifferences, query: &FieldDifferences) -
 }
 
 /// The client's own text, without its secrets and in a form that a report can show.
-fn masked(text: &str) -> String {
+pub(super) fn masked(text: &str) -> String {
     truncated_name(&Text::new(&secrets::mask_text(text)))
 }

@@ -23,11 +23,11 @@ use hyper::http::request::Parts;
 use hyper::{Method, Request};
 use retryscope_core::model::Contract;
 
-use super::defect::PathChange;
+use super::defect::{PathChange, masked};
 use super::difference::NullMeaning;
 use super::headers::RESUMPTION_HEADERS;
 use super::repetition::has_doubled_path_segments;
-use crate::evidence::{Fingerprint, Identity};
+use crate::evidence::{Fingerprint, Identity, UnmatchedRetry, fields};
 use crate::http::client::header_pairs;
 use crate::lab::config::options::Options;
 use crate::lab::engine::call::{Call, candidate_ids};
@@ -133,15 +133,28 @@ impl SentRequest {
         has_moved.then(|| PathChange::new(&self.route(), later.path()))
     }
 
-    /// Whether `later`, whose body is unread, may repeat this request on another path. Their bodies must be equally
-    /// long. They must also share a key, or the end of the path, as `/orders` and `/backup/orders` do.
-    pub(in crate::lab::engine) fn may_be_retried_on_other_path(&self, later: &Parts, hints: &TaskHints<'_>) -> bool {
+    /// Describes `later`, whose body is unread, if it may repeat this request on another path. Their bodies must be
+    /// equally long. They must also share a key, or the end of the path, as `/orders` and `/backup/orders` do.
+    pub(in crate::lab::engine) fn retry_on_other_path(
+        &self,
+        later: &Parts,
+        hints: &TaskHints<'_>,
+    ) -> Option<UnmatchedRetry> {
         if self.head.method != later.method || self.headers().get(CONTENT_LENGTH) != later.headers.get(CONTENT_LENGTH) {
-            return false;
+            return None;
         }
         let [end, later_end] =
             [self.path(), later.uri.path()].map(|path| path.rsplit('/').find(|segment| !segment.is_empty()));
-        end == later_end || self.path_change(&Self::new(later), hints).is_some()
+        let later = Self::new(later);
+        if end != later_end && self.path_change(&later, hints).is_none() {
+            return None;
+        }
+
+        let has_key_header = |request: &Self| request.headers().keys().any(|name| fields::is_key(name.as_str()));
+        Some(UnmatchedRetry {
+            route: masked(&later.route()),
+            lacks_key: has_key_header(self) && !has_key_header(&later),
+        })
     }
 
     /// Whether the head of `later` alone makes it a possible retry.

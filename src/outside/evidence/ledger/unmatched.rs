@@ -1,0 +1,34 @@
+//! Possible retries on a route outside `--match`. Only a count can show their effects.
+
+use super::Ledger;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct UnmatchedRetry {
+    /// The method and path, with secrets masked.
+    pub route: String,
+    /// Whether the original request had an idempotency key in a header, and this one has none.
+    pub lacks_key: bool,
+}
+
+impl Ledger {
+    pub(crate) fn add_unmatched_retry(&mut self, retry: UnmatchedRetry) {
+        self.unmatched_retries.push(retry);
+    }
+
+    /// Records that the retry had no effect.
+    pub(crate) fn dismiss_unmatched_retry(&mut self, retry: &UnmatchedRetry) {
+        if let Some(index) = self.unmatched_retries.iter().rposition(|other| other == retry) {
+            self.unmatched_retries.remove(index);
+        }
+    }
+
+    /// The first such retry that leaves the number of effects open.
+    pub(crate) fn uncounted_retry(&self) -> Option<&UnmatchedRetry> {
+        if !self.infers_effects_from_responses() {
+            return None;
+        }
+        // If every task succeeded on its own route, a request without the key was probably a lookup or telemetry.
+        let has_failed_task = self.task_indices().any(|task| self.failed_for_client(task));
+        self.unmatched_retries.iter().find(|retry| has_failed_task || !retry.lacks_key)
+    }
+}
