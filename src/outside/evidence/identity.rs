@@ -24,6 +24,8 @@ pub struct Identity {
     pub(super) caller: Option<Fingerprint>,
     /// A method and path, or a tool.
     pub(super) route: Fingerprint,
+    /// The route without its first path segment: `POST /orders` for `POST /backup/orders`.
+    pub(super) route_without_prefix: Option<Fingerprint>,
     /// The route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
     pub(super) endpoint: Fingerprint,
     /// The idempotency key.
@@ -57,6 +59,7 @@ impl Identity {
         Self {
             caller: None,
             route: Fingerprint::of(route),
+            route_without_prefix: route_without_prefix(route),
             endpoint: endpoint(route, payload),
             key: payload::find_key(payload).map(Fingerprint::of),
             task_name: None,
@@ -75,6 +78,7 @@ impl Identity {
         let Some(action) = action else { return self };
         Self {
             route: Fingerprint::of((self.route, action)),
+            route_without_prefix: self.route_without_prefix.map(|route| Fingerprint::of((route, action))),
             endpoint: Fingerprint::of((self.endpoint, action)),
             ..self
         }
@@ -177,6 +181,13 @@ impl Identity {
     pub(super) fn route_and_essential_payload(&self) -> Fingerprint {
         Fingerprint::of((self.route, self.payload.essential))
     }
+}
+
+fn route_without_prefix(route: &str) -> Option<Fingerprint> {
+    let (method, path) = route.split_once('/')?;
+    let (prefix, rest) = path.split_once('/')?;
+    let is_slash_in_query = prefix.contains('?');
+    (!is_slash_in_query).then(|| Fingerprint::of(format!("{method}/{rest}")))
 }
 
 fn endpoint(route: &str, payload: &Value) -> Fingerprint {

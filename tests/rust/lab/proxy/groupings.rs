@@ -425,3 +425,21 @@ fn a_deduplicated_rewording_does_not_excuse_a_retry_on_a_backup_route() {
         assert_eq!(finish(&service.lab).result.verdict == PASS, passes, "{backup_item}");
     }
 }
+
+#[test]
+fn a_new_key_between_attempts_is_doubted_if_the_paths_differ_by_a_prefix() {
+    for (first, second, passes) in [
+        ("/orders", "/backup/orders", false),
+        ("/primary/orders", "/orders", false),
+        ("/orders", "/invoices", true),
+        ("/eu/orders", "/us/orders", true),
+    ] {
+        let service = Counted::open("lost-ack", Options::default(), |request, rows| {
+            if rows.len() == 2 { (200, json!({ "id": 1 })) } else { append(request, rows) }
+        });
+        for (path, key) in [(first, "k1"), (second, "k2"), (first, "k1")] {
+            service.post(path, &format!("idempotency-key: {key}\r\n"), &json!({ "item": "tea" }));
+        }
+        assert_eq!(finish(&service.lab).result.verdict == PASS, passes, "{first} {second}");
+    }
+}

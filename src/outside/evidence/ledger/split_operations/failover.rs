@@ -22,17 +22,21 @@ use crate::evidence::{Fingerprint, Identity};
 struct RetryPattern {
     caller: Option<Fingerprint>,
     payload: Fingerprint,
-    /// `None` if any key will do.
-    required_key: Option<Fingerprint>,
+    requirement: Requirement,
+}
+
+/// What a request must have besides the task's caller and payload.
+#[derive(PartialEq, Eq, Hash)]
+enum Requirement {
+    Nothing,
+    Key(Fingerprint),
+    Route(Fingerprint),
+    RouteAfterPrefix(Fingerprint),
 }
 
 impl RetryPattern {
-    const fn under_any_key(request: &Identity) -> Self {
-        Self { caller: request.caller, payload: request.payload.stable, required_key: None }
-    }
-
-    const fn under_same_key(request: &Identity) -> Self {
-        Self { required_key: request.key, ..Self::under_any_key(request) }
+    const fn new(request: &Identity, requirement: Requirement) -> Self {
+        Self { caller: request.caller, payload: request.payload.stable, requirement }
     }
 }
 
@@ -59,22 +63,30 @@ impl Judge<'_> {
         let tasks = &self.ledger.tasks;
         let mut last_call_by_pattern: HashMap<RetryPattern, usize> = HashMap::new();
         for task in self.tasks_with_effect().map(|task| &tasks.all[task]) {
-            let same_key = RetryPattern::under_same_key(&task.identity);
-            let any_key = RetryPattern::under_any_key(&task.identity);
+            let request = &task.identity;
+            let pattern = |requirement| RetryPattern::new(request, requirement);
 
             // First try this task as B, against the earlier tasks.
-            let began_before_last_call_of =
-                |pattern: &RetryPattern| last_call_by_pattern.get(pattern).is_some_and(|last| task.first_call < *last);
-            if task.began_after_unresolved_failure
-                && (began_before_last_call_of(&same_key) || began_before_last_call_of(&any_key))
-            {
+            let mut met = vec![Requirement::Nothing, Requirement::Route(request.route)];
+            met.extend(request.key.map(Requirement::Key));
+            met.extend(request.route_without_prefix.map(Requirement::RouteAfterPrefix));
+            let mut last_calls = met.into_iter().filter_map(|met| last_call_by_pattern.get(&pattern(met)));
+            if task.began_after_unresolved_failure && last_calls.any(|last| task.first_call < *last) {
                 return true;
             }
 
             // Then remember this task as a possible A. If A's last call kept the original key, the client would keep
             // that key on a backup route too. So B must then have A's key. Otherwise, B may have any key.
             let kept_its_key = tasks.calls[task.last_call].reuses_first_calls_key;
-            last_call_by_pattern.insert(if kept_its_key { same_key } else { any_key }, task.last_call);
+            let required_key = if kept_its_key { request.key } else { None };
+            let mut sufficient = vec![required_key.map_or(Requirement::Nothing, Requirement::Key)];
+            // Any key will also do if B's path is A's with a prefix, such as `/backup`, added or removed.
+            sufficient.push(Requirement::RouteAfterPrefix(request.route));
+            sufficient.extend(request.route_without_prefix.map(Requirement::Route));
+            for requirement in sufficient {
+                let last_call = last_call_by_pattern.entry(pattern(requirement)).or_default();
+                *last_call = task.last_call.max(*last_call);
+            }
         }
         false
     }
