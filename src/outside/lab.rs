@@ -4,7 +4,7 @@
 //! verdict. This module adds the clock, the connections, the client process and the saved run. Each layer uses only
 //! those before it:
 //!
-//! - `config`: options, faults and the upstream (the real service behind the proxy), as data.
+//! - `config`: options, faults and the upstream, as data.
 //! - [`engine`]: the live run, its clock and its verdict.
 //! - `report`: results, tables and records.
 //! - `error_format`: error responses as problem details, in Stripe's format or in MCP's.

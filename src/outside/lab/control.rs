@@ -64,7 +64,7 @@ enum Command {
     Result,
 }
 
-/// `F` is the type of the fault, which `parse` chooses. Either field may be omitted, but `present` refuses a null.
+/// `F` is `String` for a named fault, and otherwise `Fault`. A field may be omitted, but `present` refuses a null.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, bound = "F: Deserialize<'de>")]
 struct ResetBody<F> {

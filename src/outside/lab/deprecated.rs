@@ -1,8 +1,9 @@
 //! Names from earlier releases of the lab's API, which are kept so that existing code compiles.
 //!
-//! rustc ignores `#[deprecated]` on a re-export, so renamed items are aliases and wrappers. Enums stay re-exports,
-//! because `use` cannot import variants through an alias. Items without the attribute are released paths that still
-//! work without a warning. Each `pub(super)` module is re-exported by the lab's module of the same name.
+//! - Renamed items are aliases and wrappers, because rustc ignores `#[deprecated]` on a re-export.
+//! - Enums stay re-exports, because `use` cannot import variants through an alias.
+//! - Items without the attribute are released paths that still work without a warning.
+//! - Each `pub(super)` module is re-exported by the lab's module of the same name.
 
 pub(super) mod mcp;
 

@@ -35,7 +35,7 @@ impl ErrorFormat {
         response
     }
 
-    /// An error that stands for the service's own, with the body from `--error-body` if there is one.
+    /// Imitates an error of the service, with the body from `--error-body` if there is one.
     pub(super) fn injected_error(self, error: &ApiError, options: &Options) -> BufferedResponse {
         let Some(template) = &options.error_body else { return self.response(error) };
         let mut response = with_guessed_type(template.replace("{status}", error.status.as_str()));
@@ -57,7 +57,6 @@ pub(super) fn with_guessed_type(body: String) -> BufferedResponse {
     response
 }
 
-/// Formats an error as `application/problem+json`.
 fn problem_json_response(error: &ApiError) -> BufferedResponse {
     let title = error.status.canonical_reason().unwrap_or("Error");
     let mut body = json!({ "title": title, "status": error.status.as_u16(), "detail": error.message });

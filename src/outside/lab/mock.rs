@@ -63,6 +63,7 @@ impl Mock {
             }
         };
         if request.uri().path() == mcp::http::PATH {
+            // The engine does not compare the attempts of an MCP call.
             attempt.ignore();
             return mcp::http::handle(&self.mcp, &request).await;
         }

@@ -1,8 +1,8 @@
-//! The reverse proxy between a client and the *upstream*, the real service that `--upstream` names.
+//! The reverse proxy between a client and the upstream.
 //!
 //! A request that matches `--match` is buffered, and delivered when and as often as the fault says. Everything else is
 //! streamed through. For example, with `--match "POST /orders" --fault redelivery`, the upstream gets an order twice,
-//! and a `GET /orders` once.
+//! and a `GET /orders` once. A pattern tests the *route* (method and path), and may also require a text in the body.
 //!
 //! `http` and `mcp` inject the faults. `forward`, `headers` and `cookies` send requests on, and `meter` and `body` look
 //! for their effects. `disconnect` relays a client's disconnect, and `tunnel` passes WebSocket connections through.
@@ -70,9 +70,9 @@ impl Proxy {
         })
     }
 
-    /// Waits until the engine asks for a final count, and takes it. Returns false if the engine can never ask again.
-    pub(crate) async fn serve_next_count_request(&self) -> bool {
-        self.http.meter.serve_next_count_request().await
+    /// Takes the final count of a run's effects whenever the engine asks for it.
+    pub(crate) async fn serve_count_requests(self: Arc<Self>) {
+        while self.http.meter.serve_next_count_request().await {}
     }
 
     /// An error resets the client's connection.
@@ -113,21 +113,22 @@ impl Proxy {
         let request = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
             Ok((body, space)) => HeldRequest { head, body, _buffer_reservation: space },
             Err(error) => {
+                // The report treats every unreadable body alike, whether it was too large, too slow or cut short.
                 self.forwarder.engine.record_write_over_limit(&error.message);
                 return Ok(into_reply(closing(format.response(&error))));
             }
         };
 
         let decoded = encoding::decode(&request.head.headers, &request.body).unwrap_or_else(|| request.body.clone());
-        let is_matched = self.patterns_for_route(&request.head).any(|pattern| pattern.matches_body(&decoded));
+        let matches_body = self.patterns_for_route(&request.head).any(|pattern| pattern.matches_body(&decoded));
         if let Some(message) = self.mcp.parse_if_mcp(&request.head, &decoded) {
             // The engine compares a retry with its first attempt only for plain HTTP.
             attempt.ignore();
-            return mcp::http::handle(&self.mcp, request, message, is_matched).await;
+            return mcp::http::handle(&self.mcp, request, message, matches_body).await;
         }
 
-        attempt.set_body(&request.body, is_matched);
-        if !is_matched {
+        attempt.set_body(&request.body, matches_body);
+        if !matches_body {
             return self.forwarder.pass_through(&request.head, Full::new(request.body)).await;
         }
 

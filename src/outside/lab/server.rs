@@ -60,7 +60,7 @@ impl Lab {
         upstream: Option<Upstream>,
         mut options: Options,
     ) -> io::Result<Self> {
-        // `key` names the field that identifies a task, such as `order_id`. The options take precedence.
+        // `key` is the name of the field that identifies a task, such as `order_id`. The options take precedence.
         options.key = options.key.or_else(|| upstream.as_ref()?.key.clone());
         let engine = Engine::with_options(setup, options);
         let proxy = match upstream.map(|upstream| Proxy::new(upstream, engine.clone())) {
@@ -73,8 +73,7 @@ impl Lab {
         let address = listener.local_addr()?;
         let server_thread = start_thread(engine.clone(), move |engine| {
             if let Some(proxy) = proxy.clone() {
-                // Each iteration waits until the engine asks for the final count of a run's effects, and takes it.
-                tokio::spawn(async move { while proxy.serve_next_count_request().await {} });
+                tokio::spawn(proxy.serve_count_requests());
             }
             tokio::spawn(serve(listener, engine.clone(), proxy));
         })?;
@@ -181,8 +180,7 @@ impl Router {
         socket: &Connection,
         tunnel: &Tunnel,
     ) -> io::Result<Reply> {
-        // While `route` runs, the `broken-response` fault can trip this breaker. A tripped breaker cuts the reply's
-        // body short.
+        // While `route` runs, the fault `broken-response` can trip this switch, to cut the reply's body short.
         let breaker = ResponseBreaker::default();
         let result = breaker.attach(self.route(request, peer)).await;
         socket.end_request();

@@ -15,8 +15,8 @@ pub(super) mod watched;
 
 use std::ffi::OsString;
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Weak};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -68,8 +68,10 @@ pub struct Session {
     started: Instant,
     /// The closing thread, or the error in starting it. `None` in the other two phases.
     closing: Option<io::Result<JoinHandle<LabResult>>>,
-    /// Set to kill the client without a grace period. The closing thread holds a clone until the client has exited.
+    /// Set to kill the client without a grace period.
     kill_now: Arc<AtomicBool>,
+    /// Alive for as long as the closing thread is stopping the client.
+    stopping_client: Weak<()>,
     /// The result, once the run has ended.
     result: Option<LabResult>,
 }
@@ -95,6 +97,7 @@ impl Session {
             started: Instant::now(),
             closing: None,
             kill_now: Arc::default(),
+            stopping_client: Weak::new(),
             result: None,
         }
     }
@@ -137,10 +140,8 @@ impl Session {
         }
     }
 
-    /// Waits until the closing thread, if there is one, has stopped the client. That thread drops its clone of
-    /// `kill_now` once the client has exited, so the reference count then falls to 1.
     fn wait_for_client_exit(&self) {
-        while Arc::strong_count(&self.kill_now) > 1 {
+        while self.stopping_client.strong_count() > 0 {
             thread::sleep(Duration::from_millis(1));
         }
     }
@@ -168,15 +169,15 @@ impl Session {
     }
 
     fn save_new_events(&mut self) {
-        if let Some(trouble) = self.save.as_mut().and_then(|save| save.catch_up(&self.engine)) {
-            self.trouble = Some(format!("{}.", capital(&trouble)));
+        if let Some(error) = self.save.as_mut().and_then(|file| file.catch_up(&self.engine)) {
+            self.trouble = Some(format!("{}.", capital(&error)));
         }
     }
 
     fn should_end(&mut self) -> bool {
-        let within = self.options.within.map(|within| Duration::from_millis(within.as_ms()));
+        let time_limit = self.options.within.map(|limit| Duration::from_millis(limit.as_ms()));
         self.child.as_mut().is_some_and(|child| child.process.exit_status().is_some())
-            || within.is_some_and(|within| self.started.elapsed() >= within)
+            || time_limit.is_some_and(|limit| self.started.elapsed() >= limit)
             || (self.options.until_report && has_reported(&self.engine))
     }
 
@@ -185,6 +186,8 @@ impl Session {
         let engine = self.engine.clone();
         let run_number = self.engine.run_number();
         let kill_now = Arc::clone(&self.kill_now);
+        let stopping_client = Arc::new(());
+        self.stopping_client = Arc::downgrade(&stopping_client);
         let url = self.url.clone();
         let child = self.child.take();
         let since_client_start = self.started.elapsed();
@@ -192,8 +195,7 @@ impl Session {
         let since_first_request = self.engine.inspect(|_, now| now);
         thread::Builder::new().spawn(move || {
             let client_end = child.map(|child| stop_client(child, &engine, &url, &kill_now));
-            // Tells `restart` that the client has exited.
-            drop(kill_now);
+            drop(stopping_client);
             engine.finish(run_number);
 
             // A client is cut off if the lab stopped it before it had exited or reported. It may have sent no request,
@@ -228,10 +230,12 @@ impl Session {
 }
 
 fn has_reported(engine: &Engine) -> bool {
-    engine.inspect(|live, _| live.report_so_far().is_some())
+    engine.inspect(|simulator, _| simulator.report_so_far().is_some())
 }
 
-/// Runs a session until it ends, its client `is_gone` or a signal arrives. Calls `on_poll` periodically.
+/// Runs a session until it ends or a signal arrives. Calls `on_poll` periodically.
+///
+/// `is_gone` ends the run for a client that the lab did not start, such as an MCP client that has closed its pipe.
 pub fn follow(
     session: &mut Session,
     signals: &Signals,

@@ -60,10 +60,10 @@ pub(crate) fn breaks_response(fault: &Fault) -> bool {
     lost_response_substitute(fault) == Some(LostResponseSubstitute::BrokenResponse)
 }
 
-/// Ends the name of a run that repeats a fault with a reset in place of a timeout.
+/// The suffix for a run that repeats a fault with a reset in place of a timeout.
 pub(in crate::lab) const RESET_SUFFIX: &str = " (reset)";
 
-/// Ends the name of a run in which the reset comes before the headers of an MCP response.
+/// The suffix for a run in which the reset comes before the headers of an MCP response.
 pub(in crate::lab) const EARLY_RESET_SUFFIX: &str = " (early reset)";
 
 /// A copy of the fault with ` (reset)` added to its name, for a run with `--lost reset`. `None` if that option would

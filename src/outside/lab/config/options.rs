@@ -1,6 +1,4 @@
 //! Options that stay the same for all runs of a lab.
-//!
-//! The lab answers a client's requests from a built-in *mock*, or forwards them to a real service, the *upstream*.
 
 use std::num::NonZeroU32;
 use std::path::PathBuf;
@@ -54,11 +52,11 @@ pub struct Options {
 
     // The remaining fields record what the user typed, so that the lab's advice can fit the command line. They are all
     // false if the lab is used as a library.
-    /// Whether the lab was started by a command line without `--match`.
+    /// The command line had no `--match`.
     pub(crate) has_default_match: bool,
-    /// Whether the lab was started by a command line with `--match`.
+    /// The command line had `--match`.
     pub(crate) has_explicit_match: bool,
-    /// Whether the command line left the choice of the mock's contract to the lab.
+    /// The command line left the choice of the mock's contract to the lab.
     pub(crate) has_default_contract: bool,
 }
 

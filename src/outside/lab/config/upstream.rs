@@ -18,7 +18,7 @@ pub struct Pattern {
     /// `None` matches every method.
     method: Option<Method>,
     path: String,
-    /// The text between two wildcards, such as `*create_order*`. Without a text, it is `**`.
+    /// The body text, wrapped in wildcards, as in `*create_order*`. An empty text gives `**`.
     body: String,
 }
 

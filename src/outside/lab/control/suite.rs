@@ -3,8 +3,7 @@
 //! Each test calls [`reset`], which starts a new run, then sends its requests and reads the [`result`]. A command may
 //! block until the service has handled all requests in flight.
 //!
-//! The lab has only one ledger, so tests must not run at the same time. The commands report to `overlap_detector`, which detects
-//! such tests, so that their results fail.
+//! The lab has only one ledger, so tests must not run at the same time. Tests that overlap get a failed result.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -20,11 +19,11 @@ use crate::lab::engine::suite::{RunProgress, TrafficState};
 use crate::lab::engine::{Engine, Setup};
 use crate::lab::report::suite::{OVERLAP_MESSAGE, has_unread_result, run_failure, unread_failure};
 
-/// Begins a test that intends `expect` effects.
-pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expect: Option<NonZeroU32>) -> Value {
+/// Begins a test.
+pub(super) fn reset(engine: &Engine, fault: Option<Fault>, expected_effects: Option<NonZeroU32>) -> Value {
     let traffic = traffic(engine);
     engine.lock_suite().overlap_detector.record_reset(traffic);
-    engine.lock_suite().expected_effects = expect;
+    engine.lock_suite().expected_effects = expected_effects;
     start_run(engine, fault)
 }
 
@@ -52,8 +51,8 @@ fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
     // Drop any fault that was injected but not used.
     engine.disarm();
     engine.reset(Some(setup));
-    let expect = engine.lock_suite().expected_effects;
-    engine.expect(expect);
+    let expected_effects = engine.lock_suite().expected_effects;
+    engine.expect(expected_effects);
     response
 }
 
@@ -64,9 +63,13 @@ pub(super) fn inject_fault(engine: &Engine, fault: Fault) -> Result<Value, Contr
     }
 
     // A fault's plan has an entry for each call that it affects. In the middle of a run, the engine can only apply one
-    // entry, to the next call. So the plan may only cover call 1.
-    let entries_for_first_call = usize::from(fault.plan.call(1).is_some());
-    if fault.plan.len() > entries_for_first_call {
+    // entry, to the next call.
+    let covers_only_first_call = match fault.plan.len() {
+        0 => true,
+        1 => fault.plan.call(1).is_some(),
+        _ => false,
+    };
+    if !covers_only_first_call {
         let message = "fault: after the first request, a plan can only cover call 1; reset first";
         return Err(ControlError { status: StatusCode::CONFLICT, ..ControlError::invalid("fault", message) });
     }
@@ -103,7 +106,7 @@ pub(super) fn result(engine: &Engine) -> Value {
 }
 
 fn traffic(engine: &Engine) -> TrafficState {
-    engine.inspect(|live, _| TrafficState::of(live))
+    engine.inspect(|simulator, _| TrafficState::of(simulator))
 }
 
 /// Marks the lab as driven by a test suite, by saving the command line's setup on the first call. Returns that setup.

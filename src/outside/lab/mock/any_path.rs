@@ -14,7 +14,6 @@ use serde_json::json;
 
 use crate::http::buffer::RequestBuffer;
 use crate::http::{ApiError, BufferedResponse, Reply, closing, encoding, into_reply, reset};
-use crate::lab::config::upstream::Pattern;
 use crate::lab::engine::call::{Call, ShownKeyKind, validate_key};
 use crate::lab::engine::key::{KeyRule, VendorRule};
 use crate::lab::engine::{AttemptHandle, CallEnd, CallHooks, Engine, UrlWrite};
@@ -93,12 +92,8 @@ impl AnyPathMock {
         Ok(into_reply(response))
     }
 
-    fn match_patterns(&self) -> &[Pattern] {
-        &self.engine.options().any_path_writes
-    }
-
     fn is_write(&self, head: &Parts, body: &Bytes) -> bool {
-        let patterns = self.match_patterns();
+        let patterns = &self.engine.options().any_path_writes;
         if patterns.is_empty() {
             // Repeating a PUT or a DELETE is harmless by definition (RFC 9110, section 9.2.2).
             return matches!(head.method, Method::POST | Method::PATCH);
@@ -111,10 +106,9 @@ impl AnyPathMock {
 
     /// The report may warn about requests that were not treated as writes.
     fn record_non_write(&self, head: &Parts) {
-        let has_match_option = !self.match_patterns().is_empty();
-        if !has_match_option && matches!(head.method, Method::PUT | Method::DELETE) {
-            // A PUT or DELETE changes data, but is not tested by default. It also gets a warning of its own, because
-            // the user may have meant to test it.
+        if !self.engine.options().has_any_path_match() && matches!(head.method, Method::PUT | Method::DELETE) {
+            // By default, a PATCH is tested, but a PUT or DELETE is not. These change data too, so they get a warning
+            // of their own.
             self.engine.record_unmatched_put_patch_or_delete();
         }
         self.engine.record_unmatched();
@@ -122,17 +116,15 @@ impl AnyPathMock {
 
     fn describe_write(&self, head: &Parts, body: &Bytes) -> Call {
         let options = self.engine.options();
-        let has_match_option = !self.match_patterns().is_empty();
         let key_rule = KeyRule::for_lab(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.task_field(), &key_rule);
         // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.
-        call.identity = call.identity.with_declared_write(has_match_option);
+        call.identity = call.identity.with_declared_write(options.has_any_path_match());
         // If `--match` selects a PUT, the engine must know that repeating the PUT only overwrites, and adds no effect.
         call.url_write = Some(UrlWrite::of(head, body));
 
-        // The mock deduplicates by `key_or_task_name`. In a request without an idempotency key, that field holds the
-        // *task name*: a value, such as an order's ID, that the user selects with `--key` to tell tasks apart. The
-        // vendor would not deduplicate by that value, so the mock must not see it.
+        // The mock deduplicates by `key_or_task_name`, but a real vendor deduplicates only by an idempotency key. So
+        // remove a task name, such as the order's ID under `--key order_id`.
         if call.key_kind != ShownKeyKind::Idempotency {
             call.key_or_task_name = None;
         }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::identity::{Payer, charge_call};
 use crate::http::ApiError;
-use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupResponse, parse_charge_id_only};
+use crate::lab::engine::{CallEnd, CallHooks, Engine, parse_charge_id_only};
 
 /// An operation of the mock API.
 #[derive(Debug)]
@@ -54,7 +54,10 @@ impl ApiRequest {
                 }
             }
             Self::Look { query, limit } => match engine.lookup(query).await {
-                Ok(Some(lookup)) => Some(lookup_result(lookup, limit)),
+                Ok(Some(matches_unless_failed)) => Some(match matches_unless_failed {
+                    Some((count, charges)) => lookup_result(count, charges, limit),
+                    None => Err(ApiError::lookup_failed()),
+                }),
                 // A fault resets the connection.
                 Ok(None) => None,
                 Err(over_limit) => Some(Err(over_limit.into())),
@@ -67,10 +70,9 @@ impl ApiRequest {
     }
 }
 
-/// `lookup` is `None` if the service failed to read its charges. `limit` is `None` for a request for one charge.
-fn lookup_result(lookup: LookupResponse, limit: Option<usize>) -> Result<ApiResponse, ApiError> {
-    let (count, mut charges) = lookup.ok_or_else(ApiError::lookup_failed)?;
+fn lookup_result(count: usize, mut charges: Vec<Charge>, limit: Option<usize>) -> Result<ApiResponse, ApiError> {
     let Some(limit) = limit else {
+        // The request asks for one charge, not for a list.
         return charges.into_iter().next().map(ApiResponse::One).ok_or_else(ApiError::no_such_charge);
     };
     charges.truncate(limit);

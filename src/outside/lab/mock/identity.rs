@@ -10,7 +10,7 @@
 use hyper::header::HeaderMap;
 use retryscope_core::model::task::Args;
 use retryscope_core::trace::Response;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::evidence::{Identity, fields, payload};
 use crate::lab::engine::call::Call;
@@ -18,8 +18,6 @@ use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeRespon
 
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
-/// [`Identity`] allows a retry to have a new value in a field of this name, because each attempt needs a fresh token.
-const FIELD_THAT_MAY_CHANGE: &str = "card_token";
 
 /// Who pays for a charge.
 ///
@@ -28,7 +26,7 @@ const FIELD_THAT_MAY_CHANGE: &str = "card_token";
 #[derive(Debug)]
 pub(super) enum Payer {
     Customer {
-        /// What stays the same in a retry: the email address if the mock knows it, or else the argument `customer`.
+        /// The email address if the Stripe mock created this customer. Otherwise the argument `customer`.
         stable_name: String,
     },
     /// A customer that the Stripe mock has created, but cannot recognise in a retry.
@@ -55,39 +53,42 @@ pub(super) fn charge_call(
     args: Args,
 ) -> Call {
     let task_field = engine.options().task_field();
-    let name = task_field.and_then(|field| task_name(field, headers, idempotency_key.as_deref(), &args));
+    let task_name = task_field.and_then(|field| find_task_name(field, headers, idempotency_key.as_deref(), &args));
     let customer = if let Payer::Customer { stable_name } = payer { Some(stable_name.as_str()) } else { None };
     let identity = Identity::new("charge", &comparable_payload(&args, payer))
         .with_key(idempotency_key.as_deref())
-        .with_name(name.as_deref())
+        .with_name(task_name.as_deref())
         .with_customer(customer);
     Call::mock_charge(idempotency_key, args, identity)
 }
 
 /// The arguments, in the form in which a retry is compared with its first attempt.
-///
-/// A new ID for the payer must not rule out a retry, so that ID moves into [`FIELD_THAT_MAY_CHANGE`]. For example,
-/// `{"amount": 5, "customer": "cus_2"}` becomes `{"amount": 5, "card_token": "cus_2"}`, which can be a retry of the
-/// same charge for `cus_1`.
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
-    // A retried checkout may have a new value in any of these arguments.
     let mut payload = args.map().clone();
+    // A retried checkout may create a new payment intent, so its ID is never compared.
     payload.remove("payment_intent");
-    let customer_id = payload.remove("customer").unwrap_or_default();
-    let card_values: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
 
-    let payer_id = match payer {
-        // For example, `"cus_2"`.
-        Payer::Customer { .. } | Payer::CustomerWithoutEmail => customer_id,
-        // Without a customer, only the card says who pays. For example, `["tok_2"]`.
-        Payer::NoCustomer => card_values,
-    };
-    payload.insert(FIELD_THAT_MAY_CHANGE.to_owned(), payer_id);
+    // A new ID for the payer, such as `cus_2` after `cus_1`, can mean a retry or another person. The same is true of a
+    // single-use card token, so the ID borrows the field name `card_token`, for which `Identity` has two rules:
+    // - A request with a new value can still be the retry of a failed request.
+    // - Two separate tasks with different values are not suspected of being one job that ran twice.
+    let payer_id = take_payer_id(&mut payload, payer);
+    payload.insert("card_token".to_owned(), payer_id);
     payload.into()
 }
 
+/// Removes the customer and the card from the payload, and returns whichever says who pays.
+fn take_payer_id(payload: &mut Map<String, Value>, payer: &Payer) -> Value {
+    let customer_id = payload.remove("customer").unwrap_or_default();
+    let card_values: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
+    match payer {
+        Payer::Customer { .. } | Payer::CustomerWithoutEmail => customer_id,
+        Payer::NoCustomer => card_values,
+    }
+}
+
 /// The value of the task field. That field may be the idempotency key, another header or an argument.
-fn task_name(task_field: &str, headers: &HeaderMap, idempotency_key: Option<&str>, args: &Args) -> Option<String> {
+fn find_task_name(task_field: &str, headers: &HeaderMap, idempotency_key: Option<&str>, args: &Args) -> Option<String> {
     if fields::is_key(task_field) && idempotency_key.is_some() {
         return idempotency_key.map(str::to_owned);
     }

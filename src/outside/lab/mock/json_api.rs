@@ -73,10 +73,9 @@ fn parse_charge(engine: &Engine, request: &BufferedRequest) -> Result<ApiRequest
 
     if let Some(found_key) = found_key {
         // A key is misplaced if, for example, it is in a header and the API reads the body. Recording such a key makes
-        // the lab advise where it belongs, which would mislead if the API takes no keys.
+        // the lab advise where it belongs, which helps only if the API takes keys.
         let takes_keys = !matches!(contract.keys, Keys::Ignored | Keys::Refused);
-        let advice_would_mislead = !takes_keys && found_key.is_misplaced();
-        if !advice_would_mislead {
+        if takes_keys || !found_key.is_misplaced() {
             engine.record_key(found_key);
         }
     }

@@ -169,6 +169,7 @@ fn take_key_and_place(
     request: &BufferedRequest,
     params: &mut Params,
 ) -> Result<(Option<String>, KeyPlace), StripeError> {
+    // A key is misplaced if the service would not read it, such as a header when the contract names a body field.
     let contract_key = take_key(contract, request, &mut params.fields)?.filter(|key| !key.is_misplaced());
     let header_key = idempotency_key(request.headers())?;
     Ok(match contract_key {

@@ -19,7 +19,7 @@ const BODY_BYTES_MAX: usize = 1024 * 1024;
 /// How long a response may take to complete after its client has gone, before the connection is fully closed.
 const DISCONNECT_GRACE: Duration = Duration::from_millis(200);
 
-/// Buffers and classifies the service's response. Returns the classification, and the reply for the client.
+/// Returns what the service's response shows about the effect, and the reply for the client.
 ///
 /// An event stream or a very large body is streamed on, and counts as unreadable. If the body breaks off, so does the
 /// reply.

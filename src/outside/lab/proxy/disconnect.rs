@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use crate::http::client::Stream;
 
-/// Held by a request handler. hyper drops the handler when the client disconnects, which signals [`DisconnectSignal`].
+/// Held by a request handler. hyper drops the handler when the client disconnects, which fires a [`DisconnectSignal`].
 #[derive(Debug, Default)]
 pub(crate) struct DisconnectOnDrop {
     /// Becomes true when the request ends normally. If it is dropped while still false, the client has disconnected.
@@ -21,7 +21,7 @@ pub(crate) struct DisconnectOnDrop {
 }
 
 impl DisconnectOnDrop {
-    /// Returns a function that makes one [`DisconnectSignal`] for each forwarding of the request.
+    /// Returns a function that makes one [`DisconnectSignal`] for each delivery of the request.
     ///
     /// A fault can make the lab forward a request twice, or after its client has left. Such a request comes from the
     /// simulated network, so the client's disconnect must not affect it. Therefore only the first signal can fire, and

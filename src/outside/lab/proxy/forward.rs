@@ -1,4 +1,4 @@
-//! Sends requests to the upstream (the real service behind the proxy), whichever protocol they carry.
+//! Sends requests to the upstream, whichever protocol they carry.
 
 use std::io;
 
@@ -54,7 +54,9 @@ impl Forwarder {
             Ok(response) => Ok(response.map(|body| body.map_err(Into::into).boxed_unsync())),
             Err(error) => {
                 // Only a warning: the client may be polling a service that is still starting.
-                self.engine.warn(&format!("{}.", capital(&mask_text(&error.to_string()))));
+                let message = error.to_string();
+                let without_secrets = mask_text(&message);
+                self.engine.warn(&format!("{}.", capital(&without_secrets)));
                 failure_reply(head, &error)
             }
         }
@@ -124,12 +126,9 @@ impl Forwarder {
         // If the client under test disconnects, the upstream sees this connection close too.
         let stream = disconnect.relay_to(self.upstream_client.connect().await?);
         let mut response = self.upstream_client.send_on(stream, request).await?;
-        // If the client signed its request, the signature may have covered the original `HostHeader`, in which case the lab
-        // has caused this refusal.
-        if host == HostHeader::Replaced
-            && matches!(response.status().as_u16(), 400 | 401 | 403)
-            && headers::is_signed(head)
-        {
+        // A request's signature may cover its `Host` header, so replacing that header may have caused a refusal.
+        let is_refused = matches!(response.status().as_u16(), 400 | 401 | 403);
+        if host == HostHeader::Replaced && is_refused && headers::is_signed(head) {
             self.engine.record_broken_signature();
         }
         headers::rewrite_for_client(self.upstream_client.url(), head, &mut response);
@@ -144,7 +143,7 @@ fn redirect_target(response: &Response<Incoming>) -> Option<Uri> {
     response.headers().get(LOCATION)?.to_str().ok()?.parse().ok()
 }
 
-/// A request that may have arrived may have had an effect. One that cannot have arrived counts as refused with 503.
+/// The failure as the lab records it. A request that cannot have arrived had no effect, like one refused with 503.
 pub(super) const fn failure_evidence(error: &ClientError) -> evidence::Response {
     if error.may_have_arrived() {
         return evidence::Response::new(Outcome::Ambiguous);
@@ -154,12 +153,12 @@ pub(super) const fn failure_evidence(error: &ClientError) -> evidence::Response 
     unavailable
 }
 
-/// A dropped connection stays a dropped connection, because clients retry that differently from a 502.
+/// The failure as the client sees it: a gateway's 502. But a dropped connection stays a dropped connection, because
+/// clients retry that differently.
 pub(super) fn failure_reply(head: &Parts, error: &ClientError) -> io::Result<Reply> {
     if *error == ClientError::NoResponse {
         return Err(reset());
     }
-    Ok(into_reply(
-        ErrorFormat::for_path(head.uri.path()).response(&ApiError::other(StatusCode::BAD_GATEWAY, error.to_string())),
-    ))
+    let bad_gateway = ApiError::other(StatusCode::BAD_GATEWAY, error.to_string());
+    Ok(into_reply(ErrorFormat::for_path(head.uri.path()).response(&bad_gateway)))
 }

@@ -1,6 +1,6 @@
 //! Rewrites headers so that the real service sees a request addressed to itself, and the client stays with the lab.
 //!
-//! For example, a lab at `localhost:4242` has the *upstream* `https://shop.test/api`, whose *base path* is `/api`:
+//! For example, a lab at `localhost:4242` has the upstream `https://shop.test/api`, whose *base path* is `/api`:
 //!
 //! | Direction | The lab receives | The lab sends |
 //! |---|---|---|
@@ -33,7 +33,7 @@ const HOP_BY_HOP: [&str; 9] = [
     "expect",
 ];
 
-/// The `HostHeader` header that the upstream gets.
+/// The `Host` header that the upstream gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum HostHeader {
     /// The upstream's own.
@@ -86,7 +86,7 @@ fn accepts_trailers(headers: &HeaderMap) -> bool {
 }
 
 /// CSRF checks compare `Origin` and `Referer` with the host, so every header that names the lab must change with
-/// `HostHeader`. A foreign origin stays foreign.
+/// `Host`. A foreign origin stays foreign.
 fn replace_lab_host(headers: &mut HeaderMap, lab_host: &str, upstream: &Uri) {
     let host = upstream.authority().map_or("", |authority| authority.as_str());
     let has_forwarded_scheme = headers.contains_key("x-forwarded-proto") || headers.contains_key("forwarded");
@@ -189,7 +189,7 @@ fn lab_cookie_path<'a>(path: &'a str, base: &str) -> &'a str {
     path.strip_prefix(base).filter(|rest| rest.starts_with('/')).unwrap_or(path)
 }
 
-/// Whether a request has a signature, which may cover its `HostHeader` header or its URL.
+/// Whether a request has a signature, which may cover its `Host` header or its URL.
 pub(super) fn is_signed(head: &Parts) -> bool {
     let names_signature = |text: &str| {
         let text = text.to_ascii_lowercase();

@@ -1,10 +1,8 @@
 //! Injects faults into the HTTP writes that are not MCP, on their way to the real service.
 //!
-//! A *delivery* is one forwarding of a request. For example, `redelivery` causes two, and `lost-ack` causes one whose
-//! reply never reaches the client.
-//!
 //! The lab's engine simulates each request alongside the real one. The simulation decides when a delivery happens, and
-//! whether the client gets the service's real reply, a simulated error or no reply at all.
+//! whether the client gets the service's real reply, a simulated error or no reply at all. For example, `lost-ack`
+//! causes one delivery, whose reply never reaches the client.
 
 use std::io;
 use std::sync::Arc;
@@ -48,7 +46,7 @@ impl HttpProxy {
         let format = ErrorFormat::for_path(request.head.uri.path());
         let engine = &self.forwarder.engine;
         // The field that identifies a task, as with `--key order_id`.
-        let task_field = engine.options().key.as_deref();
+        let task_field = engine.options().task_field();
         // The same option can also name the header or field that holds the idempotency key.
         let idempotency_key_rule = KeyRule::for_service(task_field);
         let mut call = Call::http(&request.head, &request.body, task_field, &idempotency_key_rule);
@@ -64,12 +62,15 @@ impl HttpProxy {
         disconnect_guard.disarm();
 
         // A real reply is queued before `submit` returns, so `try_recv` cannot be too early.
+        if matches!(result, Ok(CallEnd::Responded { .. }))
+            && let Ok(upstream_reply) = upstream_replies.try_recv()
+        {
+            return upstream_reply;
+        }
+
         let error = match result {
-            Ok(CallEnd::Responded { response: simulated_response, .. }) => match upstream_replies.try_recv() {
-                Ok(upstream_reply) => return upstream_reply,
-                // A fault has replaced the service's reply with an error.
-                Err(_) => ApiError::from_service(simulated_response),
-            },
+            // A fault has replaced the service's reply with an error.
+            Ok(CallEnd::Responded { response: simulated_error, .. }) => ApiError::from_service(simulated_error),
             Ok(CallEnd::ResetConnection) => return Err(reset()),
             Err(error) => error.into(),
         };
@@ -85,7 +86,7 @@ impl HttpProxy {
         replies: UnboundedSender<io::Result<Reply>>,
     ) -> Box<dyn Fn(Dispatch) + Send> {
         let request = Arc::new(request);
-        let new_disconnect_signal = disconnect_guard.signal_factory();
+        let make_disconnect_signal = disconnect_guard.signal_factory();
         let proxy = Arc::clone(self);
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
@@ -93,10 +94,10 @@ impl HttpProxy {
             let proxy = Arc::clone(&proxy);
             let request = Arc::clone(&request);
             let replies = replies.clone();
-            let disconnect = new_disconnect_signal();
+            let disconnect = make_disconnect_signal();
             runtime.spawn(async move {
-                let exchange = proxy.deliver_once(&request, disconnect);
-                proxy.meter.deliver(dispatch, exchange, |reply| _ = replies.send(reply)).await;
+                let delivery = proxy.deliver_once(&request, disconnect);
+                proxy.meter.deliver(dispatch, delivery, |reply| _ = replies.send(reply)).await;
             });
         })
     }

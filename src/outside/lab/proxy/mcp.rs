@@ -35,7 +35,7 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
 use self::delivery::{Delivery, DeliveryResult, ServerResponse, TrackedCall};
-use self::resume::ResumeTracker;
+use self::resume::ReconnectTracker;
 pub use self::summary::executions;
 use super::meter::EffectMeter;
 use crate::evidence::{Fingerprint, payload};
@@ -60,8 +60,8 @@ struct Interceptor {
     read_only_tools: Mutex<HashSet<Fingerprint>>,
     /// The calls that a client is waiting for, by scope and request id.
     calls: Mutex<HashMap<Fingerprint, Weak<TrackedCall>>>,
-    /// Notices if a client reconnects to a broken stream, and gets its response after all.
-    resume_tracker: ResumeTracker,
+    /// Handles a client that comes back after a lost response, to a broken stream or to an ended session.
+    reconnect_tracker: ReconnectTracker,
 }
 
 /// What the client gets for an intercepted call. `R` is the transport's type for a response.
@@ -83,7 +83,7 @@ impl Interceptor {
             meter,
             read_only_tools: Mutex::default(),
             calls: Mutex::default(),
-            resume_tracker: ResumeTracker::default(),
+            reconnect_tracker: ReconnectTracker::default(),
         }
     }
 
@@ -102,13 +102,12 @@ impl Interceptor {
     {
         self.engine.record_tool_call();
         let tracked = self.track(scope, request.id());
-        // If the client reconnects later, `resume_tracker` must tell the engine which call was answered. That takes the
-        // call's *ticket*, which is its ID in the engine. The slot for the ticket stays empty until `submit` below.
-        self.resume_tracker.remember_call(scope, request.id(), Arc::clone(&tracked.ticket_slot));
+        // If the client reconnects later, the tracker needs this ID to tell the engine which call was answered.
+        self.reconnect_tracker.remember_call(scope, request.id(), Arc::clone(&tracked.engine_call_id));
 
         let (response_sender, mut response_receiver) = mpsc::unbounded_channel();
         let hooks = self.delivery_hooks(Arc::clone(&tracked), send_with_id, response_sender);
-        let call = describe_call(request, headers, self.engine.options().key.as_deref());
+        let call = describe_call(request, headers, self.engine.options().task_field());
 
         let run_number = self.engine.run_number();
         let result = tokio::select! {
@@ -151,14 +150,15 @@ impl Interceptor {
         R: Send + 'static,
         F: Future<Output = DeliveryResult<R>> + Send + 'static,
     {
-        let ticket = Arc::clone(&call.ticket_slot);
+        // The engine fills in this ID when it accepts the call.
+        let ticket = Arc::clone(&call.engine_call_id);
         let meter = Arc::clone(&self.meter);
         // The engine may call the hook from a thread outside the runtime.
         let runtime = Handle::current();
         let deliver = move |dispatch: Dispatch| {
             let delivery = Delivery::new(Arc::clone(&call));
-            let unsent_request = send_with_id(delivery.request_id());
-            runtime.spawn(delivery.run(Arc::clone(&meter), dispatch, unsent_request, response_sender.clone()));
+            let send_future = send_with_id(delivery.request_id());
+            runtime.spawn(delivery.run(Arc::clone(&meter), dispatch, send_future, response_sender.clone()));
         };
         CallHooks { ticket, ..CallHooks::for_proxy(Box::new(deliver)) }
     }
@@ -195,7 +195,7 @@ impl Interceptor {
         let call = self.calls.lock().remove(&Fingerprint::of((scope, cancelled_id)));
         let Some(call) = call.and_then(|call| call.upgrade()) else { return };
         // The call may still be unsent, because the meter counts the effects first. The server cannot cancel a call
-        // that it has not received, so this waits until the call has been sent.
+        // that it has not received.
         call.cancel_once_sent().await;
     }
 

@@ -1,9 +1,8 @@
 //! Measures the effects of forwarded requests, by counting before and after them. Shared by HTTP and MCP.
 //!
-//! The *upstream* is the real service, and a *delivery* is one forwarding of a request to it. For example, the upstream
-//! has 7 orders before a run's first delivery. That count is the *baseline*. If it has 8 after the request and 9 after
-//! the retry, each had an effect. Effects can appear late, so a run ends only when the count has *settled*, which means
-//! that it has stopped changing.
+//! For example, the upstream has 7 orders before a run's first delivery. That count is the *baseline*. If it has 8
+//! after the request and 9 after the retry, each had an effect. Effects can appear late, so a run ends only when the
+//! count has *settled*, which means that it has stopped changing.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -107,7 +106,8 @@ impl EffectMeter {
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
             self.count_until_settled(run).await;
         } else if self.counter.as_ref().is_some_and(|counter| !counter.must_wait_for_first_write()) {
-            // The client has sent no write yet, but this counter can count without one. Check that counting works.
+            // The client has sent no write yet, but only `--count-tool` needs one. Count anyway, so that a broken
+            // counter leaves its error with the engine.
             self.count().await;
         }
         _ = done.send(());
@@ -161,7 +161,7 @@ impl EffectMeter {
             }
         }
 
-        // With `--settle`, the user has stated that no effect comes later than this.
+        // With `--settle`, the user has stated that no effect comes later than the quiet period.
         if self.engine.options().settle.is_some() {
             self.engine.with_ledger(run, Ledger::mark_settled);
         }

@@ -48,6 +48,7 @@ impl StdioLab {
         let watch_error = watch_socket.as_ref().err().map(ToString::to_string);
         let (socket, listener) = watch_socket.ok().unzip();
 
+        // Nothing is sent on this channel. Dropping the sender is the signal.
         let (proxied_server_running, proxied_server_exit) = channel();
         // A real server may take large messages. The mock has the same, smaller limit as it has over HTTP.
         let bytes_max = if server.is_some() { MESSAGE_BYTES_MAX } else { BODY_BYTES_MAX };

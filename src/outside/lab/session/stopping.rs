@@ -34,7 +34,7 @@ pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now
     // The client may have sent its report just before exiting.
     drain_requests(url);
     let has_sent_report = has_reported(engine);
-    // For example, a shell exits with 127 if it cannot find the command.
+    // The status may show that the client never started. A shell exits with 127 if it cannot find the command.
     if let Some(error) = exit_status.and_then(|status| child::start_error(status.code()?)) {
         engine.record_start_error(error);
     }
@@ -46,7 +46,7 @@ pub(super) fn stop_client(mut child: Child, engine: &Engine, url: &str, kill_now
         ClientEnd::Finished
     } else {
         // The client is still running. If it has sent a write, it might yet repeat it, so the verdict is unknown.
-        let has_sent_write = engine.inspect(|live, _| live.calls()) > 0;
+        let has_sent_write = engine.inspect(|simulator, _| simulator.calls()) > 0;
         if has_sent_write {
             engine.warn_unknown(CUT_OFF);
         } else {

@@ -63,7 +63,7 @@ impl fmt::Display for WatchError {
 
 impl std::error::Error for WatchError {}
 
-/// The socket file, which is removed on drop.
+/// Dropping this removes the file.
 #[derive(Debug)]
 pub(crate) struct SocketFile(PathBuf);
 
@@ -108,6 +108,7 @@ pub(crate) async fn serve(listener: Listener, engine: Engine) -> io::Result<()> 
             tokio::time::sleep(ACCEPT_RETRY_PAUSE).await;
             continue;
         };
+        // Hang up on a watcher beyond the limit.
         let Ok(slot) = Arc::clone(&slots).try_acquire_owned() else { continue };
         let engine = engine.clone();
         tokio::spawn(async move {

@@ -109,8 +109,8 @@ fn session_for(server: &McpServer, message: &ValidatedMessage, headers: &HeaderM
     if is_handshake {
         return Ok(Session::with_random_id());
     }
-    // A stateless notification needs no version in its body, so only the header identifies it. If the message is a
-    // request instead, its body is incomplete, and fails validation.
+    // Only the header says that this message is stateless. That is enough for a notification. A request must say so in
+    // its body too, so `single_use_session` rejects it.
     if has_stateless_version_header(headers) {
         return single_use_session(message, headers);
     }
@@ -176,8 +176,8 @@ fn choose_format(engine: &Engine, headers: &HeaderMap) -> ResponseFormat {
     if engine.options().mcp.http_errors {
         return ResponseFormat::Json;
     }
-    // A stream is the usual format. The engine declines it if the run is meant to test JSON, as when the fault
-    // `broken-response` is about to cut a JSON body short.
+    // Normally the engine allows a stream, and records that the run has used one. It declines if the run is meant to
+    // test JSON, as when the fault `broken-response` is about to cut a JSON body short.
     if engine.try_begin_stream() {
         return ResponseFormat::EventStream;
     }

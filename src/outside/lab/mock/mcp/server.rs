@@ -90,9 +90,7 @@ impl McpServer {
             "initialize" => initialize(session, id, message),
             _ if !session.is_initialized() => message.error(ErrorCode::InvalidRequest, "send initialize first"),
             "tools/list" => rpc::result(id, &json!({ "tools": self.tools() })),
-            "tools/call" => {
-                return self.begin_call(session, id, message).map_or_else(NextStep::Respond, NextStep::Execute);
-            }
+            "tools/call" => return self.dispatch_tool_call(session, id, message),
             _ => unknown_method(message, "initialize, ping, tools/list, tools/call"),
         })
     }
@@ -106,12 +104,17 @@ impl McpServer {
                 json!({ "supportedVersions": stateless::supported_versions(), "capabilities": capabilities() })
             }
             "tools/list" => json!({ "tools": self.tools() }),
-            "tools/call" => {
-                return self.begin_call(session, id, message).map_or_else(NextStep::Respond, NextStep::Execute);
-            }
+            "tools/call" => return self.dispatch_tool_call(session, id, message),
             _ => return NextStep::Respond(unknown_method(message, "server/discover, tools/list, tools/call")),
         };
         NextStep::Respond(rpc::result(id, &stateless::with_caching_disabled(result)))
+    }
+
+    fn dispatch_tool_call(&self, session: &Session, id: &Value, message: &ValidatedMessage) -> NextStep {
+        match self.begin_call(session, id, message) {
+            Ok(call) => NextStep::Execute(call),
+            Err(refusal) => NextStep::Respond(refusal),
+        }
     }
 
     fn tools(&self) -> Vec<Value> {
@@ -119,7 +122,7 @@ impl McpServer {
         tools::definitions(&setup.scenario.contract, setup.annotations)
     }
 
-    /// Validates a tool call, and registers it in the session. If the call is refused, `Err` has the response to send.
+    /// Validates a tool call, and registers it in the session.
     fn begin_call(&self, session: &Session, id: &Value, message: &ValidatedMessage) -> Result<ToolCall, Value> {
         let progress_token = message.meta("progressToken").cloned();
         if progress_token.as_ref().is_some_and(|token| !rpc::is_valid_id_or_token(token)) {

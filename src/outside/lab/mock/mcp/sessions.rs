@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::Notify;
 
-use crate::http::reset;
+use crate::http;
 use crate::http::sse::EventSender;
 use crate::lab::engine::{Engine, Ticket};
 use crate::mcp::rpc::{self, CALLS_MAX, ErrorCode, too_many_calls};
@@ -197,7 +197,7 @@ impl ResponseStream {
 
     pub(super) fn reset(&self) {
         if let Some(client) = self.state.lock().client.take() {
-            _ = client.try_send(Err(reset()));
+            _ = client.try_send(Err(http::reset()));
         }
     }
 }

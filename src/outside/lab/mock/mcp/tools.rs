@@ -45,7 +45,7 @@ pub(super) fn definitions(contract: &Contract, annotations: Annotations) -> Vec<
     if annotations == Annotations::Wrong {
         let hints_per_tool = tools.iter_mut().filter_map(|tool| tool["annotations"].as_object_mut());
         for hint in hints_per_tool.flat_map(Map::values_mut) {
-            let inverted = hint.as_bool().is_some_and(|value| !value);
+            let inverted = *hint == false;
             *hint = inverted.into();
         }
     }

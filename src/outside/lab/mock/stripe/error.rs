@@ -47,7 +47,6 @@ impl StripeError {
         self
     }
 
-    /// A 400 with one of Stripe's error codes.
     pub(super) fn bad_request_with_code(code: &str, message: impl Into<String>) -> Self {
         Self::from(ApiError::bad(message)).with_field("code", code)
     }

@@ -27,11 +27,10 @@ pub(super) struct Intent {
     pub(super) is_canceled: bool,
 }
 
-/// An [`Account`] holds the Stripe objects that the client has created in the current run.
 impl Account {
     pub(super) fn create_intent(&mut self, params: &Params) -> Result<Value, StripeError> {
         params.validate_intent()?;
-        let last_number = self.engine.inspect(|live, _| live.charges().last().map(|entry| entry.charge.number()));
+        let last_number = self.engine.inspect(|simulator, _| Some(simulator.charges().last()?.charge.number()));
         // Charge numbers start at 1, so the last number is also the next index.
         let next_index = last_number.unwrap_or_default();
         let intent = Intent {
@@ -66,7 +65,7 @@ impl Account {
         if self.is_intent_open(id) && self.engine.cancel_intent(id) {
             self.intents.get_mut(id)?.is_canceled = true;
         } else {
-            // Release the money that is reserved on the card. This fails if the intent has no uncaptured charge.
+            // If the card was authorised, earlier or just now, release the reserved money. Any other state is an error.
             let charge = self.uncaptured_charge(id, "cancel")?;
             self.release(&charge);
         }
@@ -76,14 +75,12 @@ impl Account {
     /// Records a decline and detaches the card. Always returns `Err`, normally `error` with the intent added to it.
     pub(super) fn decline_intent<T>(&mut self, id: &str, error: StripeError) -> Result<T, StripeError> {
         let intent = self.intents.get_mut(id)?;
-        intent
-            .params
-            .fields
-            .retain(|name, _| !["payment_method", "payment_method_data", "source"].contains(&name.as_str()));
-        if let StripeError::Rejected { error, details } = &error {
+        let card_fields = ["payment_method", "payment_method_data", "source"];
+        intent.params.fields.retain(|name, _| !card_fields.contains(&name.as_str()));
+        if let StripeError::Rejected { error: decline, details } = &error {
             intent.last_error = details.clone().into();
             intent.last_error["type"] = "card_error".into();
-            intent.last_error["message"] = error.message.clone().into();
+            intent.last_error["message"] = decline.message.clone().into();
         }
         Err(error.with_field("payment_intent", self.render_current_intent(id)?))
     }
@@ -94,7 +91,7 @@ impl Account {
 
     /// The charge that paid an intent of either kind.
     pub(super) fn intent_charge(&self, id: &str) -> Option<Charge> {
-        let charge = self.engine.find_charge(|live| live.intent_charge(id).or_else(|| charge_id(id)));
+        let charge = self.engine.find_charge(|simulator| simulator.intent_charge(id).or_else(|| charge_id(id)));
         // `charge_id` maps both `pi_3` and `ch_3` to charge 3, so check that this intent really made the charge.
         charge.filter(|charge| objects::intent_id(charge).as_deref() == Some(id))
     }

@@ -78,7 +78,6 @@ impl Params {
         Ok(())
     }
 
-    /// Fails if any of these parameters is present.
     pub(super) fn refuse_if_present(&self, names: &[&str]) -> Result<(), StripeError> {
         match names.iter().find(|name| self.fields.contains_key(**name)) {
             Some(name) => Err(StripeError::unsupported(name)),
@@ -86,7 +85,7 @@ impl Params {
         }
     }
 
-    /// These parameters with `changes` applied. Metadata is merged key by key, and a new card replaces the old one.
+    /// Metadata is merged key by key, and a new card replaces the old one.
     pub(super) fn with_changes(&self, changes: &Self) -> Self {
         let mut fields = self.fields.clone();
         if changes.fields.contains_key("payment_method") || changes.fields.contains_key("payment_method_data") {
@@ -110,6 +109,7 @@ impl Params {
     pub(super) fn validate_charge(&self) -> Result<(), StripeError> {
         self.validate_payment()?;
         self.flag("capture")?;
+        // A charge is always made at once, so the mock can honour only `confirm=true`.
         if self.flag("confirm")? == Some(false) {
             return Err(StripeError::unsupported("confirm"));
         }

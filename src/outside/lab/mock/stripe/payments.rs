@@ -1,8 +1,7 @@
 //! Stripe requests that authorise a card: creating a charge, and confirming a payment intent.
 //!
 //! A payment has two steps. The `prepare_*` methods validate the request and check its card, without any fault. Then
-//! [`Stripe::pay`] submits it to the engine, which injects faults, deduplicates by key and adds the charge to the
-//! ledger.
+//! [`StripeMock::pay`] submits it to the engine, which injects faults, deduplicates by key and records the charge.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::Contract;
@@ -139,9 +138,8 @@ impl StripeMock {
             // The intent was already paid or cancelled when this confirmation arrived.
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
                 let error = StripeError::unexpected_state("confirm", self.account().render_current_intent(&id)?);
-                // The engine has already recorded this refusal. The caller would record an `Err` again, so return a
-                // response. This error always has one, so the fallback is never used.
-                return error.response().ok_or(StripeError::ConnectionReset);
+                // The caller records an `Err` as a rejected request, but the engine has already recorded this one.
+                return Ok(error.response().expect("a rejection has a response"));
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),
         };

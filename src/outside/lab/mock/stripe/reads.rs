@@ -29,7 +29,6 @@ use crate::lab::mock::api;
 
 const DEFAULT_LIMIT: usize = 10;
 
-/// The result of a lookup.
 struct LookupMatches {
     count: usize,
     first_page: Vec<Charge>,
@@ -153,7 +152,7 @@ impl StripeMock {
         Ok(paging.render(matches.count, charges))
     }
 
-    /// Lists both kinds of payment intent, in the order of their [`CreationOrder`].
+    /// Lists both kinds of payment intent, newest first.
     async fn list_intents(&self, params: &Params) -> Result<Value, StripeError> {
         let paging = Paging::parse("payment_intents", params, &["customer"])?;
         let customer = params.text("customer");
@@ -166,11 +165,11 @@ impl StripeMock {
         let account = self.account();
         let mut intents = Vec::new();
         for (index, intent) in account.intents.rows.iter().enumerate() {
-            let position = CreationOrder::stored(intent, index);
+            let order = CreationOrder::stored(intent, index);
             let matches_customer = customer.is_none() || intent.params.text("customer") == customer;
-            let is_older_than_cursor = cursor.is_none_or(|cursor| position < cursor);
+            let is_older_than_cursor = cursor.is_none_or(|cursor| order < cursor);
             if matches_customer && is_older_than_cursor {
-                intents.push((position, intent.id.clone()));
+                intents.push((order, intent.id.clone()));
             }
         }
 

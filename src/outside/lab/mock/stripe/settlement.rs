@@ -49,9 +49,8 @@ impl Account {
     }
 
     pub(super) fn charge(&self, id: &str) -> Result<Charge, StripeError> {
-        self.engine
-            .find_charge(|_simulator| parse_charge_id_only(id))
-            .ok_or_else(|| StripeError::not_found("charge", id))
+        let charge_id = parse_charge_id_only(id);
+        self.engine.find_charge(|_| charge_id).ok_or_else(|| StripeError::not_found("charge", id))
     }
 
     /// The charge of a payment intent whose status is `requires_capture`. `action` is the verb for the error message.

@@ -1,6 +1,6 @@
 //! Forwards a tool call to a real MCP server, and lets the client cancel it.
 //!
-//! A *delivery* is one forwarding of the call, and a fault can cause none or several. Each has these steps:
+//! Depending on the fault, a call has no delivery, one or several. Each has these steps:
 //!
 //! 1. The [`EffectMeter`], which measures each call's effects, reads the server's count if it needs a fresh one.
 //! 2. The call is sent, and the server responds.
@@ -24,21 +24,21 @@ use crate::lab::proxy::meter::EffectMeter;
 use crate::mcp::pending;
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(120);
-/// How long to wait for the response to a cancelled call. Many servers finish such a call anyway, and their response is
-/// evidence of its effect.
-const CANCELLED_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long to wait for the response to a cancelled call, unless the run ends first. Many servers finish such a call
+/// anyway, and their response is evidence of its effect.
+const CANCELLED_WAIT: Duration = Duration::from_secs(9);
+/// The time that a cancelled call always gets after that wait, even if the run is ending.
+const CANCELLED_GRACE: Duration = Duration::from_secs(1);
 /// The longest that a cancellation waits for the call to be sent.
 const UNSENT_TIMEOUT: Duration = Duration::from_secs(10);
-/// Once the run is ending, a cancelled call gets only this much longer.
-const END_OF_RUN_GRACE: Duration = Duration::from_secs(1);
 
 /// The state that a call's deliveries and its cancellation share.
 #[derive(Debug)]
 pub(super) struct TrackedCall {
     engine: Engine,
     client_request_id: Value,
-    /// The engine's id for the call. Set when the engine accepts the call.
-    pub(super) ticket_slot: Arc<OnceLock<Ticket>>,
+    /// Set when the engine accepts the call.
+    pub(super) engine_call_id: Arc<OnceLock<Ticket>>,
     is_cancelled: watch::Sender<bool>,
     was_delivered: AtomicBool,
     /// Read-locked by each delivery until it is sent. A cancellation waits for them all by taking the write lock.
@@ -50,7 +50,7 @@ impl TrackedCall {
         Self {
             engine,
             client_request_id,
-            ticket_slot: Arc::default(),
+            engine_call_id: Arc::default(),
             is_cancelled: watch::Sender::default(),
             was_delivered: AtomicBool::default(),
             unsent_deliveries: Arc::default(),
@@ -59,8 +59,8 @@ impl TrackedCall {
 
     /// Records the client's cancellation, and waits until it may be forwarded to the server.
     pub(super) async fn cancel_once_sent(&self) {
-        if let Some(ticket) = self.ticket_slot.get() {
-            self.engine.cancel(*ticket);
+        if let Some(id) = self.engine_call_id.get() {
+            self.engine.cancel(*id);
         }
         self.is_cancelled.send_replace(true);
         _ = timeout(UNSENT_TIMEOUT, self.unsent_deliveries.write()).await;
@@ -70,16 +70,14 @@ impl TrackedCall {
         _ = self.is_cancelled.subscribe().wait_for(|is_cancelled| *is_cancelled).await;
     }
 
-    /// Completes when the call has been cancelled, and its response is no longer worth waiting for. That takes
-    /// `CANCELLED_TIMEOUT` in all, or only `END_OF_RUN_GRACE` more once the run is ending.
+    /// Completes when the call has been cancelled, and its response is no longer worth waiting for.
     async fn cancellation_timeout(&self) {
         self.cancelled().await;
         let started = Instant::now();
-        let wait_before_grace = CANCELLED_TIMEOUT.saturating_sub(END_OF_RUN_GRACE);
-        while started.elapsed() < wait_before_grace && !self.engine.is_closing() {
+        while started.elapsed() < CANCELLED_WAIT && !self.engine.is_closing() {
             sleep(POLL_INTERVAL).await;
         }
-        sleep(END_OF_RUN_GRACE).await;
+        sleep(CANCELLED_GRACE).await;
     }
 }
 
@@ -112,22 +110,22 @@ impl Delivery {
         self,
         meter: Arc<EffectMeter>,
         dispatch: Dispatch,
-        unsent_request: impl Future<Output = DeliveryResult<R>>,
+        send_future: impl Future<Output = DeliveryResult<R>>,
         response_sender: mpsc::UnboundedSender<ServerResponse<R>>,
     ) {
         // Nothing is sent until the meter awaits this future, between its two counts.
-        let exchange = self.send(unsent_request);
+        let exchange = self.send(send_future);
         meter.deliver(dispatch, exchange, |response| _ = response_sender.send(response)).await;
     }
 
     async fn send<R>(
         self,
-        unsent_request: impl Future<Output = DeliveryResult<R>>,
+        send_future: impl Future<Output = DeliveryResult<R>>,
     ) -> (evidence::Response, ServerResponse<R>) {
         // A cancellation may now proceed: the request is first polled right below, with no `await` in between.
         drop(self.unsent_guard);
         let DeliveryResult { evidence, response } = tokio::select! {
-            result = timeout(RESPONSE_TIMEOUT, unsent_request) => result.unwrap_or(DeliveryResult::unanswered()),
+            result = timeout(RESPONSE_TIMEOUT, send_future) => result.unwrap_or(DeliveryResult::unanswered()),
             () = self.call.cancellation_timeout(), if self.is_cancellable => DeliveryResult::unanswered(),
         };
         (evidence, response.map_or(ServerResponse::Missing, ServerResponse::Usable))
@@ -141,7 +139,7 @@ pub(super) enum ServerResponse<R> {
     Missing,
 }
 
-/// The result of one delivery. `R` is the transport's type for a response.
+/// `R` is the transport's type for a response.
 pub(super) struct DeliveryResult<R> {
     /// What the response shows about the effect. After a timeout, for example, the outcome is ambiguous.
     pub(super) evidence: evidence::Response,

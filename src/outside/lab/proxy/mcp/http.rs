@@ -58,10 +58,10 @@ impl McpProxy {
 
     /// With `--lost session`, a lost response also ends the client's session. Later requests in it get this 404.
     pub(in crate::lab::proxy) fn refuse_ended_session(&self, request: &Parts) -> Option<Reply> {
-        self.interceptor.resume_tracker.refuse_ended_session(request)
+        self.interceptor.reconnect_tracker.refuse_ended_session(request)
     }
 
-    /// Parses a decompressed request body, if the request is MCP.
+    /// `body` must already be decompressed.
     pub(in crate::lab::proxy) fn parse_if_mcp(&self, head: &Parts, body: &[u8]) -> Option<Message> {
         let text = std::str::from_utf8(body).ok().filter(|text| text.contains("\"jsonrpc\""))?;
         let message = Message::parse(text.to_owned());
@@ -72,15 +72,15 @@ impl McpProxy {
     }
 }
 
-/// Handles an MCP request. `is_matched` says whether it matches `--match`.
+/// Handles an MCP request. `is_selected` says whether `--match` selects it.
 pub(in crate::lab::proxy) async fn handle(
     proxy: &Arc<McpProxy>,
     request: HeldRequest,
     message: Message,
-    is_matched: bool,
+    is_selected: bool,
 ) -> io::Result<Reply> {
     let McpProxy { interceptor, legacy_streams, counter, .. } = &**proxy;
-    if is_matched && message.called_tool_name().is_some_and(|tool| !interceptor.is_read_only(tool)) {
+    if is_selected && message.called_tool_name().is_some_and(|tool| !interceptor.is_read_only(tool)) {
         let legacy_stream = legacy_streams.find(&request.head.uri);
         // `--count-tool` calls the server with the endpoint and credentials of the run's first intercepted call.
         if let Some(counter) = counter {
@@ -98,7 +98,7 @@ pub(in crate::lab::proxy) async fn handle(
     let reply = proxy.forwarder.pass_through(&request.head, Full::new(request.body)).await?;
     if message.json["method"] == "initialize" {
         // The new session must not be refused, even if it has the id of one that `--lost session` has ended.
-        interceptor.resume_tracker.forget_reissued_session(&reply);
+        interceptor.reconnect_tracker.forget_reissued_session(&reply);
     }
     Ok(if message.json["method"] == "tools/list" { watch_tool_list(Arc::clone(proxy), reply) } else { reply })
 }

@@ -131,8 +131,7 @@ impl LegacyStream {
         while let Some(event) = reader.next().await.transpose() {
             let Ok(event) = event else { return self.send_to_client(Err(connection_reset_error())).await };
             if event.is_message() {
-                // `route` gives an intercepted call's response to the waiting `exchange`, and returns any other
-                // message.
+                // A response that `deliver_once` waits for is taken here. Any other message goes on to the client.
                 let Some(message) = self.pending.route(Message::parse(event.data)) else { continue };
                 proxy.interceptor.update_read_only_tools(&message);
             }
@@ -149,7 +148,7 @@ impl LegacyStream {
 
     async fn run(self: Arc<Self>, call: Arc<HeldCall>) {
         // A fault may deliver the call several times, so each use of this closure needs its own clones.
-        let exchange = {
+        let deliver_once = {
             let stream = Arc::clone(&self);
             let call = Arc::clone(&call);
             move |id| Arc::clone(&stream).deliver_once(Arc::clone(&call), id)
@@ -158,7 +157,7 @@ impl LegacyStream {
         let scope = request_id_scope(head);
         let result = tokio::select! {
             biased;
-            result = call.proxy.interceptor.intercept(scope, &call.message, &head.headers, exchange) => result,
+            result = call.proxy.interceptor.intercept(scope, &call.message, &head.headers, deliver_once) => result,
             () = self.pending.closed() => Interception::Abandoned,
         };
         let response = match result {
@@ -170,7 +169,8 @@ impl LegacyStream {
         self.send_to_client(response.map(|response| sse::encode("message", &response))).await;
     }
 
-    /// Posts the call once, under the request id `id`, and waits for its response on the stream.
+    /// Posts the call, and waits for its response on the stream. A copy of a call has a fresh `id`, because servers
+    /// confuse requests that share one. So the client's own id is restored in the response.
     async fn deliver_once(self: Arc<Self>, call: Arc<HeldCall>, id: Value) -> DeliveryResult<String> {
         let pending = self.pending.register(id);
         let acknowledgement = match call.send(&pending.id, DisconnectSignal::never()).await {

@@ -23,18 +23,19 @@ use crate::mcp::http::{SESSION_HEADER, is_readable_event_stream};
 use crate::mcp::message::Message;
 use crate::mcp::rpc::{self, ErrorCode};
 
-/// How many calls or sessions are remembered, before all are forgotten at once. A forgotten call counts as failed.
+/// How many calls or sessions are remembered, before all are forgotten at once. A forgotten call counts as failed,
+/// even if the client resumes it.
 const REMEMBERED_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
-pub(super) struct ResumeTracker {
+pub(super) struct ReconnectTracker {
     /// The latest calls, by scope (the session or caller) and JSON-RPC request id. A `Ticket` is the engine's id for a
     /// call, which the engine fills in when it accepts the call.
     calls: Mutex<HashMap<Fingerprint, Arc<OnceLock<Ticket>>>>,
     ended_sessions: Mutex<HashSet<Fingerprint>>,
 }
 
-impl ResumeTracker {
+impl ReconnectTracker {
     pub(super) fn remember_call(&self, scope: Fingerprint, id: &Value, ticket: Arc<OnceLock<Ticket>>) {
         let mut calls = self.calls.lock();
         if calls.len() >= REMEMBERED_MAX {
@@ -99,7 +100,7 @@ pub(super) fn watch_resumed_stream(proxy: &Arc<McpProxy>, request: &Parts, reply
 
             let messages = events.into_iter().filter(Event::is_message).map(|event| Message::parse(event.data));
             for result in messages.filter(Message::is_response) {
-                if let Some(ticket) = proxy.interceptor.resume_tracker.take_ticket(scope, result.id()) {
+                if let Some(ticket) = proxy.interceptor.reconnect_tracker.take_ticket(scope, result.id()) {
                     proxy.forwarder.engine.record_resumed(ticket, result.classify_tool_response());
                 }
             }

@@ -41,6 +41,8 @@ const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// After the wait of [`HALF_CLOSE_TIMEOUT`], the client still gets responses for this long.
 const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
 
+type LineSender = Sender<String>;
+
 /// A running MCP server.
 #[derive(Debug)]
 pub struct ServerProcess {
@@ -65,9 +67,9 @@ pub(in crate::lab) struct StdioProxy {
     interceptor: Interceptor,
     tool_patterns: Vec<String>,
     /// `None` once the server's input is closed.
-    server: Mutex<Option<Sender<String>>>,
+    server: Mutex<Option<LineSender>>,
     /// `None` once the client has gone.
-    client: watch::Sender<Option<Sender<String>>>,
+    client: watch::Sender<Option<LineSender>>,
     pending: PendingRequests,
     /// The protocol version and capabilities of the client's latest call, which `--count-tool` calls repeat.
     count_session: Mutex<Session>,
@@ -154,7 +156,7 @@ impl StdioProxy {
     }
 
     async fn intercept(self: Arc<Self>, request: Arc<Message>) {
-        let exchange = {
+        let deliver_once = {
             let proxy = Arc::clone(&self);
             let request = Arc::clone(&request);
             move |id| Arc::clone(&proxy).deliver_once(Arc::clone(&request), id)
@@ -163,7 +165,7 @@ impl StdioProxy {
         let mut client = self.client.subscribe();
         let result = tokio::select! {
             biased;
-            result = self.interceptor.intercept(request_id_scope(), &request, &no_headers, exchange) => result,
+            result = self.interceptor.intercept(request_id_scope(), &request, &no_headers, deliver_once) => result,
             _ = client.wait_for(Option::is_none) => Interception::Abandoned,
         };
         match result {
@@ -177,13 +179,13 @@ impl StdioProxy {
         }
     }
 
-    /// Delivers the call to the server once, under the request id `id`, and waits for its response.
+    /// Sends the call under the request id `id`, and waits for its response.
     async fn deliver_once(self: Arc<Self>, request: Arc<Message>, id: Value) -> DeliveryResult<String> {
         let pending = self.pending.register(id);
         self.send_to_server(request.with_id(&pending.id)).await;
         let Ok(response) = pending.response.await else { return DeliveryResult::unanswered() };
-        // A result such as "done" names no object, so each one counts as an execution. Two results that both name
-        // `order_7` may be one execution and its replay.
+        // Two results that both name `order_7` may be one execution and its replay. Without such an id, a replay cannot
+        // be recognised, so every result such as "done" counts as an execution.
         let evidence = response.classify_tool_response();
         let evidence =
             if object_id(&response.tool_return_value()).is_some() { evidence } else { evidence.as_execution() };
@@ -211,7 +213,7 @@ impl StdioProxy {
     }
 
     async fn on_server_message(&self, message: Message) {
-        // `route` takes the responses that `exchange` and `count` wait for.
+        // A response that `deliver_once` or `count` waits for is taken here. Any other message goes on to the client.
         let Some(message) = self.pending.route(message) else { return };
         self.interceptor.update_read_only_tools(&message);
         self.send_to_client(message.text).await;

@@ -58,8 +58,7 @@ impl HeldCall {
         };
         let headers_if_streaming = stream_headers.borrow().clone();
         let Some(headers) = headers_if_streaming else {
-            // No early event arrived, so the call has ended.
-            return self.whole_reply(result_if_ended.ok_or_else(reset)?);
+            return self.whole_reply(result_if_ended.expect("without an early event, the call has ended"));
         };
 
         // An early event arrived. Start the client's stream now, and end it in the background.
@@ -84,9 +83,9 @@ impl HeldCall {
         // In MCP revision 2026-07-28, a client cancels a call by disconnecting, which drops this future.
         // `disconnect_guard` then signals the delivery to disconnect from the server too.
         let disconnect_guard = DisconnectOnDrop::default();
-        let new_disconnect_signal = disconnect_guard.signal_factory();
+        let make_disconnect_signal = disconnect_guard.signal_factory();
         let call = Arc::clone(&self);
-        let deliver_once = move |id| Arc::clone(&call).deliver_once(id, new_disconnect_signal(), early.clone());
+        let deliver_once = move |id| Arc::clone(&call).deliver_once(id, make_disconnect_signal(), early.clone());
         let head = &self.request.head;
         let result =
             self.proxy.interceptor.intercept(request_id_scope(head), &self.message, &head.headers, deliver_once).await;
@@ -94,9 +93,9 @@ impl HeldCall {
         disconnect_guard.disarm();
 
         // With `--lost session`, a lost response also ends the client's MCP session.
-        let Interceptor { engine, resume_tracker, .. } = &self.proxy.interceptor;
+        let Interceptor { engine, reconnect_tracker, .. } = &self.proxy.interceptor;
         if matches!(result, Interception::Lost) && engine.setup().lost == LossMode::Session {
-            let had_session = resume_tracker.end_session(head);
+            let had_session = reconnect_tracker.end_session(head);
             if !had_session {
                 engine.warn(NO_SESSION);
             }
@@ -163,7 +162,6 @@ impl HeldCall {
         self.proxy.forwarder.send(&head, &self.message.with_id(id).into(), disconnect).await
     }
 
-    /// Delivers the call to the server once, and reads the response.
     async fn deliver_once(
         self: Arc<Self>,
         id: Value,
@@ -180,11 +178,11 @@ impl HeldCall {
         };
         result.unwrap_or_else(|error| {
             let whole_reply = failure_reply(&self.request.head, &error);
-            let stream_tail = match whole_reply {
+            let stream_tail = match error {
                 // The server dropped the connection, and the lab does the same to the client.
-                Err(_) => StreamTail::ResetAtOnce,
-                // Any other failure becomes a 502. A stream has already sent its status, so it ends without a result.
-                Ok(_) => StreamTail::CloseAfter(Bytes::new()),
+                ClientError::NoResponse => StreamTail::ResetAtOnce,
+                // The whole reply is a 502. A stream has already sent its status, so it ends without a result.
+                _ => StreamTail::CloseAfter(Bytes::new()),
             };
             DeliveryResult {
                 evidence: failure_evidence(&error),

@@ -1,7 +1,7 @@
 //! Reads a real MCP server's HTTP response to a tool call: one body, or an event stream.
 //!
-//! Reading yields an [`DeliveryResult`]: evidence of the call's effect, and the response for the client. The result is not
-//! sent from here, because a fault may still withhold it.
+//! Reading yields evidence of the call's effect, and the response for the client. That response is not sent from here,
+//! because a fault may still withhold it.
 //!
 //! If a fault duplicates a call, the lab sends the copy under a fresh JSON-RPC request id. So each function takes
 //! `client_id`, the id that the client used, and restores that id in the result.
@@ -32,7 +32,7 @@ use crate::mcp::outcome::classify_http_response;
 pub(super) struct FinalResponse {
     /// For a client that has received nothing yet.
     pub(super) whole_reply: io::Result<Reply>,
-    /// For a client whose stream has started.
+    /// For a client whose stream has started, with an event from this delivery or from another copy of the call.
     pub(super) stream_tail: StreamTail,
 }
 
