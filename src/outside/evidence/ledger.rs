@@ -3,8 +3,8 @@
 //! The lab sees only requests, responses and perhaps a count of effects. For example, a client orders a book, gets no
 //! response, and retries without a key:
 //!
-//! 1. The client's request is a *call*. It starts a *task*: a group of calls that seem to be one operation.
-//! 2. The call's arrival at the service is a *delivery*. A call that the network copies has several.
+//! 1. The client's request is a call, which starts a task.
+//! 2. The call's arrival at the service is a delivery. A call that the network copies has several.
 //! 3. The lab counts the service's orders, and finds one more than before. It credits that effect to the task.
 //! 4. The retry has the same route and payload, so it joins the task. The count rises again, which is a duplicate.
 //!
@@ -174,7 +174,7 @@ impl Ledger {
         self.expectation
     }
 
-    /// Whether any call had the field that `--key` selects, such as an order number. Its value is the task's *name*.
+    /// Whether any call had the field by which the user identifies operations, such as `order_id`.
     pub fn has_named_task(&self) -> bool {
         self.tasks.all.iter().any(|task| task.identity.has_task_field())
     }

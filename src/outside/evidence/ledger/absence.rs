@@ -8,17 +8,9 @@
 //! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
 //! | An order gets 500, and a different order then takes effect | `Unknown` |
 //!
-//! A *task* here is a group of requests that look alike. If a retry has a new access token or new wording, the lab
-//! lists the original and the retry as two tasks. Only one of the two needs an effect, so this file looks for the
-//! other task. A [`LinkRule`] says what that task must have in common with the task that has no effect.
-//!
-//! Two links compare idempotency keys. Both also compare the tasks' *names*, if there are any: the values of a field
-//! that the user has chosen to identify operations, such as `order_id`.
-//!
-//! | Link                               | Caller (access token) | Payload                                           |
-//! |------------------------------------|-----------------------|---------------------------------------------------|
-//! | `SimilarRequestWithSameKeyAndName` | May differ            | *Similar*: equal apart from text such as a `note` |
-//! | `SameCallerKeyAndName`                 | Equal                 | May differ                                        |
+//! If a retry has a new access token or new wording, the lab lists the original and the retry as two tasks. Only one
+//! of the two needs an effect, so this file looks for the other. An original is a task whose client received no
+//! success, and its retry is a later task. A [`LinkRule`] says what the two must have in common to be *linked*.
 
 mod success;
 
@@ -51,25 +43,26 @@ impl Judge<'_> {
             return AbsenceReason::Unknown(Doubt::Unsettled);
         }
 
-        if let Some(absence) = self.explain_as_deduplicated_retry(task) {
-            return absence;
+        if let Some(reason) = self.explain_as_deduplicated_retry(task) {
+            return reason;
         }
         if !ledger.succeeded_at_service(task) {
             return self.explain_task_without_success(task);
         }
-        if let Some(absence) = self.explain_as_overtaken_original(task) {
-            return absence;
+        if let Some(reason) = self.explain_as_overtaken_original(task) {
+            return reason;
         }
         self.explain_success_without_effect(task)
     }
 
     /// This task may be a retry. The original took effect, and the service then recognised the idempotency key.
     fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<AbsenceReason> {
+        // The key is the same, and the payload differs at most in free text, such as a `note`.
         if self.retry_links.linked_failed_task_took_effect(retry, LinkRule::SimilarRequestWithSameKeyAndName) {
             return Some(self.explain_match_by_key(retry));
         }
-        // The same key with another payload proves nothing. "A book" may be followed by the retry "one book", or by a
-        // new order for "a lamp".
+        // The key is the same, but the payload is not. After "a book", this task may be the retry "one book", or a new
+        // order for "a lamp".
         if self.retry_links.linked_failed_task_took_effect(retry, LinkRule::SameCallerKeyAndName) {
             return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
@@ -77,24 +70,24 @@ impl Judge<'_> {
     }
 
     /// This task may be an original that was delayed. The client timed out, and its retry took effect first. When the
-    /// original arrived at last, the service only replayed the retry's success.
+    /// original arrived at last, the service only replayed the retry's success. The same two rules apply as above.
     fn explain_as_overtaken_original(&self, original: usize) -> Option<AbsenceReason> {
         if !self.ledger.failed_for_client(original) {
             return None;
         }
-        if self.retry_links.later_match_took_effect(original, LinkRule::SimilarRequestWithSameKeyAndName) {
+        if self.retry_links.linked_later_task_took_effect(original, LinkRule::SimilarRequestWithSameKeyAndName) {
             return Some(self.explain_match_by_key(original));
         }
-        if self.retry_links.later_match_took_effect(original, LinkRule::SameCallerKeyAndName) {
+        if self.retry_links.linked_later_task_took_effect(original, LinkRule::SameCallerKeyAndName) {
             return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
         None
     }
 
-    /// A similar request took effect under the same key. The two tasks also have the same name, or both have none.
+    /// Another task took effect with this task's key and a similar payload, but perhaps with another access token.
     fn explain_match_by_key(&self, task: usize) -> AbsenceReason {
+        // The user can choose a field that names each task. If both tasks have `order_id` 7, they are one operation.
         if self.ledger.task_identity(task).has_task_field() {
-            // Both tasks have `order_id` 7, say, so they are one operation.
             return AbsenceReason::AttemptAtOtherTask;
         }
         // The client may have refreshed its access token for a retry. Or two customers may have picked the same key.
@@ -106,7 +99,7 @@ impl Judge<'_> {
         if self.was_resent_with_credentials_or_input(task) {
             return AbsenceReason::AttemptAtOtherTask;
         }
-        if self.retry_links.later_match_took_effect(task, LinkRule::SimilarRequestWithSameKeyAndName) {
+        if self.retry_links.linked_later_task_took_effect(task, LinkRule::SimilarRequestWithSameKeyAndName) {
             return self.explain_match_by_key(task);
         }
 
@@ -114,7 +107,8 @@ impl Judge<'_> {
             return AbsenceReason::LikelyRead;
         }
 
-        // A retry need not match its original at all: "a book" got a 500, and "one book" then took effect.
+        // Almost any later task may be the retry, with or without this task's key. For example, "a book" got a 500, and
+        // "one book" then took effect.
         if self.retry_links.possible_retry_took_effect(task) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
@@ -134,16 +128,15 @@ impl Judge<'_> {
         if !self.was_asked_for_credentials_or_input(task) {
             return false;
         }
-        let link = if self.ledger.tasks.all[task].client_saw_rejection() {
-            // After a 401, the client may resend with a new token. The lab tells callers apart by their tokens, so
-            // it cannot require the same caller. Instead, the payloads must be equal, including any `note`.
+        let rule = if self.ledger.tasks.all[task].client_saw_rejection() {
+            // After a 401, the client may resend with a new token, and so look like another caller.
             LinkRule::SameRouteAndPayload
         } else {
             // The 401 was lost on its way, or the service only asked for more input. Either way, the client had no
             // reason to change its token, so another token means another customer.
             LinkRule::SimilarRequestFromSameCaller
         };
-        self.retry_links.later_match_took_effect(task, link)
+        self.retry_links.linked_later_task_took_effect(task, rule)
     }
 
     /// The tasks that have no effect, and may have needed one.

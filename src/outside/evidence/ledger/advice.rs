@@ -1,7 +1,4 @@
 //! Facts about a client's behaviour, from which the lab chooses its advice.
-//!
-//! A *call* is one request, and a task is a group of calls that seem to be one operation.
-//! A task is *acknowledged* once its client has received a success.
 
 use super::Ledger;
 use crate::evidence::Fingerprint;
@@ -67,7 +64,7 @@ impl Ledger {
         self.expectation.is_some_and(|expectation| tasks_with_effect > expectation.effects())
     }
 
-    /// Two calls caused a duplicate. Could the service have recognised the repeat by its name?
+    /// Compares the names of two calls that caused a duplicate. An equal name could have revealed the repeat.
     ///
     /// Returns `None` if either call has no name. Also returns `None` if the client sent an idempotency key, because
     /// the service is then expected to go by that key.
@@ -83,7 +80,7 @@ impl Ledger {
         let name = task.name_from_user()?;
 
         let task_began_with_key = task.key.is_some();
-        // `key_or_task_field` holds the call's idempotency key if it has one, and otherwise its name.
+        // Without an idempotency key, this field would hold the name.
         let call_has_key = call.key_or_task_field != Some(name);
         if task_began_with_key || call_has_key { None } else { Some(name) }
     }

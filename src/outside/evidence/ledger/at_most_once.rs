@@ -5,7 +5,7 @@
 //! both. Or it may have created the first, resent it in other words, and given up on the second.
 //!
 //! Two or more effects are therefore accepted only if their tasks are known to differ, and each task's effects come
-//! from a single *delivery*: one arrival of a request at the service. A request that is resent or copied has several.
+//! from a single delivery.
 
 use std::collections::HashSet;
 

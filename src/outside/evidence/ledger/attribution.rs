@@ -1,18 +1,16 @@
 //! With `retryscope lab --count "GET /orders"`, the lab learns how many orders the service has, but not who made them.
-//! This file *credits* each rise of that count to the *delivery* that probably caused it. A delivery is one arrival of
-//! a request at the service.
+//! This file credits each rise of that count to the delivery that probably caused it.
 //!
 //! Deliveries that overlap in time form a *batch*. The batch ends when the lab takes a count while no delivery is
 //! running. An effect is credited at one of two moments:
 //!
 //! - When a delivery finishes, if that delivery is the likely cause. Otherwise, the delivery becomes a *candidate*.
-//! - When the batch ends. Each effect that is left goes to the candidate with the best [`CandidateRank`]. A success of a task
-//!   without an effect ranks first. Lower down come an ambiguous error such as a 500, a repeat, and a rejection.
+//! - When the batch ends. Each effect that is left goes to the candidate with the best [`CandidateRank`].
 //!
-//! For example, a book has been ordered, and its retry now runs beside a first order for a lamp:
+//! For example, `POST /orders` has ordered a book, and its retry now runs beside a first `POST /orders` for a lamp:
 //!
-//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, so it is credited at once.
-//!    That is a *guess*: the effect could be a second book.
+//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, and `POST /orders` is
+//!    known to write, so the lamp is credited at once. That is a *guess*: the effect could be a second book.
 //! 2. The book's retry succeeds, and the count has risen again. The book already has its effect, so the retry only
 //!    becomes a candidate.
 //! 3. The batch ends, and the remaining effect goes to the book's retry.
@@ -43,14 +41,12 @@ pub(super) struct Attribution {
     pub batch_has_several_tasks: bool,
     /// Whether the service has been seen to write after responding.
     pub service_writes_late: bool,
-    /// The endpoints, such as `PUT /orders/ID`, that were credited with an effect without any guess. The ledger's
-    /// `endpoints_with_credited_effect` includes the guesses as well.
+    /// The endpoints, such as `PUT /orders/ID`, that were credited with an effect without any guess.
     pub endpoints_with_certain_effect: HashSet<Fingerprint>,
 }
 
 impl Attribution {
-    /// Whether only one task can have raised the count. The batch must have no other task, and the service must never
-    /// have been seen to write late.
+    /// Whether only one task can have raised the count.
     const fn has_one_possible_writer(&self) -> bool {
         !self.batch_has_several_tasks && !self.service_writes_late
     }
@@ -154,7 +150,7 @@ impl Ledger {
         self.credit_counted_effect(latest_with_effect.unwrap_or(latest));
     }
 
-    /// Saves two facts from which the verdict later decides whether a wrong guess may hide a dropped write.
+    /// A wrong guess can hide a dropped write. This saves two signs of that, which are judged after the run.
     fn record_batch_for_verdict(&mut self) {
         for delivery in &mut self.deliveries[self.attribution.batch_start..] {
             // If tasks overlapped, one task may have been credited with the effect of another.
@@ -167,29 +163,33 @@ impl Ledger {
         }
     }
 
-    /// Credits one counted effect to a delivery, and records how sure that is.
     fn credit_counted_effect(&mut self, id: DeliveryId) {
-        // An implausible guess raises a doubt at once. Other guesses are only noted, and are reviewed after the run.
         if self.is_implausible_first_effect(id) {
             self.doubts.insert(Doubt::Attribution);
         }
-
-        let Delivery { task, response, .. } = self.deliveries[id];
-        let endpoint = self.endpoint(task);
-        // A candidate that was kept from an earlier batch had already finished when the count rose.
-        let ran_while_count_rose = id >= self.attribution.batch_start;
-        if ran_while_count_rose && self.attribution.has_one_possible_writer() {
-            self.attribution.endpoints_with_certain_effect.insert(endpoint);
-        } else {
-            self.task_results[task].was_credited_by_guess = true;
-        }
-        // A guess is more credible if the credited delivery got a 201 than if it got a 500.
-        self.task_results[task].success_confirms_effect |= ran_while_count_rose && response.outcome == Outcome::Success;
+        self.record_certainty_or_guess(id);
 
         self.attribution.uncredited_effects -= 1;
         self.credit_effect(id, EffectCause::ThisDelivery);
-        // This endpoint is now known to write, which may improve the claims of other requests to it.
-        self.rerank_candidates_of(endpoint);
+        // This endpoint is now known to write, so other requests to it no longer look like reads.
+        self.rerank_candidates_of(self.endpoint(self.deliveries[id].task));
+    }
+
+    /// A credit is certain if the count rose during the delivery's batch, and no other task can have written. Any other
+    /// credit is a guess, which is reviewed after the run.
+    fn record_certainty_or_guess(&mut self, id: DeliveryId) {
+        let Delivery { task, response, .. } = self.deliveries[id];
+        let is_in_current_batch = id >= self.attribution.batch_start;
+        if is_in_current_batch && self.attribution.has_one_possible_writer() {
+            self.attribution.endpoints_with_certain_effect.insert(self.endpoint(task));
+        } else {
+            self.task_results[task].was_credited_by_guess = true;
+        }
+
+        // The review trusts a guess more if the delivery has just got a 201 than if it got a 500.
+        if is_in_current_batch && response.outcome == Outcome::Success {
+            self.task_results[task].success_confirms_effect = true;
+        }
     }
 
     /// Whether a task's first effect is about to go to a delivery that seems to have written nothing. The effect may

@@ -4,9 +4,8 @@
 //! such an item, the lab does not mark it as a duplicate. It leaves the verdict to `--expect N`, by which the user
 //! states the intended number of effects. If that option is missing, the lab asks for it.
 //!
-//! With `--count`, the lab counts the service's effects, and credits each new effect to a *delivery*: an arrival of a
-//! request at the service. Deliveries that overlap in time form a *batch*. The count does not show which delivery of a
-//! batch raised it, so the lab has to guess.
+//! Deliveries that overlap in time form a *batch*. The service's count does not show which delivery of a batch raised
+//! it, so the lab credits their effects by guess.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::Outcome;
@@ -28,12 +27,11 @@ impl Ledger {
         }
 
         // From here on, the delivery is a repeat of `first_write`.
-        if self.may_be_item_of_other_task(delivery) {
-            return true;
-        }
-        // The first response named order 1, and the repeat's response names order 2. That is a duplicate.
         if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
-            return false;
+            return self.repeat_with_new_id_may_be_replay(task);
+        }
+        if self.task_results[task].was_credited_by_guess && self.guessed_effect_may_be_item_of_other_task(task) {
+            return true;
         }
         let is_same_batch = first_write.batch_start == delivery.batch_start;
         if is_same_batch {
@@ -45,34 +43,31 @@ impl Ledger {
         first_write.response.outcome != Outcome::Success && self.has_more_items_than_effects(task)
     }
 
-    /// Whether the repeat's effect may really be an item of another task's bulk request.
-    ///
-    /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
-    /// each. But if the other task is a bulk request, both effects may be its items.
-    fn may_be_item_of_other_task(&self, repeat: &Delivery) -> bool {
-        // The lab does not record which the other task was. It assumes that a client's requests are alike, and looks at
-        // the repeat's own payload instead.
-        let client_sends_bulk_requests = self.is_bulk_request(repeat.task);
-        // Two of the cases below are unlikely. They apply only without `--expect`, when they merely make the lab ask
-        // for that option. With `--expect`, they could let a duplicate pass.
-        let allows_unlikely_explanation = !self.has_expect_option();
-
-        // Unlikely: the repeat got a new order id, and yet wrote nothing. A few services give even a replay a new id.
-        if repeat.returned_object == ReturnedObject::DiffersFromEarlier {
-            return allows_unlikely_explanation
-                && self.attribution.batch_has_several_tasks
-                && client_sends_bulk_requests;
-        }
-        // The lab is sure that this task caused all of its effects, including the new effect.
-        if !self.task_results[repeat.task].was_credited_by_guess {
+    /// The first response named order 1, and the repeat's response names order 2. That is almost always a duplicate.
+    fn repeat_with_new_id_may_be_replay(&self, task: TaskId) -> bool {
+        // Under `--expect`, an unlikely excuse could let a duplicate pass, because the total may match by accident.
+        if self.has_expect_option() {
             return false;
         }
-        // The ordinary case: the lab had to guess, and this run shows signs of bulk requests.
-        if client_sends_bulk_requests || self.any_request_had_several_effects() {
+        // A few services give even a replay a new id. The effect may then be an item of another task in this batch.
+        self.attribution.batch_has_several_tasks && self.client_seems_to_send_bulk_requests(task)
+    }
+
+    /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
+    /// each. But if the other task is a bulk request, both effects may be its items.
+    fn guessed_effect_may_be_item_of_other_task(&self, task: TaskId) -> bool {
+        if self.client_seems_to_send_bulk_requests(task) || self.any_request_had_several_effects() {
             return true;
         }
-        // Unlikely: the item comes from a bulk request that has ended, because the service writes after it responds.
-        allows_unlikely_explanation && self.attribution.service_writes_late && self.any_bulk_request_took_effect
+        // A service that writes after it responds may still be adding the items of an earlier bulk request. This excuse
+        // is unlikely too, so it does not apply under `--expect`.
+        let may_be_late_item = self.attribution.service_writes_late && self.any_bulk_request_took_effect;
+        may_be_late_item && !self.has_expect_option()
+    }
+
+    /// One task serves as a sample of the client's requests, because the lab does not record which tasks ran beside it.
+    fn client_seems_to_send_bulk_requests(&self, sample: TaskId) -> bool {
+        self.is_bulk_request(sample)
     }
 
     /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the

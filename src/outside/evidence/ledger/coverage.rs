@@ -19,21 +19,20 @@ use crate::evidence::{Doubt, Fingerprint, Outcome, estimate};
 #[derive(Default)]
 pub(super) struct CountCoverage {
     /// The features of the tasks that changed the count.
-    counted_features: HashSet<Resemblance>,
-    /// The endpoints that seem to write: their requests have an idempotency key or a name, or create objects.
-    /// A *name* is a value by which the user identifies an operation, such as the order number under `--key order_id`.
+    counted_features: HashSet<TaskFeature>,
+    /// The endpoints that seem to write: their requests create objects, or have an idempotency key or a *task field*.
+    /// That is the field by which the user identifies an operation, as with `--key order_id`.
     apparent_writing_endpoints: HashSet<Fingerprint>,
 }
 
 /// One of three ways in which tasks on different endpoints can resemble each other.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Resemblance {
-    /// The method and the last segment of the path, which `POST /orders` and `POST /backup/orders` share.
-    Resource(Fingerprint),
-    /// The names of the payload's fields.
-    RequestShape(Fingerprint),
-    /// The names of the fields in the first successful response.
-    ResponseShape(Fingerprint),
+enum TaskFeature {
+    /// Equal for `POST /orders` and `POST /backup/orders`.
+    MethodAndLastSegment(Fingerprint),
+    RequestFieldNames(Fingerprint),
+    /// Taken from the first successful response.
+    ResponseFieldNames(Fingerprint),
 }
 
 impl CountCoverage {
@@ -48,8 +47,8 @@ impl CountCoverage {
             if ledger.has_effect(task) {
                 coverage.counted_features.extend(features(ledger, task));
             }
-            let has_key_or_name = ledger.task_identity(task).key_or_task_field().is_some();
-            if has_key_or_name || ledger.deliveries_of(task).any(creates_object) {
+            let has_key_or_task_field = ledger.task_identity(task).key_or_task_field().is_some();
+            if has_key_or_task_field || ledger.deliveries_of(task).any(creates_object) {
                 coverage.apparent_writing_endpoints.insert(ledger.endpoint(task));
             }
         }
@@ -58,10 +57,13 @@ impl CountCoverage {
 
     /// Whether an uncounted task may be a write that was lost or repeated.
     fn may_be_lost_or_repeated_write(&self, ledger: &Ledger, task: usize) -> bool {
-        // A task should have changed the count if the user declared it a write, as with `--match "POST /orders"`. The
-        // same holds if it shares two of its three features with the tasks that changed the count.
+        // The user has said that the task writes, as with `--match "POST /orders"`, so the count should have risen.
+        if ledger.task_identity(task).is_declared_write {
+            return true;
+        }
+        // The task resembles the counted orders, as `POST /backup/orders` does.
         let shared_features = features(ledger, task).filter(|feature| self.counted_features.contains(feature)).count();
-        if ledger.task_identity(task).is_declared_write || shared_features >= 2 {
+        if shared_features >= 2 {
             return true;
         }
         // The task may be a write that the count is not meant to cover, such as the email. Only its responses can then
@@ -79,15 +81,17 @@ impl Judge<'_> {
             return false;
         }
         // If the endpoint never succeeded, its failures already explain why the count did not change.
-        if !self.endpoints_with_clear_success.contains(&ledger.endpoint(task)) {
+        if !self.endpoints_with_success.contains(&ledger.endpoint(task)) {
             return false;
         }
-        // Another endpoint has changed the count, so the count works, and leaves this endpoint out.
-        if !ledger.endpoints_with_credited_effect.is_empty() {
+
+        // Logins succeeded without raising the count. If orders did raise it, the count works, and leaves out logins.
+        let count_works = !ledger.endpoints_with_credited_effect.is_empty();
+        if count_works {
             return true;
         }
-        // Nothing has changed the count, so this task may be the very write that should have been counted. But if other
-        // tasks have names and this task has none, the named tasks are taken for the writes.
+        // The count never rose, so it cannot tell logins from orders. The task field can: if other tasks have an
+        // `order_id` and this task has none, this task is taken for a login, and its endpoint for uncounted.
         self.run_has_task_field && !ledger.task_identity(task).has_task_field()
     }
 
@@ -101,19 +105,18 @@ impl Judge<'_> {
     }
 }
 
-fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = Resemblance> {
+fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = TaskFeature> {
     let request = ledger.task_identity(task).outline;
     let first_success = ledger.task_results[task].first_success.map(|id| &ledger.deliveries[id]);
 
-    let resource = Some(Resemblance::Resource(request.method_and_last_segment));
-    let request_shape = request.field_names.map(Resemblance::RequestShape);
-    let response_shape =
-        first_success.and_then(|success| success.response.field_names()).map(Resemblance::ResponseShape);
-    [resource, request_shape, response_shape].into_iter().flatten()
+    let route = Some(TaskFeature::MethodAndLastSegment(request.method_and_last_segment));
+    let request_fields = request.field_names.map(TaskFeature::RequestFieldNames);
+    let response_fields =
+        first_success.and_then(|success| success.response.field_names()).map(TaskFeature::ResponseFieldNames);
+    [route, request_fields, response_fields].into_iter().flatten()
 }
 
-/// Whether the response has a new id, or says "201 Created" or "202 Accepted". A delivery is one arrival of a request
-/// at the service.
+/// Whether the response has a new id, or says "201 Created" or "202 Accepted".
 pub(super) fn creates_object(delivery: &Delivery) -> bool {
     let has_new_id =
         delivery.returned_object == ReturnedObject::DiffersFromEarlier && delivery.response.id_and_body().is_some();

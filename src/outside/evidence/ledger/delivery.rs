@@ -1,7 +1,7 @@
-//! Records the *deliveries* of a run: the arrivals of the client's calls at the service, and the service's responses.
+//! Records the deliveries of a run, and the service's responses.
 //!
-//! A fault can make the two sides differ. If a response is lost, the delivery succeeds, but the call fails. If the
-//! network copies a request, one call has two deliveries.
+//! The client and the service can see different things. If a response is lost, the delivery succeeds, but the call
+//! fails. If the network copies a request, one call has two deliveries.
 
 use super::{CallId, Counting, DeliveryId, Effect, Ledger, TaskId};
 use crate::evidence::{Outcome, Response};
@@ -76,7 +76,7 @@ impl Ledger {
         self.deliveries[id].response = response;
         self.deliveries[id].returned_object = self.register_response(id);
 
-        // A fault tests nothing if its call never reached the code that writes.
+        // `mark_tested` needs this, because a fault tests nothing if its call never reached the code that writes.
         // `Interim` means that the service needs more input first, as when an MCP tool asks the user a question.
         let has_reached_handler = !matches!(response.outcome, Outcome::Interim | Outcome::Rejected);
         *self.reached_handler.entry(self.deliveries[id].call).or_default() |= has_reached_handler;

@@ -2,8 +2,6 @@
 //!
 //! The exception is a bulk request: `{"items": ["book", "lamp"]}` may rightly raise the service's count by two. If a
 //! second effect may be such an item, the ledger raises a doubt instead, which asks the user how many are intended.
-//!
-//! A *call* is one request, and a *delivery* is one arrival of it at the service.
 
 use super::{Delivery, DeliveryId, Effect, Ledger};
 use crate::evidence::Doubt;
@@ -45,7 +43,7 @@ impl Ledger {
         self.update_effect_totals(call);
     }
 
-    /// Credits a delivery with one effect that a count or a response has shown.
+    /// Credits a delivery with one effect that a count or a response has shown. This may be a guess.
     pub(super) fn credit_effect(&mut self, id: DeliveryId, cause: EffectCause) {
         let Delivery { call, task, .. } = self.deliveries[id];
         let may_be_bulk_item = self.may_be_further_bulk_item(id);
@@ -70,7 +68,6 @@ impl Ledger {
     fn mark_duplicate_if_task_has_effect(&mut self, call: usize) {
         let task = self.tasks.calls[call].task;
         if self.has_effect(task) {
-            // Two equal orders without a key may both be intended. Two effects of one call, or of one key, cannot be.
             let repeats_call_or_key = self.calls_with_effect.contains(&call) || self.has_effect_under_same_key(call);
             self.task_results[task].is_duplicated = true;
             self.task_results[task].has_duplicate_under_one_call_or_key |= repeats_call_or_key;

@@ -37,9 +37,8 @@ impl Judge<'_> {
     /// Discards the inferred verdict, and judges by comparing the total with the intended number.
     fn judge_by_total(&self, intended: usize, assessment: &mut Assessment) {
         let total = self.ledger.total_effects;
-        // Each intended effect stands for one task. Three effects under `--expect 2` are reported as two tasks.
-        let tasks_with_effect = total.min(intended);
-        assessment.effective = tasks_with_effect;
+        // `effective` counts the tasks with an effect. Three effects under `--expect 2` are reported as two tasks.
+        assessment.effective = total.min(intended);
         assessment.missing = 0;
         assessment.verdict = None;
 
@@ -48,8 +47,7 @@ impl Judge<'_> {
             return;
         }
 
-        // A proven excess of effects is a duplicate, and has returned above. An excess that was merely inferred from
-        // the responses is only a doubt.
+        // The responses suggest too many effects, but prove no duplicate. Only a count can decide.
         if total > intended {
             assessment.doubts.insert(Doubt::Uncounted);
         }
@@ -94,8 +92,7 @@ impl Judge<'_> {
         self.ledger.infers_effects_from_responses() && !are_all_writes
     }
 
-    /// A total that may include reads cannot overrule the inferred verdict. If the two disagree, only a count can
-    /// decide.
+    /// A total that may include reads is too weak for a verdict of its own. It can only make the verdict unknown.
     fn keep_verdict_or_ask_for_count(&self, intended: usize, assessment: &mut Assessment) {
         let total = self.ledger.total_effects;
         let is_stated_by_user = self.ledger.has_expect_option();
@@ -108,9 +105,11 @@ impl Judge<'_> {
                 let may_intend_identical_orders = is_stated_by_user && intended > 1;
                 may_intend_identical_orders && !self.has_duplicate_within_one_operation()
             }
-            // `ForeignReplay` means that a request got another task's response, so its own task seems lost. But if the
-            // total is right, that request may only be a retry of the other task.
-            Some(Verdict::Missing) => total == intended && assessment.remarks.contains(&Remark::ForeignReplay),
+            Some(Verdict::Missing) => {
+                // "One book" seems lost if it got the response of "a book". With the right total, it may be a retry.
+                let got_response_of_other_task = assessment.remarks.contains(&Remark::ForeignReplay);
+                total == intended && got_response_of_other_task
+            }
         };
 
         if needs_count {
@@ -119,7 +118,7 @@ impl Judge<'_> {
             assessment.doubts = [Doubt::Uncounted].into();
             assessment.verdict = None;
         } else if is_stated_by_user {
-            // Drop the doubts that would only ask for the number that the user has stated, such as `PossibleRetry`.
+            // Drop the doubts that `--expect` settles, such as whether a request was a retry or a second order.
             assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
         }
     }

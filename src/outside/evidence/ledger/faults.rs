@@ -3,8 +3,7 @@
 //! For example, the lab loses the response to an order. If that response was a 201, a careless retry would order twice,
 //! so the fault counts. If it was a 401, the request never reached the code that writes, so the fault does not count.
 //!
-//! *Calls* are the client's requests, numbered in the order of sending. *Deliveries* are their arrivals at the service,
-//! numbered in the order of arrival.
+//! Calls are numbered in the order of sending, and deliveries in the order of arrival.
 
 use super::Ledger;
 use crate::evidence::Outcome;

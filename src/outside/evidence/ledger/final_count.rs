@@ -1,7 +1,6 @@
 //! The client under test has finished, and the lab counts the service's effects once more. Could that count be too low?
 //!
-//! A *delivery* (an arrival of a request at the service) may still be writing, or the count may cover only one page of
-//! a paginated list.
+//! A delivery may still be writing, or the count may cover only one page of a paginated list.
 
 use super::{Delivery, Ledger};
 use crate::evidence::Outcome;
@@ -16,6 +15,7 @@ impl Ledger {
         let may_still_write = |delivery: &Delivery| {
             delivery.may_have_uncredited_effect() || delivery.response.outcome == Outcome::Ambiguous
         };
+        // A service is known to write late if it has answered 202, or if its count rose while it was idle.
         self.attribution.service_writes_late || self.deliveries.iter().any(may_still_write)
     }
 
@@ -49,7 +49,7 @@ impl Ledger {
             .iter()
             .filter(|delivery| delivery.is_success_without_sign_of_replay() && !self.has_effect(delivery.task));
 
-        // The client received a success for every task, so no failure can explain why the count stood still.
+        // Suppose that the client logs in and orders. If every task succeeded, the count should have risen.
         if self.has_success_for_every_task() {
             return uncounted_successes.next().is_some();
         }

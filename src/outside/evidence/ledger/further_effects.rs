@@ -1,7 +1,5 @@
 //! In a lab run, a task took effect. Could it have had more effects than the lab knows of? For example, its two
 //! attempts returned orders 1 and 2, but the service's count rose by only one.
-//!
-//! The evidence is the responses to its *deliveries*, which are the arrivals of its requests at the service.
 
 use super::judge::Judge;
 use super::{Ledger, ReturnedObject};
@@ -21,13 +19,13 @@ impl Judge<'_> {
         self.doubt_about_surplus_ids(task)
     }
 
-    /// With a count, each object needs an effect. If the responses name orders 1 and 2, one effect is too few.
+    /// Each object that a response names needs a counted effect. For orders 1 and 2, one effect is too few.
     pub(super) fn doubt_about_surplus_ids(&self, task: usize) -> Option<Doubt> {
         let task_result = &self.ledger.task_results[task];
         let first_successful_delivery = task_result.first_success?;
         let first_success = &self.ledger.deliveries[first_successful_delivery].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
-            // A further object has another id or `Location` than the first success.
+            // A further object has another id or `Location` than the first success. Other text is not enough.
             let differs_from_first = delivery.response.same_object(first_success) == Some(false);
             // If the responses name orders 1, 2 and 2, order 2 must be counted only once.
             let is_first_mention = delivery.returned_object == ReturnedObject::DiffersFromEarlier;

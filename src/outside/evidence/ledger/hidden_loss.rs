@@ -13,7 +13,8 @@ use super::{CallId, Delivery, TaskId};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    pub(super) fn doubt_about_hidden_loss(&self, credited_effects_may_be_duplicates: bool) -> Option<Doubt> {
+    /// `may_have_duplicate` says that two requests with an effect may be one operation, like "a book" and "one book".
+    pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
         // A duplicate takes two effects.
         if self.ledger.total_effects < 2 {
             return None;
@@ -21,7 +22,7 @@ impl Judge<'_> {
         if self.late_effect_may_hide_loss() {
             return Some(Doubt::HiddenLoss);
         }
-        if self.retry_may_hide_loss(credited_effects_may_be_duplicates) {
+        if self.retry_may_hide_loss(may_have_duplicate) {
             // `IdenticalTasks` advises the user to give each task a *name*, by choosing a field such as `order_id`.
             // If the tasks have names already, that advice would not help.
             return Some(if self.run_has_task_field { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
@@ -39,11 +40,9 @@ impl Judge<'_> {
             return false;
         }
 
-        let has_late_effect = self
-            .ledger
-            .task_results
-            .iter()
-            .any(|task_result| task_result.had_success_without_effect && task_result.was_credited_by_guess);
+        let mut succeeded_before_effect =
+            self.ledger.task_results.iter().filter(|task| task.had_success_without_effect);
+        let has_late_effect = succeeded_before_effect.any(|task| task.was_credited_by_guess);
         if !has_late_effect {
             return false;
         }
@@ -61,15 +60,14 @@ impl Judge<'_> {
     /// "A book" takes effect but times out. The client then sends "one book" and "a lamp", and only one of them takes
     /// effect. The lab does not understand the words, so it sees three tasks, of which one has no effect. If that task
     /// is the retry, all is well. If it is the lamp, the retry has ordered a second book.
-    fn retry_may_hide_loss(&self, credited_effects_may_be_duplicates: bool) -> bool {
-        // A repeat of the book may have caused an effect that the lab credited to another task. The lab then cannot
-        // rely on its record of which calls (requests) took effect, so any suspected loss is enough.
+    fn retry_may_hide_loss(&self, may_have_duplicate: bool) -> bool {
+        // If an effect may have been credited to the wrong task, the lab cannot rule out any suspected loss.
         if self.may_have_credited_repeat_to_other_task() {
             return self.suspected_losses().next().is_some();
         }
 
-        // Otherwise, the lab trusts its record. If the two effects cannot both be books, the lamp is not lost.
-        if !credited_effects_may_be_duplicates {
+        // The lab knows which two requests took effect. If they are clearly two operations, nothing is lost.
+        if !may_have_duplicate {
             return false;
         }
         let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
@@ -83,11 +81,10 @@ impl Judge<'_> {
             return true;
         }
 
-        // After a failure, any later call may be a retry. So a failed task stayed undone only if all effects came from
-        // calls that were sent before the failure.
+        // After a failure, any later call may be a retry. If none of those took effect, the task stayed undone.
         let Some(first_possible_retry) = self.ledger.tasks.all[task].next_call_after_failure else { return false };
-        let only_earlier_calls_took_effect = last_call_with_effect.is_some_and(|call| call < first_possible_retry);
-        self.ledger.failed_for_client(task) && only_earlier_calls_took_effect
+        let no_effect_after_failure = last_call_with_effect.is_some_and(|last| last < first_possible_retry);
+        self.ledger.failed_for_client(task) && no_effect_after_failure
     }
 
     /// The tasks that have no effect, and are not clearly retries.
@@ -108,8 +105,8 @@ impl Judge<'_> {
         // Start from the tasks that have no effect and may have needed one, unlike a login.
         self.possibly_lost_writes().filter(move |&task| {
             let identity = &tasks[task].identity;
-            // A task is a retry if another task took effect under its idempotency key or its name. But a key under
-            // which several tasks took effect identifies none of them.
+            // A task is a retry if another task took effect under its idempotency key or its name. The key must
+            // belong to exactly one such task, because some clients use one key for everything.
             let key_took_effect = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
             let name_took_effect = names_with_effect.contains(&identity.task_name);
             let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_response_of_other_task(task);

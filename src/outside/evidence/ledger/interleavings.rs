@@ -122,6 +122,7 @@ impl Run {
         self.due.push(Reverse((self.now + self.random_delay(), step)));
     }
 
+    /// The delays are roughly log-uniform.
     fn random_delay(&self) -> u64 {
         // Every scheduled step is either taken or due, so this sum grows by one each time.
         let draw_number = (self.taken.len() + self.due.len()) as u64;

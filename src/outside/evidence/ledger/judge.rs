@@ -1,4 +1,4 @@
-//! A run of `retryscope lab` needs its verdict. This file computes, once, the facts that several rules need.
+//! Computes, once, the facts that several rules of the lab's verdict need.
 //!
 //! A *task* here is a group of requests that look alike, so a changed repeat becomes a second task. One such repeat is
 //! a *rerun*: a job runs again, and sends the same request with a new key and the new time.
@@ -18,7 +18,7 @@ pub(super) struct Judge<'a> {
     /// Which kinds of request the service's count of effects covers. A count of orders does not cover logins, say.
     pub count_coverage: CountCoverage,
     /// The endpoints, such as `PUT /orders/ID`, that succeeded at least once.
-    pub endpoints_with_clear_success: HashSet<Fingerprint>,
+    pub endpoints_with_success: HashSet<Fingerprint>,
     /// For each task with an effect, a hash that its reruns share.
     rerun_fingerprints_with_effect: HashSet<Fingerprint>,
     /// For each task with an effect, a hash of its credentials, key and payload.
@@ -27,8 +27,8 @@ pub(super) struct Judge<'a> {
     pub run_has_non_replay_success: bool,
     /// Whether any request had the field that `--key` selects, such as an order number.
     pub run_has_task_field: bool,
-    /// The tasks that no fault touched, and that may have caused an effect that was credited to another task. For
-    /// example, an order ran at the same time as a faulted login, and the order's effect was credited to the login.
+    /// If an order runs beside a faulted login, its effect may be credited to the login. These are the tasks like that
+    /// order: they have neither a fault nor a credited effect, but may have written.
     pub unfaulted_possible_writers: HashSet<TaskId>,
 }
 
@@ -42,7 +42,7 @@ impl<'a> Judge<'a> {
             ledger,
             retry_links: RetryLinks::new(ledger),
             count_coverage: CountCoverage::new(ledger),
-            endpoints_with_clear_success: successful.map(|task| ledger.endpoint(task)).collect(),
+            endpoints_with_success: successful.map(|task| ledger.endpoint(task)).collect(),
             rerun_fingerprints_with_effect: with_effect.clone().map(Identity::rerun_fingerprint).collect(),
             keys_and_payloads_with_effect: with_effect.filter_map(Identity::caller_key_and_payload).collect(),
             run_has_non_replay_success: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
@@ -56,7 +56,6 @@ impl<'a> Judge<'a> {
         matches!(self.ledger.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_)))
     }
 
-    /// The arrivals of a task's requests at the service.
     pub(super) fn deliveries(&self, task: TaskId) -> impl Iterator<Item = &'a Delivery> + use<'a> {
         self.ledger.deliveries_of(task)
     }

@@ -1,6 +1,6 @@
 //! Turns the lab's record of a run into a verdict.
 //!
-//! That record rests on two guesses. Requests that look alike were grouped into one *task*. And if the lab could only
+//! That record rests on two guesses. Requests that look alike were grouped into one task. And if the lab could only
 //! count the service's effects, each rise of the count was credited to the likeliest task.
 //!
 //! So the rules look for other plausible readings of the run, and add a [`Doubt`] for each. For example, the responses
@@ -69,18 +69,17 @@ impl Judge<'_> {
         let grouping_source = if relies_on_guessed_grouping { Source::Inferred } else { Source::Observed };
         // The report also says whether the effects were counted, or only inferred from the responses.
         let effects_source = if ledger.infers_effects_from_responses() { Source::Inferred } else { Source::Observed };
-        let number_of_tasks_with_effect = self.tasks_with_effect().count();
-        let mut idempotency_keys = ledger.tasks.all.iter().filter_map(|task| task.identity.key);
 
         Assessment {
             verdict: None,
-            effective: number_of_tasks_with_effect,
+            effective: self.tasks_with_effect().count(),
             missing: 0,
             untested: Vec::new(),
             has_fault_hit_task_with_effect: false,
             uncounted_first_calls: Vec::new(),
             // A task's name is a value that the user has chosen to identify it, such as its order number.
-            has_task_names_but_no_keys: self.run_has_task_field && idempotency_keys.next().is_none(),
+            has_task_names_but_no_keys: self.run_has_task_field
+                && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: grouping_source,
             effects: effects_source,
             doubts: ledger.doubts.clone(),
@@ -96,16 +95,16 @@ impl Judge<'_> {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);
         }
 
-        if self.is_untested(task_index) {
+        if self.needs_test(task_index) {
             assessment.untested.push(task.first_call);
             return;
         }
 
-        // A run proves something only if a fault hit a write. This task counts as that write, unless its effect may
-        // belong to a task that no fault touched. For example, the fault hit a login while an order ran beside it, and
-        // the lab wrongly guessed that the login had raised the count.
-        let effect_may_belong_to_unfaulted_task = was_credited_by_guess && !self.unfaulted_possible_writers.is_empty();
-        if !effect_may_belong_to_unfaulted_task {
+        // A fault hit this task. That tests a write only if the effect is really this task's own. A faulted login, say,
+        // may have been credited by guess with the effect of an unfaulted order that ran beside it.
+        let is_credit_certain = !was_credited_by_guess;
+        let no_unfaulted_task_can_own_effect = self.unfaulted_possible_writers.is_empty();
+        if is_credit_certain || no_unfaulted_task_can_own_effect {
             assessment.has_fault_hit_task_with_effect = true;
         }
     }
@@ -114,8 +113,8 @@ impl Judge<'_> {
     /// from a retry that looked different, and was therefore grouped as another task.
     fn assess_task_without_effect(&self, task: usize, assessment: &mut Assessment) {
         let first_call = self.ledger.tasks.all[task].first_call;
-        let absence = self.absence_reason(task);
-        match absence {
+        let reason = self.absence_reason(task);
+        match reason {
             AbsenceReason::AttemptAtOtherTask => {}
             // The task's route, such as `POST /login`, never changed the count. The report lists such requests.
             AbsenceReason::LikelyRead => {
@@ -134,15 +133,15 @@ impl Judge<'_> {
             }
         }
 
-        let is_untested = match absence {
+        let needs_test = match reason {
             AbsenceReason::AttemptAtOtherTask => false,
             // A read needs no test, unless it may really be a write whose effect was credited to another task.
             AbsenceReason::LikelyRead => self.unfaulted_possible_writers.contains(&task),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
-                self.is_untested(task)
+                self.needs_test(task)
             }
         };
-        if is_untested {
+        if needs_test {
             assessment.untested.push(first_call);
         }
     }
@@ -153,6 +152,7 @@ impl Judge<'_> {
         if self.may_have_credited_repeat_to_other_task() {
             assessment.doubts.insert(Doubt::Attribution);
         }
+        // A possible retry went to a route outside `--match`, and only a count could show its effect.
         if self.ledger.uncounted_retry().is_some() {
             assessment.doubts.insert(Doubt::Uncounted);
         }

@@ -12,42 +12,30 @@ use std::collections::{HashMap, HashSet};
 use super::Ledger;
 use crate::evidence::{Fingerprint, Identity};
 
-/// Which parts of two requests must be equal for their tasks to be linked. The parts are:
-///
-/// - The *caller*: the sender, as known by its credentials. A retry with new credentials can look like another caller.
-/// - The *route*, such as `PUT /orders/1`, and the idempotency *key*.
-/// - The *name*, which identifies the operation. It comes from a field that the user has chosen, such as `order_id`, or
-///   else from the customer in the mock API. A request need not have a name.
-/// - The *payload*, in one of three forms:
-///   - *stable* leaves out the fields that change in each attempt, such as `timestamp`.
-///   - *essential* is the stable form without free text, such as a `note`.
-///   - *outline* keeps free text, but leaves out `timestamp`, UUIDs and any value that is the current time.
-///
-/// A blank cell is not compared.
-///
-/// | Link                               | Caller | Route          | Key | Name              | Payload   |
-/// |------------------------------------|--------|----------------|-----|-------------------|-----------|
-/// | `AnyTask`                          |        |                |     |                   |           |
-/// | `AnyUnnamedTask`                   |        |                |     | none in the retry |           |
-/// | `SameTaskName`                         |        |                |     | =                 |           |
-/// | `SimilarRequest`                   |        | =              |     |                   | essential |
-/// | `SameRouteAndPayload`              |        | =              |     |                   | stable    |
-/// | `SimilarRequestFromSameCaller`     | =      | =              |     |                   | essential |
-/// | `SameExceptUuids`                  | =      | =              |     |                   | outline   |
-/// | `SimilarRequestWithSameKeyAndName` |        | =              | =   | =, or both none   | essential |
-/// | `SameKeyAndPayloadOnAnyRoute`      | =      |                | =   |                   | stable    |
-/// | `SameCallerKeyAndName`                 | =      | =, without ids | =   | =, or both none   |           |
+/// Which parts of two requests must be equal for their tasks to be linked. Each rule catches another kind of retry.
+/// No rule compares the fields of a payload that change in each attempt, such as `timestamp`.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum LinkRule {
+    /// The retry may have changed everything.
     AnyTask,
+    /// The retry has no *name*, so it may belong to any failed task. A name identifies an operation. It comes from a
+    /// field that the user has chosen, such as `order_id`, or else from the customer in the mock API.
     AnyUnnamedTask,
+    /// The retry may have changed everything but its name.
     SameTaskName,
+    /// The retry has the same route and *essential* payload, which leaves out free text such as a reworded `note`.
     SimilarRequest,
+    /// The retry has kept even its `note`, but may have a new key or access token.
     SameRouteAndPayload,
+    /// A `SimilarRequest` with the same access token, by which the lab knows the caller.
     SimilarRequestFromSameCaller,
+    /// The same caller has built its request again, with new UUIDs and the current time.
     SameExceptUuids,
+    /// A `SimilarRequest` that has kept its idempotency key and any name, but may have a new access token.
     SimilarRequestWithSameKeyAndName,
+    /// The same caller has resent its request, perhaps to a backup URL.
     SameKeyAndPayloadOnAnyRoute,
+    /// The retry may have any payload, such as "one book" after "a book".
     SameCallerKeyAndName,
 }
 
@@ -65,7 +53,7 @@ impl LinkRule {
         Self::SameCallerKeyAndName,
     ];
 
-    /// A value that is equal for linked tasks. `None` if the request lacks the key or name that this link needs.
+    /// A value that is equal for linked tasks. `None` if the request lacks the key or name that this rule needs.
     pub(super) fn fingerprint(self, identity: &Identity) -> Option<Fingerprint> {
         let Identity { caller, route, endpoint, key, task_name, payload, outline, .. } = *identity;
         let shared = match self {
@@ -74,10 +62,10 @@ impl LinkRule {
             Self::SimilarRequest => identity.route_and_essential_payload(),
             Self::SameRouteAndPayload => Fingerprint::of((route, payload.stable)),
             Self::SimilarRequestFromSameCaller => Fingerprint::of((caller, identity.route_and_essential_payload())),
-            // The outline's hash includes the route.
+            // `without_uuids` is a hash of both the route and the payload.
             Self::SameExceptUuids => Fingerprint::of((caller, outline.without_uuids)),
 
-            // If a request has no key, these two links use the user's `order_id` in its place.
+            // If a request has no key, these two rules use the user's `order_id` in its place.
             Self::SimilarRequestWithSameKeyAndName => {
                 // The name is compared too, because orders 1 and 2 are two operations even under one key.
                 Fingerprint::of((identity.key_or_task_field()?, task_name, identity.route_and_essential_payload()))
@@ -90,8 +78,7 @@ impl LinkRule {
         Some(Fingerprint::of((self, shared)))
     }
 
-    /// The fingerprint of a task that may be a failed task's retry. Only `AnyUnnamedTask` treats the two tasks
-    /// differently: the failed task may have a name, but the retry must have none.
+    /// `None` if this rule does not accept the request as a retry.
     fn fingerprint_as_retry(self, retry: &Identity) -> Option<Fingerprint> {
         match self {
             Self::AnyUnnamedTask if retry.task_name.is_some() => None,
@@ -100,20 +87,20 @@ impl LinkRule {
     }
 
     fn all_fingerprints(identity: &Identity) -> impl Iterator<Item = Fingerprint> {
-        Self::ALL.into_iter().filter_map(|link| link.fingerprint(identity))
+        Self::ALL.into_iter().filter_map(|rule| rule.fingerprint(identity))
     }
 }
 
-/// An index of the failed tasks, by the fingerprints of all their links.
+/// An index of the failed tasks, by their fingerprints under every rule.
 ///
 /// For example, tasks 0, 1 and 2 share a fingerprint. Tasks 0 and 2 failed, and only task 1 took effect, so
-/// `last_task_with_effect` holds 1. Task 1 may be the retry of task 0, but not of task 2, which started after it.
+/// `last_retry_with_effect` holds 1. Task 1 may be the retry of task 0, but not of task 2, which started after it.
 pub(super) struct RetryLinks<'a> {
     ledger: &'a Ledger,
     /// The fingerprints of all failed tasks.
     failed: HashSet<Fingerprint>,
     /// Maps a failed task's fingerprint to its last possible retry: a later task with that fingerprint and an effect.
-    last_task_with_effect: HashMap<Fingerprint, usize>,
+    last_retry_with_effect: HashMap<Fingerprint, usize>,
     /// The fingerprints of the failed tasks that took effect.
     failed_with_effect: HashSet<Fingerprint>,
     /// The fingerprints of the failed tasks that a fault touched.
@@ -125,7 +112,7 @@ impl<'a> RetryLinks<'a> {
         let mut links = Self {
             ledger,
             failed: HashSet::new(),
-            last_task_with_effect: HashMap::new(),
+            last_retry_with_effect: HashMap::new(),
             failed_with_effect: HashSet::new(),
             failed_under_fault: HashSet::new(),
         };
@@ -151,41 +138,41 @@ impl<'a> RetryLinks<'a> {
         links
     }
 
-    /// Records a task with an effect under each link that it shares with an earlier failed task.
+    /// Records a task with an effect under each fingerprint that it shares with an earlier failed task.
     fn record_effect_after_failures(&mut self, task: usize, identity: &Identity) {
-        // Until a task has failed, there is no need to compute any link.
+        // Until a task has failed, there is no need to compute any fingerprint.
         if self.failed.is_empty() {
             return;
         }
 
-        for link in LinkRule::ALL {
-            if let Some(fingerprint) = link.fingerprint_as_retry(identity)
+        for rule in LinkRule::ALL {
+            if let Some(fingerprint) = rule.fingerprint_as_retry(identity)
                 && self.failed.contains(&fingerprint)
             {
-                self.last_task_with_effect.insert(fingerprint, task);
+                self.last_retry_with_effect.insert(fingerprint, task);
             }
         }
     }
 
-    fn fingerprint(&self, task: usize, link: LinkRule) -> Option<Fingerprint> {
-        link.fingerprint(self.ledger.task_identity(task))
+    fn fingerprint(&self, task: usize, rule: LinkRule) -> Option<Fingerprint> {
+        rule.fingerprint(self.ledger.task_identity(task))
     }
 
     /// Whether a later task that is linked to this failed task took effect.
-    pub(super) fn later_match_took_effect(&self, failed_task: usize, link: LinkRule) -> bool {
-        let Some(fingerprint) = self.fingerprint(failed_task, link) else { return false };
-        self.last_task_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
+    pub(super) fn linked_later_task_took_effect(&self, failed_task: usize, rule: LinkRule) -> bool {
+        let Some(fingerprint) = self.fingerprint(failed_task, rule) else { return false };
+        self.last_retry_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
     }
 
     /// Whether a linked task took effect, although its client received no success. That task may be the original
     /// attempt, and `task` its retry. The order in which the two tasks started is not checked.
-    pub(super) fn linked_failed_task_took_effect(&self, task: usize, link: LinkRule) -> bool {
-        self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
+    pub(super) fn linked_failed_task_took_effect(&self, task: usize, rule: LinkRule) -> bool {
+        self.fingerprint(task, rule).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
     /// Whether a fault touched a linked task that failed, in which case this operation has been tested.
-    pub(super) fn matches_failed_task_with_fault(&self, task: usize, link: LinkRule) -> bool {
-        self.fingerprint(task, link).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
+    pub(super) fn linked_failed_task_was_faulted(&self, task: usize, rule: LinkRule) -> bool {
+        self.fingerprint(task, rule).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 
     /// Whether a later task took effect that could be this failed task's retry, however much that retry has changed.
@@ -193,11 +180,11 @@ impl<'a> RetryLinks<'a> {
         // A retry can change its payload, its caller and even its route. So without a name to compare, any later
         // task may be the retry.
         if self.ledger.task_identity(task).task_name.is_none() {
-            return self.later_match_took_effect(task, LinkRule::AnyTask);
+            return self.linked_later_task_took_effect(task, LinkRule::AnyTask);
         }
 
         // A task with a different name is another operation, unless the client makes up a name for each attempt.
-        let possible_retries = [
+        let rules = [
             LinkRule::SameTaskName,
             LinkRule::AnyUnnamedTask,
             // The client may send a made-up name in a header, and leave the payload unchanged.
@@ -205,6 +192,6 @@ impl<'a> RetryLinks<'a> {
             // The client may send a made-up name as a UUID in the payload.
             LinkRule::SameExceptUuids,
         ];
-        possible_retries.into_iter().any(|link| self.later_match_took_effect(task, link))
+        rules.into_iter().any(|rule| self.linked_later_task_took_effect(task, rule))
     }
 }

@@ -22,9 +22,6 @@ use super::judge::Judge;
 use super::links::LinkRule;
 use crate::evidence::{Doubt, Outcome};
 
-/// The message of this doubt asks the user for a field, such as `order_id`, that identifies each operation.
-const CANNOT_TELL_OPERATIONS_APART: Doubt = Doubt::IdenticalTasks;
-
 /// Whether a total of effects that equals the intended number can be trusted.
 pub(super) enum TotalCheck {
     Trusted,
@@ -50,9 +47,10 @@ impl Judge<'_> {
             let unmatched = self.unmatched_writes_without_effect();
             let seemingly_lost = self.without_rewordings(unmatched);
             if !seemingly_lost.is_empty() {
-                // If each of these tasks may still be a retry, the loss is not proven.
+                // If each of these tasks may still be a retry, the loss is not proven. The doubt asks the user for a
+                // field, such as `order_id`, that identifies each operation.
                 return if self.all_have_weak_sign_of_retry(&seemingly_lost) {
-                    TotalCheck::Doubtful(CANNOT_TELL_OPERATIONS_APART)
+                    TotalCheck::Doubtful(Doubt::IdenticalTasks)
                 } else {
                     TotalCheck::HidesLostTask
                 };
@@ -60,7 +58,7 @@ impl Judge<'_> {
         }
 
         if self.duplicate_may_hide_other_callers_loss() {
-            return TotalCheck::Doubtful(CANNOT_TELL_OPERATIONS_APART);
+            return TotalCheck::Doubtful(Doubt::IdenticalTasks);
         }
 
         // No task seems lost, but that may rest on a guess about which request was a retry, or which caused an effect.
@@ -115,18 +113,18 @@ impl Judge<'_> {
         let mut failed_tasks = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_tasks.any(|failed_task| {
             let similar_request_took_effect =
-                self.retry_links.later_match_took_effect(failed_task, LinkRule::SimilarRequest);
+                self.retry_links.linked_later_task_took_effect(failed_task, LinkRule::SimilarRequest);
             similar_request_took_effect && !self.was_retried_by_same_caller(failed_task, each_effect_has_own_key)
         })
     }
 
     fn was_retried_by_same_caller(&self, failed_task: usize, each_effect_has_own_key: bool) -> bool {
-        if self.retry_links.later_match_took_effect(failed_task, LinkRule::SimilarRequestFromSameCaller) {
+        if self.retry_links.linked_later_task_took_effect(failed_task, LinkRule::SimilarRequestFromSameCaller) {
             return true;
         }
         // If every order has its own idempotency key, the key identifies Ann's retry even with a new access token.
         // If the orders have a name, such as an `order_id`, that must match too.
         each_effect_has_own_key
-            && self.retry_links.later_match_took_effect(failed_task, LinkRule::SimilarRequestWithSameKeyAndName)
+            && self.retry_links.linked_later_task_took_effect(failed_task, LinkRule::SimilarRequestWithSameKeyAndName)
     }
 }

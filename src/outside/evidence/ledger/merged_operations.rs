@@ -1,6 +1,6 @@
 //! Checks whether the lab has merged two operations into one task, and so overlooked a loss.
 //!
-//! The lab groups the client's requests (*calls*) into a task if they look alike. For example, a client orders a book
+//! The lab groups the client's calls into a task if they look alike. For example, a client orders a book
 //! twice under different idempotency keys. The first request is lost, and the second takes effect. That looks like a
 //! successful retry. But if the client wanted two books, one is missing.
 
@@ -16,16 +16,16 @@ impl Judge<'_> {
     pub(super) fn reason_one_task_may_be_two(&self) -> Option<Doubt> {
         let Ledger { tasks, task_results, .. } = self.ledger;
         // One effect looks right, but is too few for two operations.
-        let mut calls = tasks.calls.iter().filter(|call| task_results[call.task].effects == 1);
+        let mut calls_of_tasks_with_one_effect = tasks.calls.iter().filter(|call| task_results[call.task].effects == 1);
 
         // The clearest case comes first. A client stops retrying once it has a success. So if it charges 20, receives a
         // success, and then charges 35, the second call is probably a new operation.
-        if calls.clone().any(|call| tasks.may_be_separate_operation(call)) {
+        if calls_of_tasks_with_one_effect.clone().any(|call| tasks.may_be_separate_operation(call)) {
             return Some(Doubt::ChangedPayload);
         }
 
         let shared_keys = self.keys_of_several_tasks();
-        let suspect = calls.find(|call| self.may_be_new_operation(call, &shared_keys))?;
+        let suspect = calls_of_tasks_with_one_effect.find(|call| self.may_be_new_operation(call, &shared_keys))?;
         // A repeat follows a success, whereas a retry follows a failure.
         Some(if suspect.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry })
     }
@@ -39,19 +39,18 @@ impl Judge<'_> {
             // But suppose that the client also orders a lamp under this key. The lamp is a separate task, because its
             // item differs. This client gives old keys to new orders, so the second book may be a new order too.
             TaskBond::SharesOnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
-            // The book is ordered again under a new key. Or the calls share only their *name*: the value of a field by
-            // which the user has told the lab to group calls, such as `cart_id`.
+            // The book is ordered again under a new key. Or the calls share only the field by which the user has told
+            // the lab to group calls, such as `cart_id`.
             TaskBond::SharesOnlyPayload | TaskBond::SharesOnlyTaskField => {
                 // A client that already has a success has no reason to retry.
                 if call.follows_success {
                     return true;
                 }
-                // If the first call was lost, a retry and a second order both leave one effect. If the service did
-                // handle the first call, a second order would have left two.
+                // The task has one effect. That fits a second order only if the first call was lost or failed.
                 !self.service_handled_first_call(call.task)
             }
-            // The request has changed, and no key or name ties it to the first call. For example, the lab's mock
-            // payment API groups all calls for one customer, although a customer may well pay twice.
+            // The request has changed, and no key or task field ties it to the first call. For example, the lab's
+            // mock payment API groups all calls for one customer, although a customer may well pay twice.
             TaskBond::NeitherKeyNorTaskField => true,
         }
     }

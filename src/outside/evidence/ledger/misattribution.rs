@@ -28,8 +28,8 @@ impl Judge<'_> {
             || self.has_effect_credited_to_read_during_replay()
     }
 
-    /// The repeats that may have written again: their task has an effect, and their response does not rule out another.
-    /// A [`Delivery`] is one arrival of a request at the service.
+    /// The repeats that may have written again. A delivery counts as a repeat if it was credited with no effect, while
+    /// another delivery of its task was. It is suspect unless its response rules out a write.
     fn suspect_repeats(&self) -> impl Iterator<Item = &Delivery> {
         self.ledger.deliveries.iter().filter(|delivery| {
             let task_has_effect = self.ledger.has_effect(delivery.task);
@@ -65,8 +65,12 @@ impl Judge<'_> {
             let may_have_written = self
                 .deliveries(task)
                 .any(|delivery| delivery.overlaps_other_task && self.looks_like_new_write(delivery));
-            may_have_written && matches!(self.absence_reason(task), AbsenceReason::AttemptAtOtherTask)
+            may_have_written && self.is_same_operation_as_task_with_effect(task)
         })
+    }
+
+    fn is_same_operation_as_task_with_effect(&self, task: usize) -> bool {
+        matches!(self.absence_reason(task), AbsenceReason::AttemptAtOtherTask)
     }
 
     fn looks_like_new_write(&self, repeat: &Delivery) -> bool {
@@ -78,10 +82,8 @@ impl Judge<'_> {
         if repeat.response.id_and_body().is_some() {
             return true;
         }
-        // `{"ok": true}` shows nothing. This third task has no effect whose key could be compared, so the lab assumes
-        // that any idempotency key has protected the repeat.
-        let is_assumed_protected = self.ledger.task_identity(repeat.task).key.is_some();
-        !is_assumed_protected
+        // A response such as `{"ok": true}` proves nothing. Assume that the repeat wrote if it had no idempotency key.
+        self.ledger.task_identity(repeat.task).key.is_none()
     }
 
     /// Whether the credited task has no success to confirm its effect, and a repeat of another task could have caused
@@ -114,16 +116,14 @@ impl Judge<'_> {
         self.ledger.task_indices().filter(|task| self.ledger.task_results[*task].was_credited_by_guess)
     }
 
-    /// Whether the credited task may be a read, such as `POST /search`, and the book's repeat got a replay in the same
-    /// batch. A replay normally has no effect, but a defective service may write again as it replays.
-    ///
-    /// A *batch* is a group of overlapping deliveries, whose effects the lab could only count together. Its first
-    /// delivery identifies it.
+    /// Whether the credited task may be a read, such as `POST /search`, and the book's repeat got a replay at the same
+    /// time. A replay normally has no effect, but a defective service may write again as it replays.
     fn has_effect_credited_to_read_during_replay(&self) -> bool {
         let ledger = self.ledger;
         let replays = ledger.deliveries.iter().filter(|delivery| {
             delivery.response.outcome == Outcome::Replay || delivery.returned_object == ReturnedObject::SameAsEarlier
         });
+        // Deliveries that overlap in time form a *batch*, and have the same `batch_start`.
         let batches_with_replay: HashSet<_> =
             replays.filter(|replay| replay.overlaps_other_task).map(|replay| replay.batch_start).collect();
         ledger.deliveries.iter().any(|delivery| {

@@ -1,8 +1,7 @@
-//! If the user runs `retryscope lab` without `--count`, the lab cannot ask the service how many effects it has. This
-//! file infers them from the responses. A *call* is a request as the client sent it, and a *delivery* is one arrival of
-//! that call at the service.
+//! Infers effects from the service's responses. Without `--count`, the lab has no other evidence. With a count, it
+//! infers only an effect of an earlier run, which a replay reveals.
 //!
-//! | A request gets | Its retry gets | Effects credited to the task |
+//! | A request gets | Its retry gets | Effects credited without a count |
 //! |---|---|---|
 //! | Order 1 | Order 1 | One |
 //! | Order 1 | Order 2 | Two, unless the retry kept its key |
@@ -40,39 +39,32 @@ impl Ledger {
         }
     }
 
-    /// A task's first success is normally an effect. But the service may confuse a lamp's order with an earlier
-    /// book's order, and only replay the book's response.
+    /// A task's first success is normally an effect. But the service may have mistaken this task for another, and only
+    /// replayed that task's response. The two signs of that are a shared key and an equal response.
     fn infer_first_effect(&mut self, delivery: DeliveryId) {
-        if self.may_be_replay_of_other_task(delivery) {
+        let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
+        let shares_key = self.tasks.any_other_task_has_same_key(task);
+        let got_response_of_other_task = returned_object == ReturnedObject::OfOtherTask;
+
+        // Under a shared key, a response without an id, such as `{"ok": true}`, may be meant for either task.
+        if shares_key && response.id_and_body().is_none() {
+            self.doubts.insert(Doubt::Uncounted);
+        }
+        // Both tasks got order 1. That is suspect, except from a tool whose every success is taken for an effect.
+        if got_response_of_other_task && !response.each_success_is_effect {
             self.doubts.insert(Doubt::Uncounted);
         }
 
-        // Even in doubt, the ledger records its best guess. It assumes that the lamp was ordered, unless the lamp has
-        // both the book's response and the book's key.
-        let Delivery { task, returned_object, .. } = self.deliveries[delivery];
-        if returned_object == ReturnedObject::OfOtherTask && self.tasks.any_other_task_has_same_key(task) {
-            return;
+        // Even in doubt, the ledger records its best guess: the task took effect, unless it shows both signs.
+        let is_replay_of_other_task = shares_key && got_response_of_other_task;
+        if !is_replay_of_other_task {
+            self.credit_effect(delivery, EffectCause::ThisDelivery);
         }
-        self.credit_effect(delivery, EffectCause::ThisDelivery);
-    }
-
-    fn may_be_replay_of_other_task(&self, delivery: DeliveryId) -> bool {
-        let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
-        // The lamp has the book's key, and a response such as `{"ok": true}` does not say which order it is for.
-        let response_has_id = response.id_and_body().is_some();
-        if self.tasks.any_other_task_has_same_key(task) && !response_has_id {
-            return true;
-        }
-        // The book got order 1, and the lamp got order 1 as well. An equal response is no sign of a replay, though, if
-        // each success of the tool is assumed to be an effect.
-        returned_object == ReturnedObject::OfOtherTask && !response.each_success_is_effect
     }
 
     /// A replay shows that an earlier request took effect. This credits that effect, if the ledger does not have it
     /// yet. For example, a request gets 504, which leaves its effect unknown, and its retry gets order 1, marked as a
     /// replay.
-    ///
-    /// Called even if the lab has a count, because the effect may be from before the count began.
     pub(super) fn infer_effect_from_replay(&mut self, delivery: DeliveryId) {
         let Delivery { task, response, returned_object, .. } = self.deliveries[delivery];
         let is_replay_of_own_task = response.outcome == Outcome::Replay
@@ -104,7 +96,8 @@ impl Ledger {
         if response.status == Some(202) {
             return false;
         }
-        // A replay can overtake the original's response. The effect will then be credited when that response arrives.
+        // A replay can overtake the original's response, which will credit the effect when it arrives. The ledger does
+        // not record which responses are pending, so any of them may be the original's.
         let task_has_other_delivery = self.task_results[task].deliveries.len() > 1;
         let any_response_is_pending = !self.is_idle();
         let original_may_still_respond = task_has_other_delivery && any_response_is_pending;
@@ -119,9 +112,9 @@ impl Ledger {
         let Some(earlier_success) = self.task_results[task].first_success.filter(|first| *first != replay) else {
             return false;
         };
-        let has_key_without_effect =
+        let key_has_no_credited_effect =
             self.tasks.calls[call].key_or_task_field.is_some() && !self.has_effect_under_same_key(call);
         let names_other_object = response.same_object(&self.deliveries[earlier_success].response) == Some(false);
-        has_key_without_effect && names_other_object
+        key_has_no_credited_effect && names_other_object
     }
 }

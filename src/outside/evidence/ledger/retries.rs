@@ -36,10 +36,10 @@ impl ChangedRetries {
         // If this task resembles an unacknowledged task, it becomes that task's retry, and replaces any earlier guess.
         // If it merely follows a failed task, it becomes the retry only if there is no guess yet.
         let mut similar = with_same_key.into_iter().chain(with_same_content);
-        if let Some(first) = similar.find(|task| !tasks[*task].is_acknowledged()) {
-            self.retry_by_task.insert(first, task_index);
-        } else if let Some(first) = previous.filter(|task| tasks[*task].awaits_retry()) {
-            self.retry_by_task.entry(first).or_insert(task_index);
+        if let Some(original) = similar.find(|task| !tasks[*task].is_acknowledged()) {
+            self.retry_by_task.insert(original, task_index);
+        } else if let Some(original) = previous.filter(|task| tasks[*task].awaits_retry()) {
+            self.retry_by_task.entry(original).or_insert(task_index);
         }
     }
 }
@@ -54,24 +54,24 @@ pub(crate) struct ChangedRetry {
 
 impl Ledger {
     pub(crate) fn changed_retries(&self) -> impl Iterator<Item = ChangedRetry> {
-        self.changed_retries.retry_by_task.iter().filter_map(|(first, retry)| self.changed_retry(*first, *retry))
+        self.changed_retries.retry_by_task.iter().filter_map(|(original, retry)| self.changed_retry(*original, *retry))
     }
 
     /// Whether the last task that has a changed retry took effect, and that retry did too.
     pub(crate) fn did_last_changed_retry_duplicate(&self) -> bool {
-        let Some((first, retry)) = self.changed_retries.retry_by_task.last_key_value() else { return false };
-        self.changed_retry(*first, *retry).is_some_and(|retry| retry.have_both_taken_effect)
+        let Some((original, retry)) = self.changed_retries.retry_by_task.last_key_value() else { return false };
+        self.changed_retry(*original, *retry).is_some_and(|retry| retry.have_both_taken_effect)
     }
 
-    /// `None` if the first task has succeeded after all.
-    fn changed_retry(&self, first: TaskId, retry: TaskId) -> Option<ChangedRetry> {
-        if self.tasks.all[first].is_acknowledged() {
+    /// `None` if the original task has succeeded after all.
+    fn changed_retry(&self, original: TaskId, retry: TaskId) -> Option<ChangedRetry> {
+        if self.tasks.all[original].is_acknowledged() {
             return None;
         }
         Some(ChangedRetry {
-            first_call: self.tasks.all[first].first_call,
+            first_call: self.tasks.all[original].first_call,
             retry_call: self.tasks.all[retry].first_call,
-            have_both_taken_effect: self.has_effect(first) && self.has_effect(retry),
+            have_both_taken_effect: self.has_effect(original) && self.has_effect(retry),
         })
     }
 }

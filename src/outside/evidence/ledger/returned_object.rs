@@ -1,7 +1,7 @@
 //! The lab has forwarded a request, and the service has responded with an object, such as order 1. Has the lab seen
 //! that object before? A second order suggests a duplicate, and the same order again suggests a replay.
 //!
-//! A *delivery* is one arrival of a request at the service. Suppose that a delivery of task A has returned order 1:
+//! Suppose that a delivery of task A has returned order 1:
 //!
 //! | The next delivery | Returns | Its [`ReturnedObject`] |
 //! |---|---|---|
@@ -57,7 +57,7 @@ impl Ledger {
 
     fn compare_within_task(&self, delivery: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[delivery];
-        // The filter is a precaution, because a delivery is registered again if its client resumes a broken stream.
+        // Never compare a delivery with itself. It is registered again if its client resumes a broken stream.
         let Some(first) = self.task_results[task].first_success.filter(|first| *first != delivery) else {
             return ReturnedObject::Unknown;
         };

@@ -6,8 +6,8 @@
 //!
 //! Two tasks are suspected of being one operation in two cases:
 //!
-//! - `PossibleRetry`: a task like "a book" took effect but *failed*, which means that its client received no clear
-//!   success. The client had a reason to retry, and another task may be that retry.
+//! - `PossibleRetry`: a task like "a book" took effect but is *unacknowledged*: its client received no clear success.
+//!   The client had a reason to retry, and another task may be that retry.
 //! - `PossibleRepeat`: two tasks look like the same order from a job that was started twice. Neither need have failed.
 
 mod failover;
@@ -32,32 +32,26 @@ impl Judge<'_> {
         self.may_have_run_job_twice().then_some(Doubt::PossibleRepeat)
     }
 
-    /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
-    fn may_have_other_attempt(&self, failed_task: usize) -> bool {
-        // A client that probably took its response for a success had no reason to retry. A later task is then suspected
-        // only if it has nearly the same request, or the same key.
-        if self.only_looked_like_error(failed_task) {
-            return self.retry_links.later_match_took_effect(failed_task, LinkRule::SimilarRequest)
-                || self.retry_links.later_match_took_effect(failed_task, LinkRule::SameCallerKeyAndName);
+    /// Whether an earlier or a later task may be an attempt at the same operation as this unacknowledged task.
+    fn may_have_other_attempt(&self, task_index: usize) -> bool {
+        // The lab may have mistaken a success for an error. The client then had no reason to retry, so a later task is
+        // suspected only if it has nearly the same request, or the same key.
+        if self.only_looked_like_error(task_index) {
+            return self.retry_links.linked_later_task_took_effect(task_index, LinkRule::SimilarRequest)
+                || self.retry_links.linked_later_task_took_effect(task_index, LinkRule::SameCallerKeyAndName);
         }
 
-        // The failed task may be the original. Its retry is then a later task, perhaps with new words and a new key.
-        if self.retry_links.possible_retry_took_effect(failed_task) {
+        // This task may be the original. Its retry is then a later task, perhaps with new words and a new key.
+        if self.retry_links.possible_retry_took_effect(task_index) {
             return true;
         }
 
-        // Or the failed task may itself be a retry. That is ruled out if it names its operation, as by an `order_id`,
-        // because the lab would have grouped it with the original of the same name.
-        let task = &self.ledger.tasks.all[failed_task];
-        if task.identity.task_name.is_some() {
-            return false;
-        }
-        // An unnamed task may be a retry if it began while another task was waiting for a retry. For example:
-        //
-        // 1. "A book" times out.
-        // 2. "One book" times out too. This is `failed_task`.
-        // 3. "A book" is resent and succeeds. It no longer counts as failed, so only "one book" reaches this function.
-        task.began_after_unresolved_failure
+        // This task may also be the retry. Its original may have been acknowledged since, and then gets no check of its
+        // own: "a book" times out, this task "one book" times out too, and "a book" is resent with success.
+        let task = &self.ledger.tasks.all[task_index];
+        // A retry with a name, such as an `order_id`, would have joined its original's task.
+        let can_be_separate_retry = task.identity.task_name.is_none();
+        can_be_separate_retry && task.began_after_unresolved_failure
     }
 
     /// Whether a task's only response was probably a success, although its body read like an error. For example,
@@ -75,7 +69,7 @@ impl Judge<'_> {
         // If the endpoint has answered another request with a clear `200 {"id": 1}`, its successes do not normally read
         // like errors. So `200 {"error": "timeout"}` is probably a real error. "201 Created" is believed regardless.
         let is_probably_real_error =
-            status != Some(201) && self.endpoints_with_clear_success.contains(&ledger.endpoint(task));
+            status != Some(201) && self.endpoints_with_success.contains(&ledger.endpoint(task));
         if is_probably_real_error {
             return false;
         }

@@ -12,7 +12,7 @@ use super::judge::Judge;
 use super::links::LinkRule;
 
 impl Judge<'_> {
-    pub(super) fn is_untested(&self, task: usize) -> bool {
+    pub(super) fn needs_test(&self, task: usize) -> bool {
         if self.ledger.tasks.all[task].was_faulted || self.resends_faulted_request(task) {
             return false;
         }
@@ -34,7 +34,7 @@ impl Judge<'_> {
     /// Whether this task resends the request of a task that was hit by a fault, and failed. The two requests must be
     /// *similar*: equal in route and payload, apart from free text such as a `note`.
     fn resends_faulted_request(&self, task: usize) -> bool {
-        let link = if self.ledger.task_identity(task).task_name.is_some() {
+        let rule = if self.ledger.task_identity(task).task_name.is_some() {
             // The request names its operation, say order 7. A retry keeps that name and any idempotency key, even if
             // a refreshed access token makes it look like another caller.
             LinkRule::SimilarRequestWithSameKeyAndName
@@ -42,7 +42,7 @@ impl Judge<'_> {
             // Without a name, only the caller's credentials tell a retry from another customer's order.
             LinkRule::SimilarRequestFromSameCaller
         };
-        self.retry_links.matches_failed_task_with_fault(task, link)
+        self.retry_links.linked_failed_task_was_faulted(task, rule)
     }
 
     /// Whether this task seems to retry the previous task, which was hit by a fault and failed without an effect.
@@ -60,9 +60,10 @@ impl Judge<'_> {
 
         // A retry normally has the same field names as its first attempt, whereas a dry run, say, has an extra field.
         // If the idempotency key is the same, the request counts as a retry even with other fields.
-        let has_same_fields =
-            ledger.task_identity(previous).outline.field_names == ledger.task_identity(task).outline.field_names;
-        let has_same_key = ledger.task_identity(previous).has_same_key(ledger.task_identity(task)) == Some(true);
-        ledger.endpoint(previous) == ledger.endpoint(task) && (has_same_fields || has_same_key)
+        let original = ledger.task_identity(previous);
+        let retry = ledger.task_identity(task);
+        let has_same_fields = original.outline.field_names == retry.outline.field_names;
+        let has_same_key = original.has_same_key(retry) == Some(true);
+        original.endpoint == retry.endpoint && (has_same_fields || has_same_key)
     }
 }

@@ -3,7 +3,7 @@
 //! to the login. A write then seems to be tested, although none was.
 //!
 //! This file finds the tasks like that order. If there are any, an effect whose cause the lab had to guess does not
-//! count as tested. A *delivery* is one arrival of a request at the service.
+//! count as tested.
 
 use std::collections::HashSet;
 

@@ -1,6 +1,6 @@
 //! Tells the lab which requests write, so that it can aim its faults.
 //!
-//! The *prelude* is the requests before the first write of a fault-free run. Later runs aim their fault past it. A
+//! A fault-free run shows which requests come before the first write. Later runs aim their fault past those. A
 //! request's *kind* is its route without ids, together with the names of its fields.
 //!
 //! For example, a fault-free run sends these three requests in order:
@@ -33,7 +33,7 @@ impl KnownNonWrites {
         self.read_kinds.contains(&kind)
     }
 
-    /// Counts off one request of this kind, and returns whether it belongs to the prelude.
+    /// Counts off one request of this kind, and returns whether the fault should skip it.
     pub(crate) fn consume_if_non_write(&mut self, kind: Fingerprint) -> bool {
         match self.skips_left_by_kind.get_mut(&kind) {
             Some(left @ 1..) => {
@@ -54,11 +54,10 @@ fn announces_write(delivery: &Delivery) -> bool {
 impl Ledger {
     /// The requests before the first write. Empty unless it is clear which request wrote first.
     pub(crate) fn known_non_writes(&self) -> KnownNonWrites {
-        // The prelude is defined by the count, so a run without a count has none.
+        // Only a count can show that a successful request wrote nothing.
         if !self.has_count() {
             return KnownNonWrites::default();
         }
-        // A *call* is a request as the client sent it, and a *delivery* is its arrival at the service.
         let Some(first_write) = self.deliveries.iter().find(|delivery| delivery.effects > 0) else {
             return KnownNonWrites::default();
         };
@@ -70,19 +69,20 @@ impl Ledger {
         let writes = self.deliveries.iter().filter(|delivery| delivery.effects > 0);
         let kinds_with_effect: HashSet<Fingerprint> = writes.map(|write| self.kind_of_call(write.call)).collect();
 
-        let mut prelude = KnownNonWrites::default();
+        let mut non_writes = KnownNonWrites::default();
         for call in 0..first_write.call {
+            // This call may be the real first write, which the fault must not skip.
             if self.may_have_started_job(self.tasks.calls[call].task, first_write) {
                 break;
             }
             let kind = self.kind_of_call(call);
             if kinds_with_effect.contains(&kind) {
-                *prelude.skips_left_by_kind.entry(kind).or_default() += 1;
+                *non_writes.skips_left_by_kind.entry(kind).or_default() += 1;
             } else {
-                prelude.read_kinds.insert(kind);
+                non_writes.read_kinds.insert(kind);
             }
         }
-        prelude
+        non_writes
     }
 
     /// Whether the effects that were credited to a task are certainly its own.

@@ -44,7 +44,7 @@ impl Judge<'_> {
     }
 
     fn looks_like_read(&self, task: usize) -> bool {
-        // A service replays writes that it has skipped, so a request that got a replay is not taken for a read.
+        // Only writes need deduplication, so a request that got a replay is taken for a write.
         let got_replay = self.got_only_marked_replays(task) || self.got_response_of_other_task(task);
         self.has_uncounted_endpoint(task) && !got_replay
     }
@@ -62,7 +62,7 @@ impl Judge<'_> {
         if self.may_be_changed_retry(task) || self.may_be_original_of_changed_retry(task) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
-        // An equal request took effect, and the client's job may then have run again.
+        // A job may have run again, and sent a completed order with a new key or timestamp.
         if self.is_rerun_of_task_with_effect(task) {
             return AbsenceReason::Unknown(Doubt::PossibleRepeat);
         }
@@ -90,12 +90,9 @@ impl Judge<'_> {
         if !self.ledger.failed_for_client(task) {
             return false;
         }
-        let link = if self.ledger.task_identity(task).task_name.is_some() {
-            LinkRule::SameTaskName
-        } else {
-            LinkRule::AnyTask
-        };
-        self.retry_links.later_match_took_effect(task, link)
+        let has_name = self.ledger.task_identity(task).task_name.is_some();
+        let rule = if has_name { LinkRule::SameTaskName } else { LinkRule::AnyTask };
+        self.retry_links.linked_later_task_took_effect(task, rule)
     }
 
     /// A task got only replays. The doubt depends on where their original response came from.

@@ -1,5 +1,5 @@
-//! The lab has counted the service's effects, and found a new one. This file ranks the *deliveries* (arrivals of
-//! requests at the service) that may have caused it.
+//! The lab has counted the service's effects, and found a new one. This file ranks the deliveries that may have
+//! caused it.
 //!
 //! For example, the count rises by one while one order succeeds and another gets a 500. The success has the better
 //! [`CandidateRank`], so it gets the effect. The other stays a candidate, in case the count rises again.
@@ -34,11 +34,10 @@ pub(super) enum CandidateRank {
 }
 
 impl CandidateRank {
-    /// The number of claims other than `RuledOut`.
-    const RANKS: usize = Self::RuledOut.rank();
+    /// The number of ranks other than `RuledOut`.
+    const COUNT: usize = Self::RuledOut.index();
 
-    /// The best claim has rank 0.
-    const fn rank(self) -> usize {
+    const fn index(self) -> usize {
         self as usize
     }
 }
@@ -46,8 +45,9 @@ impl CandidateRank {
 /// The finished deliveries without an effect.
 #[derive(Debug, Default)]
 pub(super) struct Candidates {
-    by_rank: [VecDeque<DeliveryId>; CandidateRank::RANKS],
-    /// The candidates whose endpoint, such as `PUT /orders/ID`, has had no effect so far.
+    by_rank: [VecDeque<DeliveryId>; CandidateRank::COUNT],
+    /// The candidates whose endpoint, such as `PUT /orders/ID`, has had no effect so far. They may rank higher once
+    /// that endpoint is known to write.
     awaiting_endpoint_effect: HashMap<Fingerprint, Vec<DeliveryId>>,
 }
 
@@ -61,20 +61,20 @@ impl Ledger {
     }
 
     /// Call this when an endpoint gets an effect. Its candidates then no longer look like reads. Their old entries stay
-    /// queued, which is harmless, because a claim is checked again when it is taken.
+    /// queued, which is harmless, because a candidate is ranked again when it is taken.
     pub(super) fn rerank_candidates_of(&mut self, endpoint: Fingerprint) {
         for id in self.attribution.candidates.awaiting_endpoint_effect.remove(&endpoint).unwrap_or_default() {
             self.enqueue(id);
         }
     }
 
-    /// Takes the delivery with the best claim. A claim can weaken while it waits, as when another delivery of the same
-    /// task gets an effect. Such a candidate moves to a later queue.
+    /// Takes the delivery with the best rank. A waiting candidate can lose its rank, as when another delivery of the
+    /// same task gets an effect. Such a candidate moves to a later queue.
     pub(super) fn take_best_candidate(&mut self) -> Option<DeliveryId> {
-        for rank in 0..CandidateRank::RANKS {
-            while let Some(id) = self.attribution.candidates.by_rank[rank].pop_front() {
-                let claim_still_holds = self.candidate_rank(id).rank() <= rank;
-                if claim_still_holds {
+        for index in 0..CandidateRank::COUNT {
+            while let Some(id) = self.attribution.candidates.by_rank[index].pop_front() {
+                let has_kept_rank = self.candidate_rank(id).index() <= index;
+                if has_kept_rank {
                     return Some(id);
                 }
                 self.enqueue(id);
@@ -84,9 +84,9 @@ impl Ledger {
     }
 
     fn enqueue(&mut self, id: DeliveryId) {
-        let claim = self.candidate_rank(id);
-        if claim != CandidateRank::RuledOut {
-            self.attribution.candidates.by_rank[claim.rank()].push_back(id);
+        let rank = self.candidate_rank(id);
+        if rank != CandidateRank::RuledOut {
+            self.attribution.candidates.by_rank[rank.index()].push_back(id);
         }
     }
 

@@ -1,5 +1,5 @@
 //! A user runs `retryscope lab --count "GET /orders" --expect 2`, because the client intends two orders. The lab must
-//! credit each rise of the count to a *delivery*, which is one arrival of a request at the service:
+//! credit each rise of the count to a delivery:
 //!
 //! | Delivery | Response | Count |
 //! |---|---|---|

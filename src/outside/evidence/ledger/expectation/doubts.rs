@@ -26,13 +26,14 @@ impl Judge<'_> {
         if was_attribution_in_doubt && is_total_right && self.ledger.has_expect_option() {
             assessment.remarks.insert(Remark::OnlyTotalChecked);
         }
-        // This remark asks for the intended number, which is now known.
+        // This remark says that a repeated order may have been intended, which the number now settles.
         assessment.remarks.remove(&Remark::RepeatAfterSuccess);
 
         // Look for a reason to distrust the total. One is enough to make the verdict unknown.
         if let Some(doubt) = self.doubt_about_low_total(intended) {
             assessment.doubts.insert(doubt);
-        } else if !self.ledger.infers_effects_from_responses() {
+        } else if self.ledger.has_count() || self.ledger.is_service_mock() {
+            // The service has reported its effects, so they can be compared with the ids in its responses.
             self.report_surplus_ids(intended, assessment);
         }
     }
@@ -42,7 +43,7 @@ impl Judge<'_> {
         let is_stated_by_user = self.ledger.has_expect_option();
         let is_total_reached = self.ledger.total_effects >= intended;
         match doubt {
-            // These ask how many effects the client meant to have, which the number answers.
+            // The client may have meant one order or two. The intended number settles that.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
             // The responses suggest more writes than were counted. `report_surplus_ids` judges that afresh.
             Doubt::CountIncomplete => false,
@@ -106,19 +107,19 @@ impl Judge<'_> {
         succeeded_without_effect && ledger.took_effect_in_earlier_run(task)
     }
 
-    /// Surplus ids may mean that the count has missed a duplicate. But some services give every response a new id, so a
-    /// reliable count outweighs the ids.
+    /// Surplus ids may mean that the count has missed a duplicate, or only that every response gets a new id.
     fn report_surplus_ids(&self, intended: usize, assessment: &mut Assessment) {
-        if !self.is_count_reliable()
-            && let Some(doubt) = self.tasks_with_effect().find_map(|task| self.doubt_about_surplus_ids(task))
-        {
-            assessment.doubts.insert(doubt);
+        // Each of these doubts is `Unsettled` if the ids name queued jobs, and otherwise `CountIncomplete`.
+        let id_doubts = || self.tasks_with_effect().filter_map(|task| self.doubt_about_surplus_ids(task));
+
+        // The ids make the verdict unknown only if the count is unreliable.
+        if !self.is_count_reliable() {
+            assessment.doubts.extend(id_doubts().next());
         }
 
-        // A run with the right total may pass, so tell the user if the ids suggest an incomplete count.
-        if self.ledger.total_effects == intended
-            && self.tasks_with_effect().any(|task| self.doubt_about_surplus_ids(task) == Some(Doubt::CountIncomplete))
-        {
+        // Even with a reliable count, the user should hear of the ids if the run may pass.
+        let is_total_right = self.ledger.total_effects == intended;
+        if is_total_right && id_doubts().any(|doubt| doubt == Doubt::CountIncomplete) {
             assessment.remarks.insert(Remark::SurplusIds);
         }
     }

@@ -7,14 +7,12 @@
 //! | Option | Effects | Duplicate? |
 //! |---|---|---|
 //! | No `--expect` | Two books in one task | Yes |
-//! | Any | Two books under one idempotency key | Yes: one key is one operation |
 //! | `--expect 1` | Two books | Yes: there are too many |
 //! | `--expect 1`, and no count | Two tasks succeeded, but both got order 1 | No: the second effect is not proven |
+//! | `--expect 2` | Two books under one idempotency key | Yes: one key is one operation |
 //! | `--expect 2` | Two books, and an order for a lamp had none | Yes: a book has taken the lamp's place |
-//! | `--expect 2` | Two books, and nothing else was ordered | No |
-//! | `--expect 3` | Two books | No: the run is reported for the effect that it lacks |
-//!
-//! If the service's count rose while two tasks were running, the lab had to *guess* which task owns the effect.
+//! | `--expect 2` | Two books without a key, and nothing else was ordered | No |
+//! | `--expect 3` | Two books without a key | No: the run is reported for the effect that it lacks |
 
 use std::cmp::Ordering;
 use std::collections::HashSet;
@@ -39,12 +37,13 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether two effects, neither of them guessed, share one request, one idempotency key or one *name*. A name is
-    /// the value by which the user identifies an operation, such as the order number under `--key order_id`.
+    /// Whether two effects share one call, one idempotency key or one value of the *task field*. That is the field by
+    /// which the user identifies an operation, as with `--key order_id`.
     pub(super) fn has_duplicate_within_one_operation(&self) -> bool {
         let Ledger { tasks, task_results, .. } = self.ledger;
         tasks.all.iter().zip(task_results).any(|(task, task_result)| {
             let is_one_operation = task_result.has_duplicate_under_one_call_or_key || task.identity.has_task_field();
+            // If the count rose while two tasks were running, the lab guessed its cause. A guess proves no duplicate.
             task_result.is_duplicated && is_one_operation && !task_result.was_credited_by_guess
         })
     }
@@ -74,14 +73,14 @@ impl Judge<'_> {
     /// Whether what the lab lists as a new task is only a retry in other words, under an earlier task's key.
     fn is_reworded_retry(&self, task_index: usize) -> bool {
         let task = &self.ledger.tasks.all[task_index];
-        // A retry with a name would have joined the task of that name.
+        // Requests with the same `order_id` are grouped whatever their words, so a new task is a new operation.
         if task.identity.has_task_field() {
             return false;
         }
         // A client retries after a failure, or while its first attempt is still running.
-        let is_retry_due = task.began_after_unresolved_failure
+        let could_be_retry = task.began_after_unresolved_failure
             || self.deliveries(task_index).any(|delivery| delivery.overlaps_other_task);
-        is_retry_due && self.ledger.tasks.earlier_task_has_same_key(task_index)
+        could_be_retry && self.ledger.tasks.earlier_task_has_same_key(task_index)
     }
 
     fn is_excess_proven(&self, intended: usize) -> bool {

@@ -18,17 +18,14 @@ use crate::evidence::ledger::links::LinkRule;
 impl Judge<'_> {
     /// Takes tasks without an effect, and returns those that still seem lost.
     pub(super) fn without_rewordings(&self, mut tasks: Vec<usize>) -> Vec<usize> {
-        // The more alike two requests with an effect are, the likelier it is that both ordered the book, and that the
-        // lamp is lost. So fewer tasks are excused as rewordings:
-        //
-        //   Two requests with an effect have   Tasks that can be excused
-        //   The same words                     None
-        //   Nearly the same words              Only those that reuse an earlier task's key
-        //   Different words                    All
+        // In a bad run, "a book" takes effect twice, and "a lamp" has no effect. With such a clear duplicate, no task
+        // is excused as a rewording.
         if self.same_words_took_effect_twice() {
             return tasks;
         }
 
+        // If the two books differ slightly, a duplicate is still likely. A task is then excused only if it also reuses
+        // an earlier task's key.
         let requires_reused_key = self.nearly_same_words_took_effect_twice();
         let has_constant_key = self.has_constant_key();
         tasks.retain(|&task| {
@@ -46,21 +43,13 @@ impl Judge<'_> {
             return true;
         }
 
-        // In the remaining cases, the task is the retry, like "one book". The first sign is that it has the key of a
-        // failed task that took effect. This sign holds even if the service rejected the retry.
-        if self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameCallerKeyAndName) {
-            if !has_constant_key {
-                return true;
-            }
-            // This client sends the same key with new orders too. The key counts as a sign only if the previous
-            // request with that key failed.
-            if ledger.tasks.all[task].reuses_key_of_failed_call {
-                return true;
-            }
+        // In the remaining cases, the task is the retry "one book". Any one sign of that is enough.
+        if self.key_points_to_failed_original(task, has_constant_key) {
+            return true;
         }
 
-        // Requests that name their operation, as by an order number, are grouped by that name whatever their words.
-        // A retry would have joined the task of "a book", so the remaining signs do not apply.
+        // Requests with a name, such as an order number, are grouped by that name whatever their words. So a separate
+        // named task is a separate operation.
         if ledger.task_identity(task).task_name.is_some() {
             return false;
         }
@@ -72,9 +61,18 @@ impl Judge<'_> {
         if self.got_response_of_other_task(task) {
             return true;
         }
-        // "One book" reuses a key and succeeds, as a deduplicated retry does. A lamp that the service mistook
-        // for a repeat would look the same. The lab cannot tell the two apart, so it excuses both.
+        // "One book" succeeds under any used key, as a deduplicated retry does. A known limit is that this also excuses
+        // a lamp that the service mistook for a repeat.
         ledger.tasks.earlier_task_has_same_key(task) && !ledger.failed_for_client(task)
+    }
+
+    /// Whether the key alone shows that the task retries "a book", even if the service rejected that retry.
+    fn key_points_to_failed_original(&self, task: usize, has_constant_key: bool) -> bool {
+        if !self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameCallerKeyAndName) {
+            return false;
+        }
+        // If the client sends this key with new orders too, the previous call with the key must also have failed.
+        if has_constant_key { self.ledger.tasks.all[task].reuses_key_of_failed_call } else { true }
     }
 
     fn same_words_took_effect_twice(&self) -> bool {
@@ -84,8 +82,8 @@ impl Judge<'_> {
     /// Whether a failed task took effect, and so did a later task that differs only in a `note` or a UUID.
     fn nearly_same_words_took_effect_twice(&self) -> bool {
         self.unacknowledged_tasks_with_effect().any(|task| {
-            self.retry_links.later_match_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
-                || self.retry_links.later_match_took_effect(task, LinkRule::SameExceptUuids)
+            self.retry_links.linked_later_task_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
+                || self.retry_links.linked_later_task_took_effect(task, LinkRule::SameExceptUuids)
         })
     }
 
@@ -98,7 +96,7 @@ impl Judge<'_> {
             .any(|key| !seen.insert(key))
     }
 
-    /// Whether the network delivered one request (a *call*) twice, and both copies took effect.
+    /// Whether the network delivered one call twice, and both copies took effect.
     fn network_copy_wrote_again(&self) -> bool {
         let ledger = self.ledger;
         let mut calls = HashSet::new();
