@@ -1,12 +1,8 @@
 //! The engine behind every endpoint: a live run, the wall clock, and the clients that wait for responses.
 //!
-//! An endpoint passes a *call*, which is one write request, to `Engine::submit`, and waits. The engine hands the call
+//! An endpoint, which is a mock or the proxy, passes a call to `Engine::submit`, and waits. The engine hands the call
 //! to [`Live`], the simulator that injects the faults. [`Engine::run_clock`] moves the simulator along with the wall
-//! clock, until it emits the response.
-//!
-//! Depending on the fault, a call is *delivered* to the service once, several times or never. That service is a mock,
-//! or a real *upstream* behind the proxy. A *run* is one test with its own ledger and its own *trace* of events, and a
-//! reset starts the next.
+//! clock, until it emits the response. Each run has its own ledger and trace, and a reset starts the next run.
 //!
 //! An MCP client may receive its response over a stream of events. If that stream breaks, the client can *resume* the
 //! call: it reconnects and gets the response, without sending the request again.
@@ -90,26 +86,26 @@ pub struct CallHooks {
     /// The engine stores the call's ID here, before any callback runs. The endpoint needs the ID to cancel or resume
     /// the call.
     pub ticket: Arc<OnceLock<Ticket>>,
-    /// Runs when the request reaches the service.
+    /// The *arrival hook* runs when the request reaches the service.
     pub in_hand: Option<Box<dyn FnOnce() + Send>>,
-    /// Ends the event stream of a call that can be resumed. If a lost response would reset the connection, the engine
-    /// runs this callback instead, and leaves the call open.
+    /// The *stream closer* ends the event stream of a call that can be resumed. If a lost response would reset the
+    /// connection, the engine runs this callback instead, and leaves the call open.
     pub cut: Option<Box<dyn FnOnce() + Send>>,
-    /// Forwards the request upstream, once per delivery.
+    /// The *forwarder* sends the request upstream, once per delivery.
     pub work: Option<Box<dyn Fn(Dispatch) + Send>>,
 }
 
 impl CallHooks {
     pub(super) fn for_mock(
         ticket: Arc<OnceLock<Ticket>>,
-        on_arrival: Option<Box<dyn FnOnce() + Send>>,
-        on_lost_response: Option<Box<dyn FnOnce() + Send>>,
+        arrival_hook: Option<Box<dyn FnOnce() + Send>>,
+        stream_closer: Option<Box<dyn FnOnce() + Send>>,
     ) -> Self {
-        Self { ticket, in_hand: on_arrival, cut: on_lost_response, work: None }
+        Self { ticket, in_hand: arrival_hook, cut: stream_closer, work: None }
     }
 
-    pub(super) fn for_proxy(on_delivery: Box<dyn Fn(Dispatch) + Send>) -> Self {
-        Self { work: Some(on_delivery), ..Self::default() }
+    pub(super) fn for_proxy(forwarder: Box<dyn Fn(Dispatch) + Send>) -> Self {
+        Self { work: Some(forwarder), ..Self::default() }
     }
 
     const fn has_arrival_hook(&self) -> bool {
@@ -170,7 +166,7 @@ impl From<CallError> for ApiError {
 /// A response and the charge that it refers to.
 pub type ChargeResponse = (Response, Option<Charge>);
 
-/// The number of matching charges and the first page of them. `None` if the lookup failed: see [`Engine::lookup`].
+/// The number of matching charges and the first page of them. `None` if the service answered with an error.
 pub type LookupResponse = Option<(usize, Vec<Charge>)>;
 
 /// A shared handle to the current run.
@@ -235,7 +231,7 @@ impl Engine {
         result
     }
 
-    /// Like `update`, but does nothing if `run` is no longer the current run.
+    /// Like `update`, but does nothing if another run has started.
     fn update_run<T>(&self, run: u32, change: impl FnOnce(&mut EngineState) -> T) -> Option<T> {
         self.update(|state| (state.run_number == run).then(|| change(state)))
     }
@@ -243,10 +239,9 @@ impl Engine {
     /// Submits a call and waits for the response. Dropping the future records a client disconnect.
     pub(crate) async fn submit(&self, call: Call, hooks: CallHooks) -> Result<CallEnd, CallError> {
         let (respond, response) = oneshot::channel();
-        let Ticket { run, call: call_number } =
+        let Ticket { run, call } =
             self.update(|state| state.add_call(call, hooks, respond)).map_err(CallError::Full)?;
-        let _guard =
-            DisconnectGuard { engine: self, run, on_drop: |state: &mut EngineState| state.disconnect(call_number) };
+        let _guard = DisconnectGuard { engine: self, run, on_drop: |state: &mut EngineState| state.disconnect(call) };
         match response.await {
             Ok(result) => result.map(|(response, charge)| CallEnd::Responded { response, charge }),
             Err(_sender_dropped) => Ok(CallEnd::ResetConnection),
@@ -310,8 +305,9 @@ impl Engine {
     /// Records the client's reported status.
     pub fn report(&self, report: Report) {
         self.update(|state| {
-            // Record whether every request had reached the service before the client reported. If so, the client may
-            // simply have waited until the fault's delay was over, and its retries were not tested.
+            // Suppose that a fault delays a request by 90 s, and the client polls for its effect for up to 120 s. The
+            // client then never has to decide whether to resend, so the run tests too little. A sign of this is that no
+            // request is in flight at the time of the report.
             let is_request_in_flight = state.simulator.last_request_due().is_some();
             state.current_run.had_all_requests_arrived_at_report = !is_request_in_flight;
             state.simulator.report(AgentId::default(), report);
@@ -329,8 +325,9 @@ impl Engine {
         state.simulator.arm(fault);
     }
 
-    /// Withdraws the fault from `arm`. `armed_substitute` can stay, because it is only read while a fault is armed.
+    /// Withdraws the fault from `arm`.
     pub(super) fn disarm(&self) {
+        // `armed_substitute` can stay, because it is read only while a fault is armed.
         self.lock().simulator.disarm();
     }
 
@@ -376,7 +373,7 @@ impl Engine {
 
     /// Reads the current run and its time, under the engine's lock.
     pub fn inspect<T>(&self, read: impl FnOnce(&Live, Time) -> T) -> T {
-        self.inspect_run(|_, live, now| read(live, now))
+        self.inspect_run(|_, simulator, now| read(simulator, now))
     }
 
     /// Like [`Engine::inspect`], with the run's number.
@@ -387,8 +384,8 @@ impl Engine {
 
     /// Brings a copy of the trace and its run number up to date, and returns the current time.
     pub fn catch_up(&self, trace: &mut Trace, run: &mut u32) -> Time {
-        self.inspect_run(|current, live, now| {
-            sync_trace(trace, run, current, live.trace());
+        self.inspect_run(|current, simulator, now| {
+            sync_trace(trace, run, current, simulator.trace());
             now
         })
     }

@@ -1,7 +1,6 @@
 //! Aims a fault at a request that writes. By default a fault hits the first POST, but that is often a login or a query.
 //!
-//! Requests are of one *kind* if they have the same route, such as `POST /login`, and the same field names. The *count*
-//! is the real service's number of effects, as `--count` reads it.
+//! Requests are of one *kind* if they have the same route, such as `POST /login`, and the same field names.
 //!
 //! 1. If the client has already run without a fault, the fault skips the requests that wrote nothing in that run.
 //! 2. The fault hits the next request, which becomes its *target*.
@@ -50,8 +49,14 @@ struct FaultTarget {
 }
 
 impl FaultAim {
-    /// Decides whether the next call gets the fault, and tells `live`, the simulator that injects it.
-    pub(super) fn before_call(&mut self, call: &Identity, detection: WriteDetection, ledger: &Ledger, live: &mut Live) {
+    /// Decides whether the next call gets the fault, and tells the simulator.
+    pub(super) fn before_call(
+        &mut self,
+        call: &Identity,
+        detection: WriteDetection,
+        ledger: &Ledger,
+        simulator: &mut Live,
+    ) {
         if self.is_manual || detection == WriteDetection::PaymentApiRoutes {
             return;
         }
@@ -59,7 +64,7 @@ impl FaultAim {
         let kind = call.request_kind();
         let is_target = match self.target {
             None => {
-                // Step 1. If the fault-free run began with two logins, each login here uses up one of two skips.
+                // Step 1. If the fault-free run sent two logins before its first write, skip two logins here.
                 let is_skipped = self.known_non_writes.consume_if_non_write(kind);
                 !is_skipped
             }
@@ -73,16 +78,16 @@ impl FaultAim {
 
         // By default the fault hits the first call. Suspend the fault if that call is not the target, and restart it
         // when a later call is.
-        let is_first_call = live.calls() == 0;
+        let is_first_call = simulator.calls() == 0;
         if is_first_call && !is_target {
-            live.suspend_faults();
+            simulator.suspend_faults();
         } else if is_target && !is_first_call {
-            live.restart_faults();
+            simulator.restart_faults();
         }
 
         if is_target {
             let is_declared_write = call.is_declared_write();
-            self.target = Some(FaultTarget { call_index: live.calls(), is_declared_write, has_recovered: false });
+            self.target = Some(FaultTarget { call_index: simulator.calls(), is_declared_write, has_recovered: false });
         }
         if self.target.is_some() {
             self.seen_kinds.insert(kind);

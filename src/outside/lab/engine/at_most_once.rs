@@ -48,10 +48,8 @@ impl AtMostOnceViolation {
     }
 }
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
-    /// `shortfall` is any reason that the lab has already found why the run tested too little. `self.simulator` is the
-    /// simulator that injects the faults, and it logs each write request as a *call*.
+    /// Why `--at-most-once` fails the run. `None` if the run passes, or already fails for another reason.
     pub(super) fn at_most_once_violation(
         &self,
         assessment: &Assessment,
@@ -75,6 +73,7 @@ impl EngineState {
 
     /// `None` if the run satisfies `--at-most-once`, or already fails because its verdict is a duplicate or unknown.
     fn violation_in_result(&self, assessment: &Assessment, options: &Options) -> Option<AtMostOnceViolation> {
+        // Only the deprecated API runs without a ledger.
         let ledger = &self.ledger_state.as_ref()?.ledger;
         let verdict = assessment.verdict?;
         if verdict == Verdict::Duplicate {

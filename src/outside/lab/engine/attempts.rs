@@ -5,12 +5,6 @@
 //! 3. Request 3 has every field of request 1, which makes it a *complete* retry, even if a value has changed. Request 2
 //!    was then probably another task. Its suspicion is cleared, unless there is proof such as a shared idempotency key.
 //! 4. Request 3 succeeds. Request 1 is now *resolved*, and no later request is compared with it.
-//!
-//! A *request* is anything that the client sends, and an *attempt* is a request seen as a first try or a retry. A
-//! *call* is a request that the engine has accepted as a write.
-//!
-//! The mocks and the proxy report each request through the module `handle`. The module `matching` compares the
-//! requests. When the run is judged, the module `suspicions` decides which of the remaining suspicions fail it.
 
 mod entry;
 mod handle;
@@ -47,9 +41,8 @@ pub(super) struct RecentAttempts {
 impl RecentAttempts {
     /// How the retries differed from their first attempts. `None` if no retry has been seen.
     ///
-    /// `effects` helps to decide an uncertain suspicion. In the example at the top of this file, suppose that request 1
-    /// had no effect and was never resent. If the run still has the expected number of effects, request 2 took its
-    /// place, and was a defective retry.
+    /// `effects` can confirm a weak suspicion. If a failed write had no effect and was never resent in full, but the
+    /// run has all its expected effects, then the suspected request was the retry.
     pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
         match self.suspicions.suspicion_to_report(effects) {
             Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
@@ -57,8 +50,8 @@ impl RecentAttempts {
         }
     }
 
-    /// Links a new call to the request that it came from. The server has one thread, and submits a write as soon as it
-    /// has read the body. So a call always comes from the latest request.
+    /// Records that the engine has accepted the latest request as the call with this index. No other request can have
+    /// come in between, because the server has one thread, and submits a write as soon as it has read the body.
     pub(super) fn assign_call(&mut self, call: usize) {
         let Some(entry) = self.entries.last_mut() else { return };
         // An MCP call has no entry here, and must not be linked to an older HTTP request.
@@ -142,10 +135,11 @@ impl RecentAttempts {
             .iter()
             .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.ending.is_none()))
             .filter_map(|entry| entry.request.retry_on_other_path(head, hints))
-            // Prefer the stronger suspicion.
+            // Prefer a retry that has not dropped the key: `false` sorts first.
             .min_by_key(|retry| retry.lacks_key)
     }
 
+    /// Records how a request ended for its client.
     fn end(&mut self, id: u64, ending: AttemptEnding, hints: &TaskHints<'_>) {
         self.suspicions.revise_after_response(id, ending);
         if let Some(index) = self.entries.iter().position(|entry| entry.id == id) {
@@ -153,14 +147,15 @@ impl RecentAttempts {
             // After a timeout, the retry can arrive before the lab notices that the first attempt has failed. So
             // compare this request with those that have arrived since.
             for later in index + 1..self.entries.len() {
+                // Check this each time, because a comparison can resolve the request.
                 if self.entries[index].awaits_retry() {
                     self.compare_with_failed(vec![index], later, hints);
                 }
             }
         }
 
-        // A complete retry that succeeds resolves its first attempt. `matching` cleared the suspicions when that retry
-        // arrived. Other requests may have raised new ones since, so clear those too.
+        // A complete retry that succeeds resolves its first attempt. Any request that was suspected while this retry
+        // was in flight was probably another task.
         if ending == AttemptEnding::Succeeded {
             for first in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
                 first.is_resolved = true;

@@ -22,9 +22,9 @@ pub(crate) struct Baseline {
 impl Engine {
     /// Tells the current run what the client did without a fault. Its fault then skips the requests that wrote nothing.
     pub(in crate::lab) fn set_baseline(&self, baseline: Baseline) {
-        let current = &mut self.lock().current_run;
-        current.fault_aim.known_non_writes = baseline.known_non_writes.clone();
-        current.earlier_baseline = Some(baseline);
+        let run = &mut self.lock().current_run;
+        run.fault_aim.known_non_writes = baseline.known_non_writes.clone();
+        run.earlier_baseline = Some(baseline);
     }
 
     pub(in crate::lab) fn has_baseline(&self) -> bool {
@@ -36,9 +36,9 @@ impl EngineState {
     /// What this run shows about the client. A run with a fault gives an empty baseline.
     pub(super) fn baseline_for_later_runs(&self) -> Baseline {
         match &self.ledger_state {
-            Some(evidence) if self.is_fault_free() => Baseline {
-                known_non_writes: evidence.ledger.known_non_writes(),
-                write_kinds: evidence.ledger.write_kinds(),
+            Some(ledger_state) if self.is_fault_free() => Baseline {
+                known_non_writes: ledger_state.ledger.known_non_writes(),
+                write_kinds: ledger_state.ledger.write_kinds(),
                 has_client_failed: self.has_client_failed(),
             },
             _ => Baseline::default(),
@@ -51,6 +51,7 @@ impl EngineState {
 
     /// Whether the client left out a write that it had sent in an earlier run, as if it remembered the result.
     pub(super) fn has_skipped_write(&self) -> bool {
+        // Writes are expected again only if the lab has started the client's command after a run that had a write.
         if !self.current_run.expects_earlier_writes_again {
             return false;
         }
@@ -60,13 +61,14 @@ impl EngineState {
             return true;
         }
 
-        let (Some(baseline), Some(evidence)) = (&self.current_run.earlier_baseline, &self.ledger_state) else {
+        let (Some(baseline), Some(ledger_state)) = (&self.current_run.earlier_baseline, &self.ledger_state) else {
             return false;
         };
-        let sent_kinds: HashSet<Fingerprint> = (0..call_count).map(|call| evidence.ledger.kind_of_call(call)).collect();
+        let ledger = &ledger_state.ledger;
+        let sent_kinds: HashSet<Fingerprint> = (0..call_count).map(|call| ledger.kind_of_call(call)).collect();
         // For example, the baseline had an order and an email, and this run has only the order. That is suspect only
         // if everything succeeded, because a failed order would explain the missing email.
-        let has_only_successes = evidence.ledger.has_success_for_every_task() && !self.has_client_failed();
+        let has_only_successes = ledger.has_success_for_every_task() && !self.has_client_failed();
         has_only_successes && !baseline.write_kinds.is_subset(&sent_kinds)
     }
 }

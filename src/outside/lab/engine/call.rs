@@ -123,8 +123,7 @@ impl Call {
             .with_key(sent_key)
             .with_name(task_name.as_deref());
 
-        // Choose what the trace shows as the key. A key is *misplaced* if it is somewhere that the service ignores.
-        // Such a key prevents no duplicate, so the trace does not show it as one.
+        // A key in a place that the service ignores prevents no duplicate, so the trace does not show it as a key.
         let (key_or_task_name, key_kind) = match found_key.as_ref().and_then(FoundKey::value_if_service_reads_it) {
             Some(key) => (Some(key), ShownKeyKind::Idempotency),
             None if task_field.is_some_and(secrets::is_secret) => (task_name.as_deref(), ShownKeyKind::SecretTaskName),
@@ -165,7 +164,6 @@ fn trace_args(route: &str, headers: &HeaderMap, payload_label: &str, payload: Va
     if !payload.is_null() {
         args.insert(payload_label.to_owned(), payload_for_trace(payload));
     }
-    // `Args::new` can reject only the top-level fields `customer` and `amountCents`, and neither is here.
     Args::new(args).expect("only `customer` and `amountCents` are validated")
 }
 

@@ -1,6 +1,4 @@
 //! Recognises a delay that was too short to provoke a retry. A client that waits for 120 s *outlasts* a delay of 90 s.
-//!
-//! A *call* is one write request, and `live` is the simulator that injects the faults.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery};
@@ -11,7 +9,6 @@ use super::call_index;
 use super::state::EngineState;
 use crate::evidence::Ledger;
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// If the client outlasted every fault without resending, returns its longest wait. Otherwise returns `None`.
     ///
@@ -19,6 +16,7 @@ impl EngineState {
     pub(super) fn longest_outlasted_delay(&self, ledger: &Ledger) -> Option<SimDuration> {
         let mut longest = SimDuration::ZERO;
         for call in self.simulator.faulted_calls() {
+            // One fault that the client did not outlast makes the whole result `None`.
             let delay = self.outlasted_delay(call)?;
             if ledger.was_resent(call_index(call)) {
                 return None;
@@ -37,20 +35,20 @@ impl EngineState {
 
         // A client can also outlast a delayed request without getting the response. For example, it keeps looking up
         // its order until the request has arrived, and then reports "completed".
-        let live = &self.simulator;
-        let is_request_delayed = live.trace().scenario().fault.plan.call(call).is_some_and(delays_request);
-        let has_completed = live.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
+        let simulator = &self.simulator;
+        let is_request_delayed = simulator.trace().scenario().fault.plan.call(call).is_some_and(delays_request);
+        let has_completed = simulator.report_so_far().is_some_and(|(_, report)| report == Report::Completed);
         if is_request_delayed && has_completed && self.current_run.had_all_requests_arrived_at_report {
             // The lab did not measure this wait, so use the run's longest request delay as an estimate.
-            return Some(live.longest_request_delay());
+            return Some(simulator.longest_request_delay());
         }
         None
     }
 }
 
 /// Whether a fault delays a call's request or response.
-pub(super) fn is_delayed(live: &Live, call: u32) -> bool {
-    let fault = live.trace().scenario().fault.plan.call(call);
+pub(super) fn is_delayed(simulator: &Live, call: u32) -> bool {
+    let fault = simulator.trace().scenario().fault.plan.call(call);
     fault.is_some_and(|fault| is_delay(fault.response) || delays_request(fault))
 }
 

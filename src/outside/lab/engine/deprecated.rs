@@ -43,7 +43,7 @@ pub(super) mod aliases {
 }
 
 /// Sets up a run for [`Engine::work_elsewhere`]. "Elsewhere" is the old word for the upstream, a real service. In this
-/// mode there is no evidence ledger, so the simulator, `live`, judges the service by its own heuristics.
+/// mode the lab collects no evidence, so the simulator judges the service by its own heuristics.
 pub(super) fn with_heuristics(live: Live, is_counted: bool) -> Live {
     live.served_elsewhere(is_counted)
 }

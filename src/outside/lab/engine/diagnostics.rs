@@ -1,5 +1,4 @@
-//! Warnings and errors that belong to a run rather than to one response. They are written to the trace through `simulator`,
-//! the simulator that injects the faults.
+//! Warnings and errors that belong to a run rather than to one response.
 
 use std::time::Duration;
 
@@ -15,7 +14,7 @@ pub(super) struct Diagnostics {
     error: Option<String>,
     /// Why the client's command could not start. It is also the run's `error`.
     start_error: Option<String>,
-    /// Why the real service (the *upstream*) cannot be reached. Cleared once it responds again.
+    /// Why the upstream cannot be reached. Cleared once it responds again.
     connection_error: Option<String>,
     /// Why `--count`, the query that counts the service's effects, has failed. Cleared once it succeeds again.
     count_error: Option<String>,

@@ -3,15 +3,14 @@
 //! Suppose that a fault delays a request by 90 s, and the client exits after 5 s. The request can still cause a
 //! duplicate, so the lab takes three steps before it judges the run:
 //!
-//! 1. It delivers the request. A simulated network, `state.live`, holds the request until it is due. The lab either
-//!    waits the remaining 85 s and shows a countdown, or skips the simulator's clock ahead.
-//! 2. It waits for the response of the *upstream*, the real service behind the lab's proxy.
+//! 1. It delivers the request, which the simulator holds until it is due. The lab either waits the remaining 85 s and
+//!    shows a countdown, or skips the simulator's clock ahead.
+//! 2. It waits for the upstream's response.
 //! 3. It counts the upstream's effects.
 //!
 //! With a mock service, there is no upstream, and the lab always skips ahead.
 //!
-//! The [`Engine`] keeps the current run in a [`EngineState`], behind a lock. The engine's methods in this file block, so they
-//! must not be called on the server's thread.
+//! The engine's methods in this file block, so they must not be called on the server's thread.
 
 use std::sync::mpsc::{TryRecvError, channel};
 use std::time::{Duration, Instant};
@@ -36,12 +35,12 @@ enum Countdown {
 }
 
 impl Engine {
-    /// Ends `run`, if it is the current run. New calls are refused at once, and the run is judged once the service has
+    /// Ends a run, if it is the current one. New calls are refused at once, and the run is judged once the service has
     /// handled the requests in flight.
-    pub fn finish(&self, run: u32) {
-        self.update_run(run, |state| state.current_run.is_closed = true);
-        let Some(simulate_until) = self.complete_requests_in_flight(run) else { return };
-        self.update_run(run, |state| {
+    pub fn finish(&self, run_number: u32) {
+        self.update_run(run_number, |state| state.current_run.is_closed = true);
+        let Some(simulate_until) = self.complete_requests_in_flight(run_number) else { return };
+        self.update_run(run_number, |state| {
             // Simulate the remaining events, and judge the run.
             state.conclude(simulate_until, self.options());
             // No request can be delivered any more, so free the callbacks that hold them for forwarding.
@@ -72,7 +71,7 @@ impl Engine {
     /// calls this at startup, to check that counting works.
     pub fn count_upstream(&self) {
         let (done, finished) = channel();
-        let run = self.run_number();
+        let run_number = self.run_number();
         match &self.lock().upstream {
             Some(upstream) => _ = upstream.count_request_sender.send(done),
             // Closing the channel ends the wait below.
@@ -82,7 +81,7 @@ impl Engine {
         let is_done_or_closed = || matches!(finished.try_recv(), Ok(()) | Err(TryRecvError::Disconnected));
         let has_finished = self.wait_until(|| self.final_count_timeout(), is_done_or_closed);
         if !has_finished {
-            self.update_run(run, |state| state.record_fatal_error("the final count did not finish".to_owned()));
+            self.update_run(run_number, |state| state.record_fatal_error("the final count did not finish".to_owned()));
         }
     }
 
@@ -94,8 +93,8 @@ impl Engine {
         // The user can set the period with `--settle`.
         let base_period = self.options().settle.unwrap_or(LONGEST_DEFAULT_QUIET_PERIOD);
 
-        // The *lag* is the longest time that an effect has taken to appear in the count. The lab may extend the period
-        // to 1.5 times the lag, so twice the lag is a safe bound.
+        // If effects have been slow to appear in the count, the lab may extend the period to 1.5 times the longest lag.
+        // So twice that lag is a safe bound.
         let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.longest_effect_lag);
         let quiet_period_max = base_period.max(lag * 2);
 
@@ -108,30 +107,30 @@ impl Engine {
     ///
     /// The simulator may still hold other events, such as a delayed response. Returns the time up to which `finish`
     /// should simulate those events, or `None` if another run has started in the meantime.
-    fn complete_requests_in_flight(&self, run: u32) -> Option<Time> {
+    fn complete_requests_in_flight(&self, run_number: u32) -> Option<Time> {
         // The scenario's `horizon` limits the wait. A request that is due any later is never delivered.
-        let deadline = self.update_run(run, |state| state.simulator.now() + state.setup.scenario.horizon)?;
+        let deadline = self.update_run(run_number, |state| state.simulator.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
         loop {
             if is_real_time {
-                self.await_delayed_requests(run, deadline)?;
+                self.await_delayed_requests(run_number, deadline)?;
             } else {
-                self.update_run(run, |state| state.fast_forward(deadline))?;
+                self.update_run(run_number, |state| state.fast_forward(deadline))?;
             }
 
-            let has_responded = self.await_responses(run);
+            let has_responded = self.await_responses(run_number);
             if !has_responded {
                 break;
             }
             // Some faults send a request again if the service is slow to respond. Such a copy needs another round.
-            let countdown = self.update_run(run, |state| state.update_countdown(deadline))?;
+            let countdown = self.update_run(run_number, |state| state.update_countdown(deadline))?;
             if countdown == Countdown::Over {
                 break;
             }
         }
 
         self.count_upstream();
-        self.update_run(run, |state| {
+        self.update_run(run_number, |state| {
             state.record_connection_and_count_errors();
             if is_real_time {
                 state.mark_unknown_if_undelivered(deadline);
@@ -144,23 +143,26 @@ impl Engine {
     }
 
     /// Sleeps while the simulator delivers the delayed requests. Returns `None` if another run has started.
-    fn await_delayed_requests(&self, run: u32, deadline: Time) -> Option<()> {
-        while self.update_run(run, |state| state.update_countdown(deadline))? == Countdown::Running {
+    fn await_delayed_requests(&self, run_number: u32, deadline: Time) -> Option<()> {
+        while self.update_run(run_number, |state| state.update_countdown(deadline))? == Countdown::Running {
             std::thread::sleep(POLL_INTERVAL);
         }
         Some(())
     }
 
     /// Returns whether the upstream responded to everything in time.
-    fn await_responses(&self, run: u32) -> bool {
+    fn await_responses(&self, run_number: u32) -> bool {
         let limit = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.in_flight_timeout);
-        let in_flight =
-            || self.inspect_run(|current_run, live, _| if current_run == run { live.upstream_in_flight() } else { 0 });
+        let in_flight = || {
+            self.inspect_run(
+                |current, simulator, _| if current == run_number { simulator.upstream_in_flight() } else { 0 },
+            )
+        };
         let has_responded = self.wait_until(|| limit, || in_flight() == 0);
         if !has_responded {
             let error =
                 format!("the service had not responded to {} when the run ended", counted(in_flight(), "request"));
-            self.update_run(run, |state| state.record_fatal_error(error));
+            self.update_run(run_number, |state| state.record_fatal_error(error));
         }
         has_responded
     }
@@ -185,7 +187,7 @@ impl EngineState {
     /// Keeps the countdown running for as long as the lab must wait for a delayed request.
     fn update_countdown(&mut self, deadline: Time) -> Countdown {
         let last_request_due = self.simulator.last_request_due();
-        // Even if the last request is due after the deadline, an earlier request may still arrive in time.
+        // Wait for any event that is due in time. It may be an earlier request, even if the last one is due too late.
         let is_anything_due_in_time = self.simulator.next_wake().is_some_and(|next_event| next_event <= deadline);
         if last_request_due.is_some() && is_anything_due_in_time && !self.is_interrupted {
             self.current_run.countdown_target = last_request_due;

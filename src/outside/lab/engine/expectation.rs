@@ -4,9 +4,9 @@
 //! March". The changed retry can look like a second task. Only the expected number then reveals the duplicate. Two
 //! parts of the lab need that number:
 //!
-//! - The `ledger` decides the verdict. It has recorded two effects instead of one, so the run fails.
-//! - `simulator` builds the trace that the user sees. It takes the number as its *task limit*: once that many tasks have had
-//!   an effect, it marks every further effect as a duplicate.
+//! - The ledger decides the verdict. It has recorded two effects instead of one, so the run fails.
+//! - The simulator builds the trace that the user sees. It takes the number as its *task limit*: once that many tasks
+//!   have had an effect, it marks every further effect as a duplicate.
 
 use std::num::NonZeroU32;
 
@@ -15,8 +15,8 @@ use super::state::EngineState;
 use crate::evidence::{Counting, Expectation};
 
 impl Engine {
-    /// States how many effects the client intends in the current run, before its first request. With `None`, or after a
-    /// reset, the value of `--expect` applies.
+    /// States how many effects the client intends in the current run. Call this before the run's first request. With
+    /// `None`, or after a reset, the value of `--expect` applies.
     pub fn expect(&self, effects: Option<NonZeroU32>) {
         let mut state = self.lock();
         match effects {
@@ -48,8 +48,8 @@ impl EngineState {
 
     /// Recomputes the task limit, which also depends on the effects so far. Call this before each write request.
     pub(super) fn refresh_task_limit(&mut self) {
-        let Some(evidence) = &mut self.ledger_state else { return };
-        evidence.copy_mock_effects_to_ledger(&self.simulator);
+        let Some(ledger_state) = &mut self.ledger_state else { return };
+        ledger_state.copy_mock_effects_to_ledger(&self.simulator);
         self.simulator.limit_tasks(self.task_limit());
     }
 
@@ -62,8 +62,7 @@ impl EngineState {
             Expectation::FromFailedFaultFreeRun(_) => return None,
         };
 
-        // `--count` tells the lab how to read a real service's number of effects. Without it, the lab only guesses the
-        // effects from the responses, and may count too many.
+        // Without `--count`, the lab only guesses an upstream's effects from the responses, and may count too many.
         let lacks_count = self.upstream.as_ref().is_some_and(|link| link.counting != Counting::Total);
         if lacks_count {
             return None;

@@ -1,20 +1,19 @@
 //! Recognises a client that gave up after a fault, so that the report can say why it saw no retry.
 //!
-//! `simulator`, the simulator that injects the faults, numbers the write requests (*calls*) from 1. So `simulator.calls()` is
-//! both their count and the number of the last one.
+//! Calls are numbered from 1, so `simulator.calls()` is both their count and the number of the last one.
 
 use retryscope_core::model::fault::MessageDelivery;
 
 use super::LossMode;
 use super::state::EngineState;
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// Whether a fault made a request fail, and the client sent nothing after it.
     pub(super) fn gave_up_without_retry(&self) -> bool {
-        let Some(evidence) = &self.ledger_state else { return false };
+        let Some(ledger_state) = &self.ledger_state else { return false };
+        let ledger = &ledger_state.ledger;
         let has_fault = self.simulator.faulted_calls().next().is_some();
-        has_fault && !evidence.ledger.has_success_for_every_task() && !evidence.ledger.has_possible_retry()
+        has_fault && !ledger.has_success_for_every_task() && !ledger.has_possible_retry()
     }
 
     /// Whether the client's last request got an HTTP error that the lab had injected, and the client then gave up.

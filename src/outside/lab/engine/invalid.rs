@@ -1,4 +1,4 @@
-//! Counts *invalid* requests: those that the lab rejects itself, for example because they are malformed or too large.
+//! Counts *invalid* requests: those that the lab refuses itself, for example because they are malformed or too large.
 //!
 //! If such a request was a write, one of the client's tasks may now be missing. So the write is also noted in the
 //! `Ledger`, the lab's own record of requests and effects, from which the verdict is decided.
@@ -15,7 +15,7 @@ use crate::http::ApiError;
 
 const REASON_WIDTH_MAX: usize = 200;
 
-/// Requests that the lab rejected itself. They appear in none of the run's events.
+/// Requests that the lab refused itself. They appear in none of the run's events.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct InvalidRequests {
     pub requests: u32,

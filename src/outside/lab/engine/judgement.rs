@@ -5,8 +5,6 @@
 //! 2. `lab_facts` adds what only the lab knows, such as whether the fault hit a write.
 //!
 //! When the run ends, `conclusion` writes the result into the run's trace.
-//!
-//! The *mock* is the lab's built-in service, which responds unless the user has named a real one.
 
 mod conclusion;
 mod lab_facts;
@@ -74,8 +72,8 @@ pub(crate) struct Judgement {
     has_unrecognised_retry: bool,
     /// Whether the client left out a write that it had sent in an earlier run.
     pub has_skipped_write: bool,
-    /// Whether the mock counted a PUT twice only because its URL has a query. Such a PUT may append instead of
-    /// overwriting.
+    /// A repeated PUT normally counts once. This is true if the mock counted one twice because its URL has a query,
+    /// with which a PUT may append instead of overwriting.
     pub has_repeated_put_with_query: bool,
 
     // The client's keys.
@@ -102,7 +100,6 @@ impl Engine {
     /// Judges the run so far. `None` only in the deprecated mode that keeps no `Ledger`.
     pub(crate) fn judgement(&self) -> Option<Judgement> {
         let mut state = self.lock();
-        // `evidence` holds the ledger, and `live` is the simulator that injects the faults.
         let EngineState { ledger_state, simulator, setup, current_run, .. } = &mut *state;
         let ledger_facts = ledger_state.as_mut()?.facts(simulator, &current_run.attempts, setup, self.options());
         Some(state.judge(ledger_facts, self.options()))
@@ -110,6 +107,6 @@ impl Engine {
 }
 
 /// Only a mock has a contract that the lab knows.
-pub(in crate::lab) fn is_mock(live: &Live) -> bool {
-    live.trace().knows_contract()
+pub(in crate::lab) fn is_mock(simulator: &Live) -> bool {
+    simulator.trace().knows_contract()
 }

@@ -1,6 +1,6 @@
 //! Keeps the client's secrets out of the trace, which is the list of events behind every screen, saved file and report.
 //!
-//! A write request (a *call*) is masked as it enters the run: `{"password": "hunter22"}` becomes
+//! A call is masked as it enters the run: `{"password": "hunter22"}` becomes
 //! `{"password": "[secret-1]"}`. Each secret has its own placeholder, so a mock service can still check that a retry
 //! has the same arguments as its first attempt.
 //!
@@ -45,8 +45,8 @@ impl Secrets {
         // The masker runs this closure once to collect the secrets, and again to replace them.
         let has_secret = self.masker.mask_and_remember(idempotency_key, |pass| {
             match &mut call.key_or_task_name {
-                // `--key Authorization` tells tasks apart by that header. The trace then shows the header's value in
-                // place of a missing idempotency key, and that whole value is a credential.
+                // The field may hold a task name instead of a key. With `--key Authorization`, tasks are named by that
+                // header, so the whole name is a credential.
                 Some(key) if call.key_kind == ShownKeyKind::SecretTaskName => pass.mask_whole(key),
                 Some(key) => pass.mask_idempotency_key(key),
                 None => {}

@@ -46,7 +46,6 @@ impl UrlWrite {
     }
 }
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// Says what the verdict rests on, if an overwrite was not counted.
     pub(super) fn overwrite_warning(&self) -> Option<String> {

@@ -1,9 +1,9 @@
-//! Finds the write requests (*calls*) of a failed run that repeated an earlier one. The report explains the duplicate
-//! by one of them, and does not list them as tasks of their own.
+//! Finds the calls of a failed run that repeated an earlier one. The report explains the duplicate by one of them, and
+//! does not list them as tasks of their own.
 //!
 //! Two parts of the lab each assign the effects to tasks, and each can reveal a repeat:
 //!
-//! - The simulator, `live`, does so as the effects happen. Its events may show two effects for one task.
+//! - The simulator does so as the effects happen. Its events may show two effects for one task.
 //! - The [`Ledger`] is the lab's record of all calls, from which the verdict is decided. It also finds *changed
 //!   retries*, which differ so much from their first attempts that they look like new tasks. For example, two tasks
 //!   seem to have taken effect, although the user stated with `--expect 1` that there is only one.
@@ -39,15 +39,15 @@ pub(super) struct Repeats {
 }
 
 impl Repeats {
-    pub(super) fn find(ledger: &Ledger, assessment: &Assessment, live: &Live) -> Self {
+    pub(super) fn find(ledger: &Ledger, assessment: &Assessment, simulator: &Live) -> Self {
         let changed_retries = ledger.changed_retries();
         match assessment.verdict {
             // More tasks took effect than were expected, so some of them must be changed retries.
             Some(Verdict::Duplicate) if ledger.has_surplus_task() => {
                 let with_two_effects: Vec<_> = changed_retries.filter(|retry| retry.have_both_taken_effect).collect();
-                Self::of_duplicate(&with_two_effects, ledger, live)
+                Self::of_duplicate(&with_two_effects, ledger, simulator)
             }
-            Some(Verdict::Duplicate) => Self::of_duplicate(&[], ledger, live),
+            Some(Verdict::Duplicate) => Self::of_duplicate(&[], ledger, simulator),
             // The verdict is unknown, because a request may be either a changed retry or a new task. A warning already
             // says so, and the report need not list that request again.
             None if assessment.doubts.contains(&Doubt::PossibleRetry) => {
@@ -57,15 +57,16 @@ impl Repeats {
         }
     }
 
-    fn of_duplicate(changed_retries: &[ChangedRetry], ledger: &Ledger, live: &Live) -> Self {
-        let in_events = repeats_in_events(live);
+    fn of_duplicate(changed_retries: &[ChangedRetry], ledger: &Ledger, simulator: &Live) -> Self {
+        let in_events = repeats_in_events(simulator);
         let mut calls: BTreeSet<usize> = changed_retries.iter().map(|retry| retry.retry_call).collect();
         calls.extend(in_events.iter().map(|[_, second]| call_index(second.call)));
 
         // Prefer a changed retry as the example, because the simulator can pair the wrong calls. Suppose that the user
         // expects two effects, and the client sends order A, order B and a changed retry of A. The simulator assigns
         // any surplus effect to the latest task, so it shows that retry as a duplicate of B.
-        let pair = changed_retries.first().and_then(|retry| effects_of(*retry, live)).or(in_events.first().copied());
+        let pair =
+            changed_retries.first().and_then(|retry| effects_of(*retry, simulator)).or(in_events.first().copied());
         let example = pair.map(|[first, second]| {
             let both_calls = [call_index(first.call), call_index(second.call)];
             RepeatedEffect {
@@ -81,13 +82,13 @@ impl Repeats {
 
 /// Pairs a task's first effect with each further effect. A batch request can have several effects although it was
 /// delivered only once, and those effects are not repeats.
-fn repeats_in_events(live: &Live) -> Vec<[&Entry; 2]> {
+fn repeats_in_events(simulator: &Live) -> Vec<[&Entry; 2]> {
     let mut first_by_task = BTreeMap::new();
     let mut pairs = Vec::new();
-    for entry in live.charges() {
+    for entry in simulator.charges() {
         let first = *first_by_task.entry(entry.task.index()).or_insert(entry);
         let is_later_effect = first.charge != entry.charge;
-        let is_other_delivery = first.call != entry.call || was_redelivered(live, entry.call);
+        let is_other_delivery = first.call != entry.call || was_redelivered(simulator, entry.call);
         if is_later_effect && is_other_delivery {
             pairs.push([first, entry]);
         }
@@ -96,13 +97,13 @@ fn repeats_in_events(live: &Live) -> Vec<[&Entry; 2]> {
 }
 
 /// Whether the call's fault is one that delivers a request more than once.
-fn was_redelivered(live: &Live, call: u32) -> bool {
-    let fault = live.trace().scenario().fault.plan.call(call);
+fn was_redelivered(simulator: &Live, call: u32) -> bool {
+    let fault = simulator.trace().scenario().fault.plan.call(call);
     fault.is_some_and(|fault| matches!(fault.request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. }))
 }
 
-fn effects_of(retry: ChangedRetry, live: &Live) -> Option<[&Entry; 2]> {
-    let first = live.charges().iter().find(|entry| call_index(entry.call) == retry.first_call)?;
-    let second = live.charges().iter().find(|entry| call_index(entry.call) == retry.retry_call)?;
+fn effects_of(retry: ChangedRetry, simulator: &Live) -> Option<[&Entry; 2]> {
+    let first = simulator.charges().iter().find(|entry| call_index(entry.call) == retry.first_call)?;
+    let second = simulator.charges().iter().find(|entry| call_index(entry.call) == retry.retry_call)?;
     Some([first, second])
 }

@@ -60,7 +60,7 @@ impl SentRequest {
     pub(super) fn compare(&self, later: &Self, hints: &TaskHints<'_>) -> Option<RetryComparison> {
         let pairing = self.pair_with(later, hints)?;
         let [first_query, later_query] = [self, later].map(|request| ContentNode::of_query(request.query()));
-        let query = FieldDifferences::between(&first_query, &later_query, NullMeaning::Absent);
+        let query_differences = FieldDifferences::between(&first_query, &later_query, NullMeaning::Absent);
         let body = compare_bodies(self, later);
 
         // A client may use one key for `POST /orders` and for its next step, `POST /payments`. That step lacks the
@@ -70,23 +70,24 @@ impl SentRequest {
             return None;
         }
 
-        if let Some(defect) = self.main_defect(later, &body, &query, hints) {
+        if let Some(defect) = self.main_defect(later, &body, &query_differences, hints) {
             let has_other_values =
-                query.has_changed_identifying_field || body.differences.has_changed_identifying_field;
+                query_differences.has_changed_identifying_field || body.differences.has_changed_identifying_field;
             let has_lost_whole_body = later.has_blank_body() && !self.has_blank_body();
             let certainty = RetryClues { pairing, defect: defect.kind(), has_other_values, has_lost_whole_body }
                 .certainty(hints.task_count);
             return Some(RetryComparison::Incomplete(RetryDefect::new(&self.route(), defect), certainty));
         }
 
-        if !query.has_change && !body.differences.has_change {
+        if !query_differences.has_change && !body.differences.has_change {
             return Some(RetryComparison::Complete(RetryDifference::Same));
         }
         let is_retry = pairing.is_same_task() || self.resembles(later, hints);
         if !is_retry {
             return None;
         }
-        Some(RetryComparison::Complete(RetryDifference::Changed(defect::changed_names(&body.differences, &query))))
+        let changed_names = defect::changed_names(&body.differences, &query_differences);
+        Some(RetryComparison::Complete(RetryDifference::Changed(changed_names)))
     }
 
     /// The defect of `later` that explains any others. For example, an empty body also lacks the key that was in it.
@@ -94,24 +95,27 @@ impl SentRequest {
         &self,
         later: &Self,
         body: &BodyComparison,
-        query: &FieldDifferences,
+        query_differences: &FieldDifferences,
         hints: &TaskHints<'_>,
     ) -> Option<DefectDetail> {
         let defects = [
             body.defect.clone(),
             self.dropped_key(later, hints).map(DefectDetail::MissingKey),
-            if query.missing_fields.is_empty() {
+            if query_differences.missing_fields.is_empty() {
                 None
             } else {
-                Some(DefectDetail::IncompleteQuery(query.missing_fields.clone()))
+                Some(DefectDetail::IncompleteQuery(query_differences.missing_fields.clone()))
             },
-            query.defective_field.as_ref().map(|field| DefectDetail::IncompleteQuery(vec![field.name.clone()])),
+            query_differences
+                .defective_field
+                .as_ref()
+                .map(|field| DefectDetail::IncompleteQuery(vec![field.name.clone()])),
             headers::first_dropped(self.headers(), later.headers())
                 .map(|name| DefectDetail::MissingHeader(name.to_string())),
             has_doubled_path_segments(self.path(), later.path())
                 .then(|| DefectDetail::RepeatedPathPart(later.path().to_owned())),
             body.differences.repeated_field.clone().map(DefectDetail::RepeatedField),
-            query.repeated_field.clone().map(DefectDetail::RepeatedParameter),
+            query_differences.repeated_field.clone().map(DefectDetail::RepeatedParameter),
         ];
         // `DefectDetail` sorts causes before their consequences.
         defects.into_iter().flatten().min()

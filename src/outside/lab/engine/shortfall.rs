@@ -1,15 +1,12 @@
 //! Decides whether a run tested anything. A *shortfall* is a reason why it tested less than its fault promises.
 //!
-//! One effect proves little unless all of these hold:
+//! Suppose that a client sends `POST /login` and then `POST /orders`. The order is *the write*: the request that the
+//! user wants to test. But by default the lab takes every POST for a call, so the login can get the fault, and may even
+//! be counted as an effect. A run with one effect therefore proves little, unless all of these hold:
 //!
 //! - The client works without a fault. The *baseline* is an earlier run that shows whether it does.
-//! - The fault hit a write, and not just a login that came before it.
-//! - A delay was longer than the client's timeout. A client that waits 120 s *outlasts* a delay of 90 s, and never
-//!   retries.
-//!
-//! A *call* is a request that the lab takes for a write. `live` is the simulator that injects the faults, and
-//! `evidence.ledger` records what each call did. With `--any-path`, a mock stands in for any API, and accepts every
-//! request.
+//! - The fault hit the write, and not just the login.
+//! - A delay was longer than the client's timeout. A client that waits 120 s outlasts a delay of 90 s without a retry.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::trace::Verdict;
@@ -19,19 +16,19 @@ use super::state::EngineState;
 use crate::evidence::{Assessment, Ledger};
 use crate::lab::config::options::Options;
 
-/// Why a run tested less than its fault promises.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TestShortfall {
     /// The client does not complete even if no fault is injected.
     FailsWithoutFault,
-    /// The client stopped although the mock of `--any-path` had accepted all of its requests.
+    /// With `--any-path`, a mock accepts any request, and makes up a response. The client failed even so.
     FailsAfterSuccess,
     /// Under `--any-path`, the client gave up at a request that may be a login.
     WriteNotIdentified,
-    /// No request met the fault.
     FaultNotInjected,
     /// The fault hit no write that took effect. `request` is the number of the first call that it did hit.
-    FaultMissedWrite { request: u32 },
+    FaultMissedWrite {
+        request: u32,
+    },
     /// The delay of this length ended before the client gave up, so it never retried.
     ClientOutlastedDelay(SimDuration),
 }
@@ -74,7 +71,6 @@ enum FailureCause {
     Unknown,
 }
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// `None` if the run tested what it was meant to.
     pub(super) fn shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
@@ -90,15 +86,15 @@ impl EngineState {
 
     /// A client that fails by itself may never have reached its write, so its run must not pass.
     fn failed_client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
-        // A shortfall is needed only if the run could otherwise pass. Normally that takes the verdict `ExactlyOnce`.
-        // With `--at-most-once`, a run without any effect can pass too.
+        // A shortfall is needed only if the run could otherwise pass. It could if the login was counted as its one
+        // effect, or if `--at-most-once` allows it to have no effect.
         let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
         let fails_by_itself = self.simulator.calls() > 0 && self.failure_cause() == FailureCause::Client;
         if could_pass && fails_by_itself { Some(TestShortfall::FailsWithoutFault) } else { None }
     }
 
-    /// The mock of `--any-path` cannot tell a login from a write, and its made-up response may be what made the client
-    /// fail.
+    /// Under `--any-path`, a failed client may not have reached its write in three cases: it fails by itself, it failed
+    /// after receiving only successes, or it gave up at a possible login.
     fn failed_client_shortfall_on_any_path(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
         // `--match` selects the requests that become calls. Any other request is *unmatched*.
         let has_sent_request = self.simulator.calls() > 0 || self.has_unmatched_request();
@@ -111,10 +107,9 @@ impl EngineState {
             FailureCause::Unknown => {}
         }
 
-        // Only the deprecated `Engine::work_elsewhere` runs without evidence. It skips the checks that need a ledger.
-        let Some(evidence) = &self.ledger_state else { return None };
-        let has_every_task_succeeded = evidence.ledger.has_success_for_every_task();
-        if has_every_task_succeeded {
+        // Every task succeeded, so the client may have failed on a made-up response, such as a login without a token.
+        let ledger = &self.ledger_state.as_ref()?.ledger;
+        if ledger.has_success_for_every_task() {
             return Some(TestShortfall::FailsAfterSuccess);
         }
 
@@ -134,28 +129,28 @@ impl EngineState {
         }
     }
 
-    /// Checks in turn that the fault was injected, that it hit a write, and that it was more than a harmless delay.
+    /// Checks in turn that the fault was injected, that it hit the write, and that it was more than a harmless delay.
     fn fault_shortfall(&self, assessment: &Assessment) -> Option<TestShortfall> {
-        let live = &self.simulator;
+        let simulator = &self.simulator;
         let plan = &self.setup.scenario.fault.plan;
-        let Some(first_faulted_call) = live.faulted_calls().next() else {
+        let Some(first_faulted_call) = simulator.faulted_calls().next() else {
             // A fault can also be planned for, say, the second lookup. It has hit if the client sent at least two.
-            let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= live.lookups());
+            let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= simulator.lookups());
             if plan.is_empty() || has_hit_lookup {
                 return None;
             }
             // If the client made no call, then that is the problem to report, and not the unused fault.
-            return if live.calls() == 0 { None } else { Some(TestShortfall::FaultNotInjected) };
+            return if simulator.calls() == 0 { None } else { Some(TestShortfall::FaultNotInjected) };
         };
 
-        let Some(evidence) = &self.ledger_state else { return None };
-        if self.fault_missed_write(assessment, &evidence.ledger) {
+        let ledger = &self.ledger_state.as_ref()?.ledger;
+        if self.fault_missed_write(assessment, ledger) {
             return Some(TestShortfall::FaultMissedWrite { request: first_faulted_call });
         }
-        self.longest_outlasted_delay(&evidence.ledger).map(TestShortfall::ClientOutlastedDelay)
+        self.longest_outlasted_delay(ledger).map(TestShortfall::ClientOutlastedDelay)
     }
 
-    /// Whether the fault missed the write. For example, a client logs in and then orders, and the fault hits the login.
+    /// In both examples below, the fault has hit the login.
     fn fault_missed_write(&self, assessment: &Assessment, ledger: &Ledger) -> bool {
         // Case 1: the client recovers and places its order. The number of effects is right, but no fault has tested
         // any task that had an effect.

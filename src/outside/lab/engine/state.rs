@@ -1,9 +1,8 @@
 //! The engine's mutable state, and how a reset starts the next run.
 //!
-//! The lab injects faults by passing a real client's requests through a simulated network. A write request, such as
-//! `POST /orders`, is a *call*. Each child module handles one part of its way:
+//! The lab injects faults by passing a real client's calls through a simulated network:
 //!
-//! - The module [`requests`] hands the call to the simulator.
+//! - The module [`requests`] hands a call to the simulator.
 //! - The module [`waiter`] holds the client while it waits.
 //! - The module [`responses`] sends the client the response, if the simulator delivers it.
 //! - The module [`losses`] decides what the client sees if a fault loses the response.
@@ -31,17 +30,17 @@ use super::judgement::LedgerState;
 use super::key::KeyPlaces;
 use super::masking::Secrets;
 use super::unmatched::UnmatchedRequests;
-use super::upstream::{LONGEST_DEFAULT_QUIET_PERIOD, StartedDelivery, UpstreamLink};
+use super::upstream::{StartedDelivery, UpstreamLink};
 use super::{Baseline, Dispatch, EVENTS_KEPT, InvalidRequests, LookupResponse, Setup};
 use crate::evidence::{Counting, Fingerprint, Ledger};
 use crate::lab::config::faults::{LostResponseSubstitute, lost_response_substitute, with_overlapping_copies};
 use crate::lab::config::options::Options;
 
-/// `live`, `evidence` and `current_run` hold the current run. The other fields outlast it.
+/// `simulator`, `ledger_state` and `current_run` hold the current run. The other fields outlast it.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct EngineState {
     pub setup: Arc<Setup>,
-    /// The simulator, which injects the faults and records the trace.
+    /// Injects the faults and records the trace.
     pub simulator: Live,
     /// Holds the `Ledger`, which decides the verdict. `None` only under the deprecated `Engine::work_elsewhere`.
     pub ledger_state: Option<LedgerState>,
@@ -50,15 +49,14 @@ pub(super) struct EngineState {
     pub manual_time: Option<Time>,
     /// When `Engine::run_clock` wakes next. `None` while no event is scheduled.
     pub clock_wakes_at: Option<Time>,
-    /// The number of the current run.
     pub run_number: u32,
     pub request_ids_issued: u64,
     /// The real service behind the proxy. `None` if a mock responds.
     pub upstream: Option<UpstreamLink>,
     /// Whether the user has asked the program to exit.
     pub is_interrupted: bool,
-    /// Some faults send the client a *substitute* for its lost response, such as a gateway's 502. While the lab runs,
-    /// the user can *arm* a fault, so that the next call gets it. This field holds the armed fault's substitute.
+    /// The user can *arm* a fault for the next call. If that fault replaces the response, as with a 502, this is the
+    /// replacement.
     pub armed_substitute: Option<LostResponseSubstitute>,
     /// The number of effects that every run expects at its start, from `--expect`.
     pub default_expected_effects: Option<NonZeroU32>,
@@ -111,8 +109,7 @@ pub(super) struct RunState {
     // For judging whether the fault tested anything.
     /// What the same client did without a fault, if that is known.
     pub earlier_baseline: Option<Baseline>,
-    /// Set if the lab starts the client's command again after a run that had a write. The same command should send its
-    /// writes again.
+    /// Whether the client's command wrote in an earlier run, so that a missing write in this run is suspicious.
     pub expects_earlier_writes_again: bool,
     /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.
     pub request_kinds_taken_for_writes: HashSet<Fingerprint>,
@@ -134,8 +131,8 @@ pub(super) struct RunState {
     pub key_places: KeyPlaces,
     /// The latest refusal of a key by the mock's contract.
     pub key_refusal: Option<Refusal>,
-    /// A hash of each call such as `PUT /files/a?append=1`. Repeating a PUT is normally harmless, but a query may
-    /// change that. So the mock of `--any-path` counts a second effect, and the report has to explain why.
+    /// A hash of each PUT with a query, such as `PUT /files/a?append=1`, by call. Unlike other PUTs, such a call has a
+    /// second effect if it is repeated, and the report has to explain that.
     pub puts_with_query: BTreeMap<u32, Fingerprint>,
     /// The calls whose client stopped waiting before a response.
     pub abandoned_calls: BTreeSet<u32>,
@@ -170,8 +167,7 @@ impl EngineState {
         state
     }
 
-    /// Starts the next run by replacing `current_run`, `evidence` and `live`. Any client that is still waiting loses its
-    /// connection. Without a new `setup`, the old one is used again.
+    /// Starts the next run, with the old setup if `setup` is `None`. Any waiting client loses its connection.
     pub(super) fn reset(&mut self, setup: Option<Setup>) {
         if let Some(setup) = setup {
             self.setup = Arc::new(setup);
@@ -180,34 +176,30 @@ impl EngineState {
         self.has_write_in_earlier_run |= self.simulator.calls() > 0;
         self.current_run = RunState::default();
         if let Some(upstream) = &mut self.upstream {
-            // `longest_effect_lag` estimates how long an effect takes to appear in the service's count. At the end of a run, the lab
-            // waits until the count has stayed unchanged for a *quiet period*, which grows with `longest_effect_lag`. Cap the estimate
-            // at 10 s, so that one overestimate does not slow down every later run.
-            upstream.longest_effect_lag = upstream.longest_effect_lag.min(LONGEST_DEFAULT_QUIET_PERIOD);
+            upstream.cap_effect_lag();
         }
-        self.ledger_state = self.ledger_state.take().map(|evidence| LedgerState::new(evidence.ledger.next_run()));
+        self.ledger_state = self.ledger_state.take().map(|old| LedgerState::new(old.ledger.next_run()));
         self.simulator = self.simulator_for_next_run();
         self.restore_default_expectation();
     }
 
     fn simulator_for_next_run(&self) -> Live {
-        let live = new_simulator(&self.setup);
         // A fault that the user has armed, and that no call has met yet, carries over to the new run.
-        let live = live.armed_as(&self.simulator);
+        let simulator = new_simulator(&self.setup).armed_as(&self.simulator);
 
-        let Some(upstream) = &self.upstream else { return live };
+        let Some(upstream) = &self.upstream else { return simulator };
         let is_deprecated_mode = self.ledger_state.is_none();
         if is_deprecated_mode {
-            return super::deprecated::with_heuristics(live, upstream.counting == Counting::Total);
+            return super::deprecated::with_heuristics(simulator, upstream.counting == Counting::Total);
         }
-        live.with_upstream()
+        simulator.with_upstream()
     }
 
     pub(super) fn ledger(&mut self) -> Option<&mut Ledger> {
-        self.ledger_state.as_mut().map(|evidence| &mut evidence.ledger)
+        self.ledger_state.as_mut().map(|ledger_state| &mut ledger_state.ledger)
     }
 
-    /// The time since the first request. `live.now()` is only the time up to which the simulator has advanced.
+    /// The time since the first request. `simulator.now()` is only the time up to which the simulator has advanced.
     pub(super) fn now(&self) -> Time {
         let elapsed_ms = self.current_run.started.map_or(0, |started| started.elapsed().as_millis());
         // The conversion cannot fail in practice. Its fallback leaves room to add a delay without overflow.

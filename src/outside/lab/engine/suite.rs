@@ -46,6 +46,6 @@ pub(in crate::lab) struct RunProgress {
 
 impl RunProgress {
     pub(in crate::lab) fn of(engine: &Engine) -> Self {
-        engine.inspect_run(|run_number, live, _| Self { run_number, call_count: live.calls() })
+        engine.inspect_run(|run_number, simulator, _| Self { run_number, call_count: simulator.calls() })
     }
 }

@@ -49,7 +49,6 @@ impl EngineState {
 
     pub(super) fn nothing_matched_warning(&self) -> Option<String> {
         let unmatched = self.current_run.unmatched_requests.count;
-        // Each matched request becomes a call in `simulator`, the simulator that injects the faults.
         let has_matched_request = self.simulator.calls() > 0;
         if unmatched == 0 || has_matched_request {
             return None;

@@ -1,9 +1,7 @@
-//! Passes a real service's responses and counts to the evidence ledger, and the ledger's conclusions to the trace.
+//! Passes the upstream's responses and counts to the lab's [`Ledger`], and the ledger's conclusions to the simulator.
 //!
-//! The *upstream* is that service, and a *count* is its total number of effects, as `--count` reads it. A *call* is one
-//! write request of the client. A *delivery* is one forwarding of it, and a fault can cause none or several.
-//!
-//! A simulator, `state.live`, injects the faults and keeps the trace.
+//! For example, a delivery of `POST /orders` gets a 201, and the count rises from 4 to 5. The ledger credits one effect
+//! to that delivery. The simulator then *commits* the effect, which adds it to the trace.
 
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
@@ -55,6 +53,13 @@ pub(super) struct UpstreamLink {
     pub longest_effect_lag: Duration,
 }
 
+impl UpstreamLink {
+    /// Call this between runs. The quiet period grows with the lag, so one overestimate would slow every later run.
+    pub(super) fn cap_effect_lag(&mut self) {
+        self.longest_effect_lag = self.longest_effect_lag.min(LONGEST_DEFAULT_QUIET_PERIOD);
+    }
+}
+
 impl Engine {
     /// Replaces the mock service with an upstream, and starts a new run.
     pub(crate) fn attach_upstream(
@@ -101,22 +106,21 @@ impl Engine {
             state.current_run.deliveries[delivery].responded_at = Some(Instant::now());
             let Some(ledger) = state.ledger() else { return };
             let effects = ledger.finish_delivery(delivery, response, total);
+            let trace_outcome = outcome_in_trace(&response, delivery, &effects, ledger);
 
-            let outcome = outcome_in_trace(&response, delivery, &effects, ledger);
-            if response.outcome == Outcome::Interim {
-                // The service needs more input first, so this call has not completed its task.
+            let service_needs_more_input = response.outcome == Outcome::Interim;
+            if service_needs_more_input {
                 state.end_call_without_success(dispatch.call);
             }
 
             state.add_effects_to_trace(&effects);
-            // Both branches pass the response to the simulator, `state.live`. The simulator returns false if a fault
-            // replaces the response.
+            // Both branches pass the response to the simulator, which returns false if a fault replaces it.
             let reaches_client = if response.is_broken {
                 // The real client gets the part that arrived, while the trace shows a broken connection.
                 state.record_broken_upstream_response(dispatch.call);
                 break_off_upstream(&mut state.simulator, dispatch.request)
             } else {
-                state.simulator.respond_upstream(dispatch.request, outcome)
+                state.simulator.respond_upstream(dispatch.request, trace_outcome)
             };
             if reaches_client {
                 send_to_client();
@@ -186,16 +190,11 @@ impl EngineState {
             if effect.may_be_bulk_item {
                 self.simulator.commit_upstream_item(request, call);
             } else {
-                self.simulator.commit_upstream(request, call, was_revealed_by_replay(effect));
+                // An effect `is_earlier` if this delivery did not cause it, but only revealed it by getting a replay.
+                self.simulator.commit_upstream(request, call, effect.is_earlier);
             }
         }
     }
-}
-
-/// A replayed response proves that an earlier request took effect. If that effect is news to the ledger, it is listed
-/// under the delivery that got the replay, although that delivery did not cause it.
-const fn was_revealed_by_replay(effect: &Effect) -> bool {
-    effect.is_earlier
 }
 
 /// How the trace shows a response. `new_effects` are the effects that the ledger found when the response arrived.
@@ -207,11 +206,12 @@ fn outcome_in_trace(
 ) -> UpstreamOutcome {
     match response.outcome {
         Outcome::Rejected => UpstreamOutcome::Refused(refusal(response)),
+        // `Failed` would appear in the trace as a 500, so a 503 is shown as this refusal. The ledger still treats the
+        // response as ambiguous.
         Outcome::Ambiguous if response.status == Some(503) => UpstreamOutcome::Refused(Refusal::Unavailable),
         Outcome::Ambiguous => UpstreamOutcome::Failed,
         Outcome::Success | Outcome::Replay | Outcome::Accepted | Outcome::Interim | Outcome::Unreadable => {
-            let has_caused_effect =
-                new_effects.iter().any(|effect| effect.delivery == delivery && !was_revealed_by_replay(effect));
+            let has_caused_effect = new_effects.iter().any(|effect| effect.delivery == delivery && !effect.is_earlier);
             if has_caused_effect {
                 UpstreamOutcome::Done
             } else if ledger.is_replay(delivery) {

@@ -8,8 +8,9 @@
 //!              `retryscope starter` writes a correct service and client.
 //! ```
 //!
-//! A fix is a list of sentences. The `*_hint` methods of [`AdviceContext`] supply those that depend on the user's options,
-//! and return an empty string if none applies. Other sentences come from the *recipe*, the four steps that pin a key.
+//! A fix is a list of sentences. The `*_hint` methods of [`AdviceContext`] supply those that depend on the user's
+//! options, and return an empty string if none applies. Other sentences come from the *recipe*, the four steps that pin
+//! a key.
 
 mod context;
 mod remedies;
@@ -49,8 +50,7 @@ const REPORT_UNKNOWN: &str = recipe::REPORT_UNKNOWN;
 pub(super) struct Advice {
     cause: String,
     fix: String,
-    /// The text of `fix`. Hints with a command are added as separate paragraphs, so that wrapping does not break the
-    /// command.
+    /// `fix`, split into paragraphs. A hint with a command has its own, so that wrapping does not break the command.
     #[serde(skip)]
     fix_paragraphs: Vec<String>,
 }
@@ -157,7 +157,7 @@ impl Problem {
                 "This API has no idempotency keys, so every retry may repeat the write.",
                 Fix::client(&[NEVER_RESEND, REPORT_UNKNOWN, &context.at_most_once_hint()]),
             ),
-            // By default, the mock ignores keys if `--any-path` and `--at-most-once` are both given.
+            // `--any-path` mocks any API. `--at-most-once` is for APIs without keys, so by default it turns them off.
             Self::KeysTurnedOff => (
                 "The client resent under the same key, but with --at-most-once the mock of --any-path ignores keys.",
                 Fix::other(&[

@@ -15,7 +15,6 @@ pub struct EventLog<W> {
     json: bool,
     out: W,
     trace: Trace,
-    /// The number of the run that is followed.
     run_number: u32,
     printed_events: usize,
     /// Whether the engine was dropping events at the last call of `catch_up`.
@@ -40,7 +39,7 @@ impl<W: Write> EventLog<W> {
     pub fn catch_up(&mut self, engine: &Engine) -> io::Result<()> {
         self.follow(|trace, run| engine.catch_up(trace, run))?;
 
-        let is_full = engine.inspect(|live, _| live.dropped_events() > 0);
+        let is_full = engine.inspect(|simulator, _| simulator.dropped_events() > 0);
         let refusal_notice = engine.refused().message();
         if !self.json {
             if is_full && !self.was_full {

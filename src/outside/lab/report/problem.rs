@@ -4,14 +4,11 @@
 //! which there is evidence. For example, a client gave up before its task took effect. That is normally `GaveUp`, but
 //! it is `RefusedByLab` if the lab itself refused the request. [`duplicate`] explains the runs with too many effects.
 //!
-//! The evidence includes:
+//! A *shortfall* is a reason why the run tested too little. For example, the client fails regardless of the fault, or
+//! the fault missed the write and hit only a login.
 //!
-//! - *Doubts*: reasons why the verdict is unknown, such as "the responses do not show how many writes happened".
-//! - A *shortfall*: a reason why the run tested too little, such as a fault that only hit a login.
-//! - A *violation*: a broken rule of `--at-most-once`, which lets a task stay undone if the client's report is true.
-//!
-//! The service is a real one behind the lab's proxy, or a *mock*: either the mock payment API, or the mock of
-//! `--any-path`, which accepts any request.
+//! Two options matter here. `--at-most-once` lets a task stay undone if the client's report is true. `--any-path`
+//! replaces the mock payment API with a mock that accepts any request.
 
 mod duplicate;
 
@@ -94,7 +91,6 @@ pub(super) enum Problem {
     SuccessIgnored,
     /// The task took effect, but the client reported a failure.
     SuccessUnseen,
-    /// The run breaks a rule of `--at-most-once`.
     AtMostOnceViolation(AtMostOnceViolation),
 
     // The write was not properly tested.
@@ -122,18 +118,23 @@ pub(super) enum Problem {
     NoMatchingRequest,
     /// No fault touched one of the tasks.
     UntestedTask,
-    /// The run tested less than its fault promises, for example because the fault only hit a login.
     Shortfall(TestShortfall),
     /// The evidence allows more than one verdict. Without a `Doubt` to say why, the lab missed a part of the run.
     Unknown(Option<Doubt>),
 }
 
+/// Whether the client failed even without a fault, or after the mock had accepted all of its requests.
+const fn has_failed_regardless_of_fault(judgement: &Judgement) -> bool {
+    matches!(judgement.shortfall, Some(TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess))
+}
+
+const fn has_fault_missed_write(judgement: &Judgement) -> bool {
+    matches!(judgement.shortfall, Some(TestShortfall::FaultMissedWrite { .. } | TestShortfall::WriteNotIdentified))
+}
+
 impl Problem {
     /// `None` if the run has no problem.
-    ///
-    /// `live` has the run's write requests (*calls*) and effects (*charges*), `judgement` has the lab's conclusions,
-    /// and `summary` has the result that the user sees.
-    pub(super) fn of(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
+    pub(super) fn of(summary: &RunSummary, judgement: &Judgement, simulator: &Live, options: &Options) -> Option<Self> {
         // First rule out that the lab's proxy made the client fail. The proxy holds up each write while it counts the
         // effects, which can cause a timeout. It also replaces the Host header, which can break a signature.
         if judgement.harmful_count_delay.is_some() {
@@ -150,19 +151,20 @@ impl Problem {
             return Some(Self::PathChanged);
         }
         if summary.result.verdict == Some(Verdict::Duplicate) {
-            return Some(Self::of_duplicate(judgement, live, options));
+            return Some(Self::of_duplicate(judgement, simulator, options));
         }
         Self::of_limit_or_refusal(summary, judgement, options)
             .or_else(|| Self::of_unsent_or_missed_write(&summary.result, judgement, options))
-            .or_else(|| Self::of_outcome(summary, judgement, live, options))
+            .or_else(|| Self::of_outcome(summary, judgement, simulator, options))
     }
 
     /// The time limit, refusal or page size, if any, that kept the write from completing or from being counted.
     fn of_limit_or_refusal(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
         let result = &summary.result;
 
-        // The time ran out.
-        if result.cut_off {
+        let was_client_stopped = result.cut_off;
+        if was_client_stopped {
+            // `last_response_was_error` is about the latest call, so it is false while a retry is in flight.
             let has_response = judgement.has_success_for_every_task || judgement.last_response_was_error;
             return Some(if has_response { Self::StillRunning } else { Self::StoppedDuringWrite });
         }
@@ -211,15 +213,13 @@ impl Problem {
                 Some(_) => Self::NoRequest,
             });
         }
-        // These two kinds of shortfall make the verdict meaningless, so they take precedence over it.
-        if has_failed_regardless_of_fault(judgement) || has_fault_missed_write(judgement) {
-            return judgement.shortfall.map(Self::Shortfall);
-        }
-        None
+        // If the write was never tested, the verdict means nothing. So report the shortfall that says why.
+        let is_write_untested = has_failed_regardless_of_fault(judgement) || has_fault_missed_write(judgement);
+        if is_write_untested { judgement.shortfall.map(Self::Shortfall) } else { None }
     }
 
     /// The problem, if any, in the verdict or the client's report. Duplicates have already been ruled out.
-    fn of_outcome(summary: &RunSummary, judgement: &Judgement, live: &Live, options: &Options) -> Option<Self> {
+    fn of_outcome(summary: &RunSummary, judgement: &Judgement, simulator: &Live, options: &Options) -> Option<Self> {
         if summary.result.verdict.is_none() {
             return Some(Self::Unknown(summary.doubts.first().copied()));
         }
@@ -232,7 +232,7 @@ impl Problem {
             None => {}
         }
         if lacks_required_effect(summary, options) {
-            return Some(Self::of_missing_effect(&summary.result, judgement, live));
+            return Some(Self::of_missing_effect(&summary.result, judgement, simulator));
         }
         if let Some(shortfall) = judgement.shortfall {
             return Some(Self::Shortfall(shortfall));
@@ -243,13 +243,13 @@ impl Problem {
 
         match summary.result.outcome? {
             OutcomeKind::FalseFailure if has_ended_with_success => Some(Self::SuccessIgnored),
-            OutcomeKind::FalseFailure if has_stored_error(live) => Some(Self::StoredError),
+            OutcomeKind::FalseFailure if has_stored_error(simulator) => Some(Self::StoredError),
             OutcomeKind::FalseFailure => Some(Self::SuccessUnseen),
             _ => None,
         }
     }
 
-    fn of_missing_effect(result: &LabResult, judgement: &Judgement, live: &Live) -> Self {
+    fn of_missing_effect(result: &LabResult, judgement: &Judgement, simulator: &Live) -> Self {
         let got_response_of_other_task = judgement.assessment.remarks.contains(&Remark::ForeignReplay);
         if got_response_of_other_task {
             Self::SharedKey
@@ -258,12 +258,12 @@ impl Problem {
         } else if judgement.has_reused_completed_key {
             Self::ReusedCompletedKey
         } else if judgement.has_success_for_every_task {
-            if has_request_without_effect(live) { Self::SuccessWithoutEffect } else { Self::TooFewWrites }
+            if has_request_without_effect(simulator) { Self::SuccessWithoutEffect } else { Self::TooFewWrites }
         } else if result.outcome == Some(OutcomeKind::FalseSuccess) {
             Self::ErrorIgnored
-        } else if live.faulted_calls().next().is_none() {
+        } else if simulator.faulted_calls().next().is_none() {
             Self::RejectedWithoutFault
-        } else if has_stored_error(live) {
+        } else if has_stored_error(simulator) {
             Self::StoredError
         } else if result.key_use == KeyUse::None {
             Self::GaveUpWithoutKey
@@ -301,15 +301,6 @@ fn is_caused_by_lab_refusal(summary: &RunSummary, judgement: &Judgement) -> bool
     was_every_write_refused || has_failed_regardless_of_fault(judgement)
 }
 
-/// Whether the client failed even without a fault, or after the mock had accepted all of its requests.
-const fn has_failed_regardless_of_fault(judgement: &Judgement) -> bool {
-    matches!(judgement.shortfall, Some(TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess))
-}
-
-const fn has_fault_missed_write(judgement: &Judgement) -> bool {
-    matches!(judgement.shortfall, Some(TestShortfall::FaultMissedWrite { .. } | TestShortfall::WriteNotIdentified))
-}
-
 /// Whether the client's report is wrong in a run whose number of effects is acceptable.
 fn is_misreported(summary: &RunSummary) -> bool {
     // The task took effect, but the client reported a failure.
@@ -328,34 +319,35 @@ fn lacks_required_effect(summary: &RunSummary, options: &Options) -> bool {
     summary.result.verdict == Some(Verdict::Missing) && !is_excused
 }
 
-fn fault_of(live: &Live, call: u32) -> Option<&CallFault> {
-    live.trace().scenario().fault.plan.call(call)
+fn fault_of(simulator: &Live, call: u32) -> Option<&CallFault> {
+    simulator.trace().scenario().fault.plan.call(call)
 }
 
 /// Whether a real service seems to have dropped a write.
-fn has_request_without_effect(live: &Live) -> bool {
-    if is_mock(live) {
+fn has_request_without_effect(simulator: &Live) -> bool {
+    if is_mock(simulator) {
         return false;
     }
-    if live.charges().is_empty() {
+    if simulator.charges().is_empty() {
         return true;
     }
 
     // Each call should have had an effect, unless a fault hit it or the service replayed a response. For example,
     // three calls with one effect, one replay and no fault leave one call unexplained.
     let calls_with_effect_or_fault: BTreeSet<u32> =
-        live.charges().iter().map(|entry| entry.call).chain(live.faulted_calls()).collect();
-    let explained_calls = calls_with_effect_or_fault.len() + live.replays() as usize;
-    explained_calls < live.calls()
+        simulator.charges().iter().map(|entry| entry.call).chain(simulator.faulted_calls()).collect();
+    let explained_calls = calls_with_effect_or_fault.len() + simulator.replays() as usize;
+    explained_calls < simulator.calls()
 }
 
 /// Whether the mock stored an injected 500 under the client's key, so that every retry gets the same error.
-fn has_stored_error(live: &Live) -> bool {
-    let contract = &live.trace().scenario().contract;
-    let stores_errors = is_mock(live) && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
-    let mut injected_faults = live.faulted_calls().filter_map(|call| fault_of(live, call));
+fn has_stored_error(simulator: &Live) -> bool {
+    let contract = &simulator.trace().scenario().contract;
+    let stores_errors = is_mock(simulator) && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
+    let has_sent_key = simulator.keys() > 0;
+    let mut injected_faults = simulator.faulted_calls().filter_map(|call| fault_of(simulator, call));
     stores_errors
-        && live.keys() > 0
+        && has_sent_key
         && injected_faults
             .any(|fault| matches!(fault.service, ServiceOutcome::ErrorBefore | ServiceOutcome::ErrorAfter))
 }

@@ -1,7 +1,6 @@
 //! The result of one run of the lab: its counts, its verdict and its warnings.
 //!
-//! It is read from `Live`, which has the run's write requests (*calls*) and effects (*charges*), and from the
-//! `Judgement`, whose `assessment` groups the requests into tasks and has the verdict.
+//! It is read from the simulator, and from the `Judgement`, whose `assessment` has the tasks and the verdict.
 //!
 //! Every run has a judgement, unless a library user has called the deprecated `Engine::work_elsewhere`.
 
@@ -75,15 +74,15 @@ pub enum KeyUse {
 
 impl KeyUse {
     /// A client that reuses its keys has at most one per task.
-    fn of(live: &Live, tasks: usize) -> Self {
-        let calls_with_key = live.calls_keyed();
-        let distinct_keys = live.keys();
-        let are_all_keyed = calls_with_key == live.calls();
+    fn of(simulator: &Live, tasks: usize) -> Self {
+        let calls_with_key = simulator.calls_keyed();
+        let distinct_keys = simulator.keys();
+        let are_all_keyed = calls_with_key == simulator.calls();
         if calls_with_key == 0 {
             Self::None
         } else if are_all_keyed && distinct_keys <= tasks {
             Self::Same
-        } else if are_all_keyed && distinct_keys == live.calls() {
+        } else if are_all_keyed && distinct_keys == simulator.calls() {
             Self::NewEachTime
         } else {
             Self::Mixed
@@ -120,30 +119,30 @@ impl LabResult {
         let refused = engine.refused();
         let trouble = engine.error();
         let judgement = engine.judgement();
-        engine.inspect(|live, _| {
+        engine.inspect(|simulator, _| {
             let judgement = judgement.as_ref();
-            let tasks = task_count(live, judgement);
-            let verdict = verdict(live, judgement);
-            let report = live.report_so_far().map(|(_, report)| report);
-            let scenario = live.trace().scenario();
+            let tasks = task_count(simulator, judgement);
+            let verdict = verdict(simulator, judgement);
+            let report = simulator.report_so_far().map(|(_, report)| report);
+            let scenario = simulator.trace().scenario();
             Self {
                 fault: scenario.fault.name.to_string(),
                 contract: scenario.contract.name.to_string(),
-                charges: live.charges().len(),
+                charges: simulator.charges().len(),
                 tasks,
                 verdict,
                 outcome: verdict.zip(report).map(|(verdict, report)| OutcomeKind::of(verdict, Some(report))),
                 report: report.map(|report| report.to_string()),
-                attempts: live.calls(),
-                keys: live.keys(),
-                key_use: KeyUse::of(live, tasks.max(1)),
-                replays: live.replays(),
+                attempts: simulator.calls(),
+                keys: simulator.keys(),
+                key_use: KeyUse::of(simulator, tasks.max(1)),
+                replays: simulator.replays(),
                 refused: refused.clone(),
                 wall_ms: u64::try_from(wall.as_millis()).unwrap_or(u64::MAX),
                 cut_off,
-                notes: notes(live, judgement, engine.options()),
+                notes: notes(simulator, judgement, engine.options()),
                 trouble: trouble.clone(),
-                events_let_go: live.dropped_events(),
+                events_let_go: simulator.dropped_events(),
             }
         })
     }
@@ -208,9 +207,9 @@ impl LabResult {
     }
 }
 
-/// The number of tasks to report. It exceeds 1 only if the judgement, when there is one, confirms a second task.
-fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
-    let charges_per_task = live.charged_each();
+/// The number of tasks to report.
+fn task_count(simulator: &Live, judgement: Option<&Judgement>) -> usize {
+    let charges_per_task = simulator.charged_each();
     let apparent_tasks = charges_per_task.len();
     let Some(Judgement { assessment, .. }) = judgement else { return apparent_tasks };
 
@@ -219,24 +218,24 @@ fn task_count(live: &Live, judgement: Option<&Judgement>) -> usize {
     if known_tasks >= 2 {
         return known_tasks;
     }
-    // The assessment knows of no second task. If `live` shows one, it may only be a reworded retry.
+    // The assessment knows of no second task. If the simulator shows one, it may only be a reworded retry.
     apparent_tasks.min(1)
 }
 
-fn verdict(live: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
+fn verdict(simulator: &Live, judgement: Option<&Judgement>) -> Option<Verdict> {
     let verdict = match judgement {
         Some(judgement) => judgement.assessment.verdict?,
         // The task with the worst verdict decides.
-        None => live.charged_each().iter().copied().map(Verdict::of).max().unwrap_or(Verdict::Missing),
+        None => simulator.charged_each().iter().copied().map(Verdict::of).max().unwrap_or(Verdict::Missing),
     };
     // Effects that the lab has missed could change any verdict but a duplicate.
-    let has_seen_every_effect = live.trace().knows_ledger();
+    let has_seen_every_effect = simulator.trace().knows_ledger();
     if has_seen_every_effect || verdict == Verdict::Duplicate { Some(verdict) } else { None }
 }
 
 /// The run's warnings without repeats, followed by how its tasks were told apart if that was a guess.
-fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<Text> {
-    let mut notes = live.trace().observed().map_or_else(Vec::new, |observed| observed.notes.clone());
+fn notes(simulator: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<Text> {
+    let mut notes = simulator.trace().observed().map_or_else(Vec::new, |observed| observed.notes.clone());
     let Some(judgement) = judgement else { return notes };
     for warning in judgement.warnings.iter().map(|warning| Text::new(warning)) {
         if !notes.contains(&warning) {
@@ -244,13 +243,13 @@ fn notes(live: &Live, judgement: Option<&Judgement>, options: &Options) -> Vec<T
         }
     }
 
-    notes.extend(task_grouping_note(live, judgement, options).map(Text::new));
+    notes.extend(task_grouping_note(simulator, judgement, options).map(Text::new));
     notes
 }
 
 /// Two charges can pass as "exactly once" if they belong to two tasks. This note says how the lab told the tasks apart.
-fn task_grouping_note(live: &Live, judgement: &Judgement, options: &Options) -> Option<&'static str> {
-    if task_count(live, Some(judgement)) <= 1 {
+fn task_grouping_note(simulator: &Live, judgement: &Judgement, options: &Options) -> Option<&'static str> {
+    if task_count(simulator, Some(judgement)) <= 1 {
         return None;
     }
     // No note is needed if `--expect`, or a run without a fault, has shown how many effects the client intends.
@@ -258,8 +257,8 @@ fn task_grouping_note(live: &Live, judgement: &Judgement, options: &Options) -> 
         return None;
     }
 
-    // The lab has two mocks: a payment API, and the mock of `--any-path`.
-    let is_payment_mock = is_mock(live) && options.any_path.is_none();
+    // The lab has two mocks: a payment API, and the mock of `--any-path`, which accepts any request.
+    let is_payment_mock = is_mock(simulator) && options.any_path.is_none();
     // The payment mock goes by the customer, unless the user has chosen another field, as with `--key order_id`.
     if is_payment_mock && options.task_field().is_none() {
         return Some(TASKS_BY_CUSTOMER);

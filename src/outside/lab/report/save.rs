@@ -32,12 +32,12 @@ pub(in crate::lab) struct RecordUpdate {
 
 impl RecordFollower {
     pub(in crate::lab) fn catch_up(&mut self, engine: &Engine) -> RecordUpdate {
-        engine.inspect_run(|run, live, now| {
+        engine.inspect_run(|run, simulator, now| {
             let is_new_run = self.run.replace(run) != Some(run);
             if is_new_run {
                 self.writer = Writer::default();
             }
-            RecordUpdate { lines: self.writer.lines(live.trace()), is_new_run, now }
+            RecordUpdate { lines: self.writer.lines(simulator.trace()), is_new_run, now }
         })
     }
 }
@@ -66,8 +66,14 @@ impl RecordFile {
         let RecordUpdate { lines, is_new_run, .. } = self.follower.catch_up(engine);
         let written = if is_new_run {
             // `numbered` creates a file with the first free number in its name. The numbers start at 2, because the
-            // first run's file has no number. Later events go to the new file.
-            numbered(&self.path, 2..RUNS_MAX, &lines).map(|(_, next_file)| *file = next_file)
+            // first run's file has no number.
+            match numbered(&self.path, 2..RUNS_MAX, &lines) {
+                Ok((_path, next_file)) => {
+                    *file = next_file;
+                    Ok(())
+                }
+                Err(cause) => Err(cause),
+            }
         } else {
             file.write_all(lines.as_bytes())
         };

@@ -35,7 +35,6 @@ impl SuiteResult {
         } else if suite.command_succeeded == Some(false) {
             Some("the test command failed or did not finish".to_owned())
         } else if suite.earlier_unread_failure.is_some() {
-            // An earlier run was unread, and failed.
             suite.earlier_unread_failure
         } else if has_unread_result(engine) {
             unread_failure(engine, current)
@@ -55,9 +54,8 @@ impl SuiteResult {
 
 /// Whether the current run has had a write request since a test last read a result.
 pub(in crate::lab) fn has_unread_result(engine: &Engine) -> bool {
-    // A position is the run's number, and how many write requests (`call_count`) the run has had.
-    let position = RunProgress::of(engine);
-    position.call_count > 0 && engine.lock_suite().position_at_last_read != Some(position)
+    let progress = RunProgress::of(engine);
+    progress.call_count > 0 && engine.lock_suite().position_at_last_read != Some(progress)
 }
 
 /// The suite's failure message, if an unread run has failed.
@@ -80,6 +78,6 @@ pub(in crate::lab) fn run_failure(engine: &Engine, summary: &RunSummary) -> Opti
         return Some(failure);
     }
 
-    let is_fault_unused = engine.inspect(|live, _| live.is_armed());
+    let is_fault_unused = engine.inspect(|simulator, _| simulator.is_armed());
     if is_fault_unused { Some(TestShortfall::FaultNotInjected.reason()) } else { None }
 }

@@ -77,7 +77,7 @@ pub struct RunSummary {
     pub(super) at_most_once_violation: Option<AtMostOnceViolation>,
     /// Whether any request repeated a task or followed a failure.
     #[serde(skip)]
-    pub(super) may_have_retry: bool,
+    pub(super) has_possible_retry: bool,
     /// If this run had no fault, what it shows about the client, such as which requests write.
     #[serde(skip)]
     baseline: Baseline,
@@ -118,7 +118,8 @@ enum ExpectationSource {
 impl RunSummary {
     /// Why the run fails in the table of `--faults`, which ignores the outcome that a scenario file expects.
     pub(super) fn failure_in_fault_table(&self) -> Option<String> {
-        self.failure(None)
+        let expected_outcome = None;
+        self.failure(expected_outcome)
     }
 
     fn write_may_be_untested(&self) -> bool {

@@ -169,7 +169,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
     if runs.iter().any(|run| run.result.fault.ends_with(RESET_SUFFIX)) {
         faults_by_warning.remove(TRY_RESET);
     }
-    if runs.iter().any(|run| run.may_have_retry) {
+    if runs.iter().any(|run| run.has_possible_retry) {
         faults_by_warning.remove(NEVER_RETRIED);
     }
 
@@ -209,8 +209,7 @@ fn evidence_line(runs: &[RunSummary]) -> Option<String> {
         candidates.retain(|run| run.expected_effects.is_some());
     }
 
-    // Choose the weakest evidence: a run whose tasks were only inferred, if there is one. `Inferred` is the greatest
-    // value of `sources.tasks`.
+    // `Inferred` sorts after `Observed`, so the maximum is the run with the weakest evidence about its tasks.
     let weakest = candidates.into_iter().max_by_key(|run| run.evidence.map(|sources| sources.tasks))?;
     Some(format!("Evidence: {}\n", weakest.evidence_text()?))
 }

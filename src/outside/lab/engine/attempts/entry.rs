@@ -13,7 +13,6 @@ const KEPT_BYTES_MAX: usize = 64 * 1024 * 1024;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum AttemptEnding {
     Succeeded,
-    /// The client has a reason to send it again.
     RetryableFailure,
     /// The client has to send it again with credentials.
     NeedsCredentials,
@@ -48,7 +47,7 @@ pub(super) struct AttemptEntry {
     pub complete_retry_ids: Vec<u64>,
     /// Whether it has the key of a failed request, or repeats one in full.
     pub is_known_retry: bool,
-    /// Its index among the run's *calls*, which are the requests that the engine has accepted as writes.
+    /// Its index among the run's calls, if the engine has accepted it as a write.
     pub call: Option<usize>,
 }
 

@@ -1,8 +1,9 @@
 //! The lab compares each retry with its first attempt, to find a retry that has lost something, such as its body. An
 //! endpoint (a mock or the proxy) reports each HTTP request for that comparison through an [`AttemptHandle`].
 //!
-//! The endpoint calls [`Engine::begin_attempt`] when the headers arrive, [`AttemptHandle::set_body`] when it has read the
-//! body, and [`AttemptHandle::end`] with its reply. If the client disconnects in between, the handle is just dropped.
+//! The endpoint calls [`Engine::begin_attempt`] when the headers arrive, [`AttemptHandle::set_body`] when it has read
+//! the body, and [`AttemptHandle::end`] with its reply. If the client disconnects in between, the handle is just
+//! dropped.
 
 use std::io;
 
@@ -19,17 +20,17 @@ use crate::lab::engine::Engine;
 use crate::lab::engine::retry::{SentRequest, TaskCount, TaskHints};
 use crate::lab::engine::state::EngineState;
 
-/// One request, from its head to its response. Dropping the handle records how the request ended. If [`AttemptHandle::end`]
-/// was never called, the client got no response.
+/// One request, from its head to its response. Dropping the handle records how the request ended. If
+/// [`AttemptHandle::end`] was never called, the client got no response.
 pub(crate) struct AttemptHandle {
     engine: Engine,
     run_number: u32,
-    stage: Stage,
+    phase: Phase,
     /// `None` unless the client gets a whole response.
     status: Option<StatusCode>,
 }
 
-enum Stage {
+enum Phase {
     Receiving {
         request: Box<SentRequest>,
         bytes: usize,
@@ -44,25 +45,25 @@ enum Stage {
 /// A possible retry on a route outside `--match`, which awaits its reply.
 pub(crate) struct PendingRetry {
     retry: UnmatchedRetry,
-    run: u32,
+    run_number: u32,
 }
 
 impl Engine {
     pub(crate) fn begin_attempt(&self, head: &Parts) -> AttemptHandle {
-        let stage = Stage::Receiving { request: Box::new(SentRequest::new(head)), bytes: 0 };
-        AttemptHandle { engine: self.clone(), run_number: self.run_number(), stage, status: None }
+        let phase = Phase::Receiving { request: Box::new(SentRequest::new(head)), bytes: 0 };
+        AttemptHandle { engine: self.clone(), run_number: self.run_number(), phase, status: None }
     }
 
     /// Checks whether a request is a retry that went to the wrong path. This is the only check for a request that the
     /// proxy streams through, because the proxy does not read its body.
     pub(crate) fn check_for_retry_on_wrong_path(&self, head: &Parts) -> Option<PendingRetry> {
-        let run = self.run_number();
-        let retry = self.update_attempts(run, |attempts, hints| {
+        let run_number = self.run_number();
+        let retry = self.update_attempts(run_number, |attempts, hints| {
             attempts.check_path_change(head, hints);
             attempts.unmatched_retry(head, hints)
         })??;
-        self.update_ledger_of_run(run, |ledger| ledger.add_unmatched_retry(retry.clone()));
-        Some(PendingRetry { retry, run })
+        self.update_ledger_of_run(run_number, |ledger| ledger.add_unmatched_retry(retry.clone()));
+        Some(PendingRetry { retry, run_number })
     }
 
     /// Dismisses the retry if the head of its reply rules out a new effect.
@@ -70,52 +71,55 @@ impl Engine {
         let is_replay = header_pairs(reply.headers()).any(|(name, value)| fields::marks_replay(name, value));
         let is_rejected = Response::http(reply.status().as_u16(), [], None).outcome == Outcome::Rejected;
         if is_replay || is_rejected {
-            self.update_ledger_of_run(pending.run, |ledger| ledger.dismiss_unmatched_retry(&pending.retry));
+            self.update_ledger_of_run(pending.run_number, |ledger| ledger.dismiss_unmatched_retry(&pending.retry));
         }
     }
 
-    fn update_ledger_of_run(&self, run: u32, change: impl FnOnce(&mut Ledger)) {
+    fn update_ledger_of_run(&self, run_number: u32, change: impl FnOnce(&mut Ledger)) {
         let mut state = self.lock();
-        if state.run_number == run
+        if state.run_number == run_number
             && let Some(ledger) = state.ledger()
         {
             change(ledger);
         }
     }
 
-    /// Applies `change` to the requests that `run` has recorded. Returns `None` if another run has started since.
-    fn update_attempts<T>(&self, run: u32, change: impl FnOnce(&mut RecentAttempts, &TaskHints<'_>) -> T) -> Option<T> {
+    /// Applies `change` to the requests that a run has recorded. Returns `None` if another run has started since.
+    fn update_attempts<T>(
+        &self,
+        run_number: u32,
+        change: impl FnOnce(&mut RecentAttempts, &TaskHints<'_>) -> T,
+    ) -> Option<T> {
         let state = &mut *self.lock();
         let task_count = state.task_count();
         let hints = TaskHints { options: self.options(), contract: &state.setup.scenario.contract, task_count };
-        (state.run_number == run).then(|| change(&mut state.current_run.attempts, &hints))
+        (state.run_number == run_number).then(|| change(&mut state.current_run.attempts, &hints))
     }
 }
 
 impl AttemptHandle {
     /// Records how many bytes of the body have arrived.
     pub(crate) const fn set_progress(&mut self, received: usize) {
-        if let Stage::Receiving { bytes, .. } = &mut self.stage {
+        if let Phase::Receiving { bytes, .. } = &mut self.phase {
             *bytes = received;
         }
     }
 
     /// Records the whole body, and checks whether this request retries a write that has failed.
     ///
-    /// Call this even if the request does not look like a write. The lab may recognise writes by a text in their body,
-    /// and a retry that has lost its body lacks that text. `is_write` decides whether the lab expects a retry if this
-    /// request fails in turn.
+    /// Call this for every request, because a retry that has lost its body may no longer look like a write. `is_write`
+    /// decides whether the lab expects a retry if this request fails in turn.
     pub(crate) fn set_body(&mut self, body: &Bytes, is_write: bool) {
-        let Stage::Receiving { mut request, .. } = std::mem::replace(&mut self.stage, Stage::Ignored) else { return };
+        let Phase::Receiving { mut request, .. } = std::mem::replace(&mut self.phase, Phase::Ignored) else { return };
         request.body = body.clone();
         if let Some(id) = self.update(|attempts, hints| attempts.add(*request, is_write, hints)) {
-            self.stage = Stage::Received { id };
+            self.phase = Phase::Received { id };
         }
     }
 
     /// Leaves the request out of all comparisons.
     pub(crate) fn ignore(&mut self) {
-        self.stage = Stage::Ignored;
+        self.phase = Phase::Ignored;
     }
 
     /// Stores the reply's status for `drop` to record, and passes the reply on. A reply whose body is cut off counts as
@@ -133,12 +137,12 @@ impl AttemptHandle {
 impl Drop for AttemptHandle {
     fn drop(&mut self) {
         let status = self.status.map(|status| status.as_u16());
-        match &self.stage {
-            Stage::Received { id } => {
+        match &self.phase {
+            Phase::Received { id } => {
                 self.update(|attempts, hints| attempts.end(*id, AttemptEnding::of_status(status), hints));
             }
             // The request ended before the lab had read its whole body.
-            Stage::Receiving { request, bytes } => {
+            Phase::Receiving { request, bytes } => {
                 // The client is responsible if it left (`None`), or if its body was broken (400) or too slow (408).
                 // Another status, such as 413, means that the lab stopped reading because of its own limits.
                 let is_client_responsible = matches!(status, None | Some(400 | 408));
@@ -146,7 +150,7 @@ impl Drop for AttemptHandle {
                     self.update(|attempts, _| attempts.check_unfinished_body(request, *bytes));
                 }
             }
-            Stage::Ignored => {}
+            Phase::Ignored => {}
         }
     }
 }
@@ -154,7 +158,7 @@ impl Drop for AttemptHandle {
 impl EngineState {
     /// How many tasks the client has. The user can state that, as with `--expect 2`, or a run without a fault shows it.
     fn task_count(&self) -> TaskCount {
-        match self.ledger_state.as_ref().and_then(|evidence| evidence.ledger.expectation()) {
+        match self.ledger_state.as_ref().and_then(|ledger_state| ledger_state.ledger.expectation()) {
             Some(Expectation::Stated(1) | Expectation::FaultFree(1)) => TaskCount::One,
             Some(Expectation::Stated(2..) | Expectation::FaultFree(2..)) => TaskCount::Several,
             _ => TaskCount::Unknown,

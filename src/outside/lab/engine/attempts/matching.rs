@@ -32,7 +32,7 @@ impl RecentAttempts {
         let is_complete_retry =
             comparisons.iter().any(|(_, comparison)| matches!(comparison, RetryComparison::Complete(_)));
 
-        let may_lack_fields = if is_matched_by_key {
+        let is_allowed_to_lack_fields = if is_matched_by_key {
             // The key proves that `later` retries these very writes, so anything that it lacks is suspect.
             false
         } else {
@@ -49,7 +49,7 @@ impl RecentAttempts {
         for (first, comparison) in comparisons {
             match comparison {
                 RetryComparison::Complete(difference) => self.add_complete_retry(first, later, difference, hints),
-                RetryComparison::Incomplete(..) if may_lack_fields => {}
+                RetryComparison::Incomplete(..) if is_allowed_to_lack_fields => {}
                 RetryComparison::Incomplete(defect, certainty) => self.suspect(first, later, defect, certainty),
             }
         }

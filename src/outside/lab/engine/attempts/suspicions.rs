@@ -11,7 +11,8 @@
 //! | `AlmostCertain` | Orders the same item, and the number of tasks is unknown | Strong |
 //! | `Certain` | Has the failed order's idempotency key | Strong |
 //!
-//! Later responses and requests can revise or clear a suspicion. [`DefectSuspicion::fails_run`] judges each one that is left.
+//! Later responses and requests can revise or clear a suspicion. [`DefectSuspicion::fails_run`] judges each one that is
+//! left.
 
 use std::collections::HashSet;
 
@@ -26,7 +27,7 @@ const SUSPICIONS_MAX: usize = 256;
 pub(super) struct DefectSuspicion {
     pub failed_request_id: u64,
     pub retry_request_id: u64,
-    /// The index of the suspected retry among the run's *calls*, which are the writes that the engine has accepted.
+    /// The index of the suspected retry among the run's calls, if the engine has accepted it as a write.
     pub retry_call: Option<usize>,
     pub defect: RetryDefect,
     pub certainty: RetryCertainty,
@@ -42,7 +43,6 @@ pub(in crate::lab::engine) struct RunEffects<'a> {
     pub verdict: Option<Verdict>,
     /// Whether some task neither succeeded for the client nor took effect.
     pub has_abandoned_task: bool,
-    /// The lab's log of this run: which calls got an injected fault, and which had an effect.
     pub simulator: &'a Live,
 }
 
@@ -57,8 +57,7 @@ impl DefectSuspicion {
             return true;
         }
         match effects.verdict {
-            // The count is right, but the wrong order may be stored. If `{item, address}` had no effect, then the
-            // order that was counted has no address.
+            // The count is right. But if the failed request had no effect, the defective one was stored in its place.
             Some(Verdict::ExactlyOnce) => self.run_suggests_lost_write(effects),
             // A lost idempotency key can cause a duplicate. A lost address cannot.
             Some(Verdict::Duplicate) => self.defect.kind() == DefectKind::MissingKey,
@@ -67,15 +66,16 @@ impl DefectSuspicion {
         }
     }
 
-    /// Guesses whether `{item, address}` was never stored. A suspicion does not record which call the failed request
-    /// was, so the guess rests on the run as a whole.
+    /// Guesses whether the failed request had no effect. A suspicion does not record which call that request was, so
+    /// the guess rests on the run as a whole.
     fn run_suggests_lost_write(&self, effects: RunEffects<'_>) -> bool {
-        // The lab injected no fault, so the 503 came from the service itself. Assume that the service stored nothing.
+        // The lab injected no fault, so the failure came from the service itself. Assume that the service stored
+        // nothing.
         if effects.simulator.faulted_calls().next().is_none() {
             return true;
         }
 
-        // A call got an injected fault, and had no effect. Assume that this call was `{item, address}`.
+        // A call got an injected fault, and had no effect. Assume that this call was the failed request.
         let calls_with_effect: HashSet<u32> = effects.simulator.charges().iter().map(|entry| entry.call).collect();
         if effects.simulator.faulted_calls().any(|call| !calls_with_effect.contains(&call)) {
             return true;
@@ -100,41 +100,42 @@ impl DefectSuspicions {
         }
     }
 
-    /// Call this when the failed request `failed_id` has been resent in full. That was the real retry, so the
+    /// Call this when a failed request has been resent in full. That was the real retry, so the
     /// suspected requests were probably for other tasks.
-    pub(super) fn clear_unless_certain(&mut self, failed_id: u64) {
+    pub(super) fn clear_unless_certain(&mut self, failed_request_id: u64) {
         self.0.retain(|suspicion| {
-            let is_cleared = suspicion.failed_request_id == failed_id && suspicion.certainty < RetryCertainty::Certain;
+            let is_cleared =
+                suspicion.failed_request_id == failed_request_id && suspicion.certainty < RetryCertainty::Certain;
             !is_cleared
         });
     }
 
     /// Revises the suspicions about a request by the response that it got.
-    pub(super) fn revise_after_response(&mut self, retry_id: u64, ending: AttemptEnding) {
+    pub(super) fn revise_after_response(&mut self, request_id: u64, ending: AttemptEnding) {
         // A request without a body is no longer suspected if the service responds by asking for credentials.
         // Some clients first send each request without credentials, and often without its body, only to fetch the
         // authentication challenge in a 401 or 407. The real retry comes afterwards.
         let got_challenge = ending == AttemptEnding::NeedsCredentials;
         self.0.retain(|suspicion| {
-            let is_cleared = suspicion.retry_request_id == retry_id && got_challenge && suspicion.has_blank_body;
+            let is_cleared = suspicion.retry_request_id == request_id && got_challenge && suspicion.has_blank_body;
             !is_cleared
         });
 
-        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_request_id == retry_id) {
+        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_request_id == request_id) {
             let failed_without_credentials = suspicion.lacks_credentials && ending != AttemptEnding::Succeeded;
             suspicion.certainty = match suspicion.certainty {
-                // The real retry may still follow, with its credentials. Lower the level, so that
+                // The real retry may still follow, with its credentials. Lower the certainty, so that
                 // `clear_unless_certain` can then clear this suspicion. If no such retry follows, the run still fails.
                 RetryCertainty::Certain if got_challenge || failed_without_credentials => RetryCertainty::AlmostCertain,
-                // A correct request for another task would probably have been accepted, so raise the level.
+                // A correct request for another task would probably have been accepted, so raise the certainty.
                 RetryCertainty::Likely if ending == AttemptEnding::Refused => RetryCertainty::AlmostCertain,
                 unchanged => unchanged,
             };
         }
     }
 
-    pub(super) fn assign_call(&mut self, retry_id: u64, call: usize) {
-        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_request_id == retry_id) {
+    pub(super) fn assign_call(&mut self, request_id: u64, call: usize) {
+        for suspicion in self.0.iter_mut().filter(|suspicion| suspicion.retry_request_id == request_id) {
             suspicion.retry_call = Some(call);
         }
     }

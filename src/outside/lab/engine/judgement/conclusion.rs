@@ -3,8 +3,7 @@
 //!
 //! For example, a client intends two orders (`--expect 2`), and a reworded retry makes a third. The `Ledger`, which
 //! counts the effects, finds a duplicate. But a saved trace is read without the ledger, and its events may show three
-//! separate tasks with one effect each. So the trace gets a warning, and its own verdict is marked as unknown. Both
-//! changes go through `live`, the simulator that owns the trace.
+//! separate tasks with one effect each. So the trace gets a warning, and its own verdict is marked as unknown.
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::live::Live;
@@ -18,7 +17,6 @@ use crate::lab::engine::RetryDifference;
 use crate::lab::engine::attempts::RecentAttempts;
 use crate::lab::engine::state::EngineState;
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// Processes the remaining events up to `simulate_until`, and ends the run.
     pub(in crate::lab::engine) fn conclude(&mut self, simulate_until: Time, options: &Options) {
@@ -31,18 +29,19 @@ impl EngineState {
             self.simulator.mark_unknown();
         }
 
-        // `evidence` holds the ledger. Only the deprecated `Engine::work_elsewhere` runs without it.
-        let Some(evidence) = &mut self.ledger_state else { return self.simulator.finish(simulate_until) };
-        // The closure runs after the last delayed request has landed, and just before the trace ends.
-        self.simulator.finish_with(simulate_until, |live| {
-            let facts = evidence.facts(live, &self.current_run.attempts, &self.setup, options);
-            facts.write_to_trace(&self.current_run.attempts, live);
-            evidence.final_facts = Some(facts);
+        // Only the deprecated `Engine::work_elsewhere` runs without a ledger.
+        let Some(ledger_state) = &mut self.ledger_state else { return self.simulator.finish(simulate_until) };
+        // The closure runs after the last delayed request has landed, and just before the trace ends. It stores the
+        // facts, so that every later judgement of this run uses the same ones.
+        self.simulator.finish_with(simulate_until, |simulator| {
+            let facts = ledger_state.facts(simulator, &self.current_run.attempts, &self.setup, options);
+            facts.write_to_trace(&self.current_run.attempts, simulator);
+            ledger_state.final_facts = Some(facts);
         });
 
         // The closure added only the ledger's warnings. Others, such as one about a misplaced key, need the whole
         // state, which the closure could not borrow. `warn` skips any warning that the trace already has.
-        if let Some(facts) = evidence.final_facts.clone() {
+        if let Some(facts) = ledger_state.final_facts.clone() {
             for warning in self.judge(facts, options).warnings {
                 self.simulator.warn(&warning);
             }
@@ -51,34 +50,34 @@ impl EngineState {
 }
 
 impl LedgerFacts {
-    fn write_to_trace(&self, attempts: &RecentAttempts, live: &mut Live) {
+    fn write_to_trace(&self, attempts: &RecentAttempts, simulator: &mut Live) {
         for warning in &self.warnings {
-            live.warn(warning);
+            simulator.warn(warning);
         }
         let Assessment { verdict, doubts, missing: missing_tasks, .. } = &self.assessment;
-        live.mark_missing(*missing_tasks);
+        simulator.mark_missing(*missing_tasks);
 
         // The events show a duplicate if one task has several charges. The verdict also considers how many effects the
         // client intended, so the two can disagree in either direction. A warning then explains why.
         let is_duplicate = *verdict == Some(Verdict::Duplicate);
-        let events_show_duplicate = live.charged_each().iter().any(|charges| *charges > 1);
+        let events_show_duplicate = simulator.charged_each().iter().any(|charges| *charges > 1);
         if is_duplicate && !events_show_duplicate {
-            live.warn(&hidden_duplicate_warning(self.repeated_effect.as_ref()));
+            simulator.warn(&hidden_duplicate_warning(self.repeated_effect.as_ref()));
         } else if events_show_duplicate && *verdict == Some(Verdict::ExactlyOnce) {
-            live.warn(REPEAT_EXPECTED);
+            simulator.warn(REPEAT_EXPECTED);
         }
 
         // A defective retry lacks something that its first attempt had, such as its body. It fails the run even if the
         // number of effects is right, and no event shows the defect.
         let has_defective_retry =
-            matches!(attempts.retry_difference(self.run_effects(live)), Some(RetryDifference::Defective(_)));
+            matches!(attempts.retry_difference(self.run_effects(simulator)), Some(RetryDifference::Defective(_)));
 
         // Mark the trace as unknown if its events hide why the run did not pass. A very long run drops events, which
         // may include the duplicate. The ledger's doubts are not events either.
-        let hides_duplicate = is_duplicate && (!events_show_duplicate || live.dropped_events() > 0);
+        let hides_duplicate = is_duplicate && (!events_show_duplicate || simulator.dropped_events() > 0);
         let hides_defect = has_defective_retry && *verdict == Some(Verdict::ExactlyOnce);
         if !doubts.is_empty() || hides_duplicate || hides_defect {
-            live.mark_unknown();
+            simulator.mark_unknown();
         }
     }
 }

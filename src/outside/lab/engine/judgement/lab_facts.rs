@@ -1,5 +1,5 @@
-//! The user has run a client under `retryscope lab`, and the *ledger* has counted each task's effects. This file adds
-//! what the lab saw of the client's requests. [`Judgement`] documents each of the resulting fields.
+//! The lab's `Ledger` has grouped a run's requests into tasks, and counted their effects. This file adds what the lab
+//! saw of the client's requests. [`Judgement`] documents each of the resulting fields.
 //!
 //! For example, an order gets an injected error, and the client retries with an empty body: a *defective retry*. The
 //! ledger counts one effect, and says `ExactlyOnce`. But that effect is not the order that the client intended. So this
@@ -14,7 +14,6 @@ use crate::lab::engine::key::Protocol;
 use crate::lab::engine::state::EngineState;
 use crate::lab::engine::{RetryDifference, TestShortfall};
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     pub(super) fn judge(&self, ledger: LedgerFacts, options: &Options) -> Judgement {
         let run = &self.current_run;
@@ -51,7 +50,7 @@ impl EngineState {
             assessment.verdict = None;
         }
 
-        // If the client failed, a run without a fault (a *baseline*) can show whether the client works at all.
+        // If the client failed, and has never run without a fault, nothing has checked that it can complete at all.
         let is_completion_unchecked = self.has_client_failed() && run.earlier_baseline.is_none();
 
         let is_last_call = |number: u32| number as usize == self.simulator.calls();

@@ -9,8 +9,7 @@
 //! | 2 | Order the book again | The service replays. | A retry of that task |
 //! | 3 | Order a lamp | It succeeds. | An *untested* task: no fault touched it. |
 //!
-//! [`LedgerState::facts`] collects these findings for the lab's report. It first brings the ledger up to date from `live`,
-//! the simulator that injects the faults and runs the mock service. The simulator numbers the calls from 1, and the
+//! [`LedgerState::facts`] collects these findings for the lab's report. The simulator numbers the calls from 1, and the
 //! ledger indexes them from 0.
 
 use std::collections::HashSet;
@@ -75,7 +74,7 @@ impl LedgerState {
         Self { ledger, ..Self::default() }
     }
 
-    /// Returns what the ledger has found so far. `attempts` knows which requests look like incomplete retries.
+    /// Returns what the ledger has found so far. `attempts` knows which requests look like defective retries.
     pub(super) fn facts(
         &mut self,
         simulator: &Live,
@@ -94,21 +93,21 @@ impl LedgerState {
         // for March" after "March invoice".
         let repeats = Repeats::find(&self.ledger, &assessment, simulator);
         // The second is a *defective retry*, which lacks something: `{item}` after a failed `{item, address}`.
-        let effects = RunEffects { verdict: assessment.verdict, has_abandoned_task, simulator };
-        let defective_retries = attempts.suspicions.defective_retry_calls(effects);
+        let run_effects = RunEffects { verdict: assessment.verdict, has_abandoned_task, simulator };
+        let defective_retries = attempts.suspicions.defective_retry_calls(run_effects);
 
         // A run without a fault is not meant to test any task, so none is listed as untested.
         let has_fault = !setup.scenario.fault.plan.is_empty() || simulator.faulted_calls().next().is_some();
         let mut untested = if has_fault { assessment.untested.clone() } else { Vec::new() };
         // The assessment lists each task by its first call. A retry that was mistaken for a new task would be listed as
         // untested, because the fault hit only the attempt before it. So remove those retries.
-        untested.retain(|call| !repeats.calls.contains(call) && !defective_retries.contains(call));
+        untested.retain(|index| !repeats.calls.contains(index) && !defective_retries.contains(index));
         let untested_tasks = describe_calls(simulator, &untested);
 
         // A call that is untested or defective needs no second warning that it was not counted.
         let already_reported: HashSet<&usize> = untested.iter().chain(&defective_retries).collect();
         let mut uncounted = assessment.uncounted_first_calls.clone();
-        uncounted.retain(|call| !already_reported.contains(call));
+        uncounted.retain(|index| !already_reported.contains(index));
         let uncounted_tasks = describe_calls(simulator, &uncounted);
 
         LedgerFacts {
@@ -128,23 +127,23 @@ impl LedgerState {
     }
 
     /// Tells the ledger what only the simulator knows: the mock's effects, the faults and the client's status.
-    fn update_ledger(&mut self, live: &Live) {
-        self.copy_mock_effects_to_ledger(live);
-        for call in live.faulted_calls() {
+    fn update_ledger(&mut self, simulator: &Live) {
+        self.copy_mock_effects_to_ledger(simulator);
+        for call in simulator.faulted_calls() {
             self.ledger.mark_tested(call_index(call));
         }
-        if live.report_so_far().is_some_and(|(_, report)| report != Report::Completed) {
+        if simulator.report_so_far().is_some_and(|(_, report)| report != Report::Completed) {
             self.ledger.mark_client_failed();
         }
     }
 
     /// Gives the ledger the charges that the mock has made since the last time.
-    pub(in crate::lab::engine) fn copy_mock_effects_to_ledger(&mut self, live: &Live) {
-        if is_mock(live) {
-            for entry in &live.charges()[self.synced_charges..] {
+    pub(in crate::lab::engine) fn copy_mock_effects_to_ledger(&mut self, simulator: &Live) {
+        if is_mock(simulator) {
+            for entry in &simulator.charges()[self.synced_charges..] {
                 self.ledger.record_effect(call_index(entry.call));
             }
-            self.synced_charges = live.charges().len();
+            self.synced_charges = simulator.charges().len();
         }
     }
 }
@@ -157,9 +156,9 @@ impl LedgerFacts {
 }
 
 /// Describes calls by their number and arguments. `indices` count from 0.
-fn describe_calls(live: &Live, indices: &[usize]) -> Vec<String> {
+fn describe_calls(simulator: &Live, indices: &[usize]) -> Vec<String> {
     let describe = |call: usize| {
-        let arguments = live.trace().scenario().task.effect().argument_texts(live.call_args(call)).join(" ");
+        let arguments = simulator.trace().scenario().task.effect().argument_texts(simulator.call_args(call)).join(" ");
         format!("request {call} ({})", fit(&Text::new(&arguments), ARGUMENTS_WIDTH_MAX, "..."))
     };
     indices.iter().map(|index| describe(index + 1)).collect()

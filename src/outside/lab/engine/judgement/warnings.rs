@@ -1,6 +1,6 @@
 //! The warnings that accompany a verdict. Most say what the run did not test, and which option would test it.
 //!
-//! They are made in two steps. [`ledger_warnings`] uses the findings of the lab's ledger, which groups the requests
+//! They are made in two steps. [`ledger_warnings`] uses the findings of the lab's `Ledger`, which groups the requests
 //! into tasks and counts their effects. `update_warnings` then adds what the lab saw of the client's behaviour.
 
 use retryscope_core::model::SimDuration;
@@ -32,7 +32,6 @@ pub(in crate::lab) const TRY_RESET: &str = "The client did not resend after a ti
 pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The lab's URL starts with http://, so retries \
     that are configured only for https:// do not apply here. Check that the client has none.";
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// Removes a warning of the ledger that the lab knows to be wrong, and appends the lab's own warnings.
     pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
@@ -45,10 +44,10 @@ impl EngineState {
 
         let mut warnings = self.behaviour_warnings(judgement, options);
 
-        // Then come the warnings about the content of the requests.
         warnings.extend(judgement.key_places.misplacement_warning(judgement.protocol));
         warnings.extend(self.unused_key_option_warning(options));
-        if options.any_path.is_some() && self.simulator.replays() > 0 {
+        let is_generic_mock = options.any_path.is_some();
+        if is_generic_mock && self.simulator.replays() > 0 {
             let places = judgement.key_places.describe(Protocol::Http).join(" and ");
             warnings.push(format!(
                 "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
@@ -131,7 +130,7 @@ pub(super) fn ledger_warnings(
     assessment: &Assessment,
     untested_tasks: &[String],
     uncounted_tasks: &[String],
-    live: &Live,
+    simulator: &Live,
     setup: &Setup,
     options: &Options,
 ) -> Vec<String> {
@@ -139,8 +138,8 @@ pub(super) fn ledger_warnings(
     warnings.extend(list_first_few(uncounted_tasks).map(|requests| format!("Not counted: {requests}.")));
     warnings.extend(assessment.remarks.iter().map(ToString::to_string));
     warnings.extend(untested_warning(untested_tasks, setup, options));
-    warnings.extend(time_scale_warning(live, setup));
-    warnings.extend(imitation_warning(live));
+    warnings.extend(time_scale_warning(simulator, setup));
+    warnings.extend(imitation_warning(simulator));
     warnings
 }
 
@@ -180,9 +179,9 @@ fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options)
 }
 
 /// Keys expire in real time, so a shortened delay can hide an expired key.
-fn time_scale_warning(live: &Live, setup: &Setup) -> Option<String> {
-    let delay = live.longest_request_delay();
-    let may_expire = !is_mock(live) || matches!(setup.scenario.contract.retention, Retention::For(_));
+fn time_scale_warning(simulator: &Live, setup: &Setup) -> Option<String> {
+    let delay = simulator.longest_request_delay();
+    let may_expire = !is_mock(simulator) || matches!(setup.scenario.contract.retention, Retention::For(_));
     let has_shortened_delay = setup.time_scale < 1.0 && delay > setup.scenario.network.latency;
     if !has_shortened_delay || !may_expire {
         return None;
@@ -194,14 +193,14 @@ fn time_scale_warning(live: &Live, setup: &Setup) -> Option<String> {
 }
 
 /// The lab cannot make a real service crash or go down. It only shows such a failure to the client.
-fn imitation_warning(live: &Live) -> Option<String> {
-    if is_mock(live) {
+fn imitation_warning(simulator: &Live) -> Option<String> {
+    if is_mock(simulator) {
         return None;
     }
-    let plan = &live.trace().scenario().fault.plan;
+    let plan = &simulator.trace().scenario().fault.plan;
     let is_imitated =
         |call| !plan.outages.is_empty() || plan.call(call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
-    live.faulted_calls().any(is_imitated).then(|| {
+    simulator.faulted_calls().any(is_imitated).then(|| {
         "The lab only imitated this failure. The service did not fail or crash, so its recovery was not tested."
             .to_owned()
     })

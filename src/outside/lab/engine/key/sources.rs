@@ -98,6 +98,7 @@ fn read_field(tree: &Value, name: &str, matching: NameMatching) -> Option<(Strin
         NameMatching::AnyDepth => {
             // `find_field` does not say where the value was, so a second search finds its path.
             let value = payload::find_field(tree, name)?;
+            // That search compares single names, so for `metadata.key` it also accepts a field named `key`.
             let last_step = steps.next_back()?;
             let name_matches = |field: &str| field.eq_ignore_ascii_case(name) || field.eq_ignore_ascii_case(last_step);
             let path = path_to(tree, &name_matches, &value).unwrap_or_else(|| name.to_owned());

@@ -79,16 +79,17 @@ fn whole_body_defect(
         });
     }
 
-    // A multipart body looks unfinished if it was cut short, but also if its header names the wrong boundary.
     let is_unfinished_multipart = Multipart::read(first.headers(), first_decoded)
         .is_some_and(|multipart| multipart.is_complete)
         && Multipart::read(retry.headers(), retry_decoded).is_some_and(|multipart| !multipart.is_complete);
-    let has_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
-    // If the two bodies are identical, only `Content-Type` can be wrong: it names another boundary or media type.
-    if retry_decoded == first_decoded && (is_unfinished_multipart || has_other_type) {
-        return Some(DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()));
+    if retry_decoded != first_decoded {
+        return is_unfinished_multipart.then_some(lost_body);
     }
-    is_unfinished_multipart.then_some(lost_body)
+
+    // The bodies are identical, so only `Content-Type` can be wrong. It may name another media type, or another
+    // boundary, which makes a multipart body look unfinished.
+    let has_other_type = first.media_type().zip(retry.media_type()).is_some_and(|(first, retry)| first != retry);
+    (has_other_type || is_unfinished_multipart).then(|| DefectDetail::BodyContradictsHeader(CONTENT_TYPE.to_string()))
 }
 
 fn compare_contents(

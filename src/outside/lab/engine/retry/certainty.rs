@@ -27,7 +27,7 @@ pub(super) struct RetryClues {
 }
 
 impl RetryClues {
-    pub(super) fn certainty(&self, tasks: TaskCount) -> RetryCertainty {
+    pub(super) fn certainty(&self, task_count: TaskCount) -> RetryCertainty {
         // The request identifies itself as a retry, for example by repeating the failed order's idempotency key.
         if self.pairing.is_same_task() {
             return RetryCertainty::Certain;
@@ -41,7 +41,7 @@ impl RetryClues {
         if self.pairing == Pairing::NewKeyOnSamePath {
             return match self.defect {
                 // Content that is empty or cut short, such as half of a file, is suspicious even under a new key.
-                DefectKind::LostContent => self.certainty_by_task_count(tasks),
+                DefectKind::LostContent => self.certainty_by_task_count(task_count),
                 _ => RetryCertainty::Possible,
             };
         }
@@ -61,17 +61,17 @@ impl RetryClues {
             DefectKind::MissingFields
             | DefectKind::LostContent
             | DefectKind::IncompleteQuery
-            | DefectKind::RepeatedValue => self.certainty_by_task_count(tasks),
+            | DefectKind::RepeatedValue => self.certainty_by_task_count(task_count),
         }
     }
 
     /// Rates a request that could be either a retry or a second task, by whether the client has a second task at all.
-    const fn certainty_by_task_count(&self, tasks: TaskCount) -> RetryCertainty {
-        match tasks {
+    const fn certainty_by_task_count(&self, task_count: TaskCount) -> RetryCertainty {
+        match task_count {
             TaskCount::One => RetryCertainty::Certain,
             // Nothing shows that a second task exists.
             TaskCount::Unknown => RetryCertainty::AlmostCertain,
-            // A second task exists, but would hardly have an empty body.
+            // A second task exists, but would hardly have an empty body, even under a new key.
             TaskCount::Several if self.has_lost_whole_body => RetryCertainty::AlmostCertain,
             TaskCount::Several => RetryCertainty::Likely,
         }

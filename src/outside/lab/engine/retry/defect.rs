@@ -22,11 +22,8 @@ pub(crate) enum DefectKind {
     LostContent,
     /// The body was serialised or compressed twice.
     EncodedTwice,
-    /// The idempotency key is missing.
     MissingKey,
-    /// The body is not what its headers say.
     BodyContradictsHeader,
-    /// Fields of the body are missing.
     MissingFields,
     /// Query parameters are missing or have lost content.
     IncompleteQuery,

@@ -175,7 +175,7 @@ impl FieldDifferences {
         if unquoted(retry).is_some_and(|inner| inner == first) {
             return self.add_defect(field, FieldDefect::EncodedTwice);
         }
-        // The whole text is repeated (`ann` becomes `ann, ann`), or one entry is (`ann, bob` becomes `ann, bob, bob`).
+        // The whole text is repeated (`ann` becomes `ann, ann`), or one value is (`ann, bob` becomes `ann, bob, bob`).
         if repeats_content(first, retry) || repeats_delimited_values(first, retry) {
             return self.add_repetition(field);
         }
@@ -193,8 +193,8 @@ impl FieldDifferences {
         if must_stay_whole && (is_cut_short(first, retry) || is_base64_cut_short(first, retry)) {
             return self.add_defect(field, FieldDefect::CutText(sizes));
         }
-        // A much shorter text that is not part of the first may belong to another task. So record both a defect and a
-        // change.
+        // A much shorter text that is not part of the first may belong to another task. So record a change as well as
+        // the defect. The change makes the lab less certain that this request is a retry.
         if must_stay_whole && first.len() >= CONTENT_BYTES_MIN && is_much_smaller(sizes) {
             self.add_defect(field, FieldDefect::CutText(sizes));
         }
@@ -209,8 +209,7 @@ impl FieldDifferences {
         if is_cut_short(first, retry) {
             return self.add_defect(field, FieldDefect::CutFile(sizes));
         }
-        // A smaller file that is not part of the first may belong to another task. So record both a defect and a
-        // change.
+        // As with a text, a smaller file that is not part of the first counts as both a defect and a change.
         if is_much_smaller(sizes) || has_only_deletions(first, retry) {
             self.add_defect(field, FieldDefect::CutFile(sizes));
         }
@@ -227,8 +226,8 @@ impl FieldDifferences {
         add_name(&mut self.changed_fields, field.name);
     }
 
-    /// A field such as `attempts` may grow with each attempt.
     fn add_repetition(&mut self, field: Field<'_>) {
+        // A field such as `attempts` may grow in a correct retry.
         if fields::is_volatile(field.innermost_name()) {
             return self.add_change(field);
         }

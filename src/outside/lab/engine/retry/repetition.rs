@@ -45,14 +45,14 @@ pub(super) fn repeats_content(first: &[u8], retry: &[u8]) -> bool {
     SEPARATORS.into_iter().any(has_only_copies) || (first.len() >= JOINED_BYTES_MIN && has_only_copies(""))
 }
 
-/// Whether the retry's text adds only entries that the first one has, as `ann, bob, bob` does after `ann, bob`.
+/// Whether the retry's text adds only values that the first one has, as `ann, bob, bob` does after `ann, bob`.
 pub(super) fn repeats_delimited_values(first: &[u8], retry: &[u8]) -> bool {
-    fn entries(text: &[u8]) -> impl Iterator<Item = &[u8]> {
+    fn values(text: &[u8]) -> impl Iterator<Item = &[u8]> {
         text.split(|byte| b",;".contains(byte)).map(<[u8]>::trim_ascii)
     }
     let Some([b',' | b';', added @ ..]) = retry.strip_prefix(first) else { return false };
-    let known: HashSet<&[u8]> = entries(first).collect();
-    entries(added).all(|entry| !entry.is_empty() && known.contains(entry))
+    let known: HashSet<&[u8]> = values(first).collect();
+    values(added).all(|value| !value.is_empty() && known.contains(value))
 }
 
 /// Whether the retry's path is the first one with some of its segments repeated, as `/api/api/orders` is.

@@ -189,7 +189,10 @@ impl SentRequest {
         }
 
         // The same task name proves a retry, even if the client has made a new key.
-        Some(match has_same_task_name.or(has_same_key) {
+        if has_same_task_name == Some(true) {
+            return Some(Pairing::SamePathAndTask);
+        }
+        Some(match has_same_key {
             Some(true) => Pairing::SamePathAndTask,
             Some(false) => Pairing::NewKeyOnSamePath,
             None => Pairing::NoKeyOnSamePath,
@@ -203,7 +206,7 @@ impl SentRequest {
     /// Whether a request that differs from this one, and shares no key with it, is still its retry.
     pub(super) fn resembles(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
         let [first, retry] = [self, later].map(|request| request.features(hints).identity);
-        // If the client has only one task, any request of the same *kind* (endpoint and field names) is its retry.
+        // If the client has only one task, any request with the same endpoint and field names is its retry.
         let is_only_task = hints.task_count == TaskCount::One && first.request_kind() == retry.request_kind();
         // Similar payloads count only if a key is missing, because two different keys suggest two tasks.
         let is_key_missing = first.has_same_key(&retry).is_none();

@@ -1,10 +1,13 @@
-//! What a real client sees if it does not get the whole response to its *call*, a write request such as `POST /orders`.
+//! What a real client sees if it does not get the whole response to its call.
 //!
-//! The call passes through a simulated network (`live`), while the lab holds the real client as a *waiter*. If a fault
-//! loses the response, the client gets silence, a gateway's error, a connection reset or only a part of the response.
+//! The call passes through a simulated network, while the lab holds the real client as a *waiter*. If a fault loses the
+//! response, the client gets silence, a gateway's error, a connection reset or only a part of the response.
 //!
-//! The simulator cannot send a part of a response. It can only break a connection. So sending a part takes two steps:
-//! store what to send in the waiter's field `on_connection_break`, and then break the simulated connection.
+//! The simulator cannot send a part of a response, so that takes three steps:
+//!
+//! 1. Tell the lab's HTTP server to stop in the middle of the next body that it sends to this client.
+//! 2. Store the whole response in the waiter.
+//! 3. Break the simulated connection. The engine then hands the stored response to the server.
 
 use hyper::StatusCode;
 use retryscope_core::internal::live::{fail_at_gateway, lost_response};
@@ -17,11 +20,10 @@ use crate::lab::engine::{CallError, CallHooks, LossMode};
 const UPSTREAM_BROKE_OFF_WARNING: &str =
     "The service sent a broken response: its connection ended within the body. The lab passed on the part that it got.";
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// Call this when a fault has lost the response to `call`.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
-        // The whole response is lost, so discard any part of it that was already stored for the client.
+        // Undo any `record_broken_upstream_response`: the fault also loses the part that the service did send.
         if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
             waiter.on_connection_break = OnConnectionBreak::Reset;
         }
@@ -43,22 +45,21 @@ impl EngineState {
     fn send_gateway_error(&mut self, call: u32, status: StatusCode) {
         fail_at_gateway(&mut self.simulator, call);
         if let Some(waiter) = self.current_run.waiters.remove(&call) {
-            // If no call follows, the report says that the client stopped after an error.
             self.current_run.last_error_call = Some(call);
             _ = waiter.responder.send(Err(CallError::Gateway(status)));
         }
     }
 
-    /// Arranges for the lab's HTTP server to start sending the lost response, and to stop within its body.
+    /// Steps 1 and 2 of sending a part of the response.
     fn prepare_partial_response(&mut self, call: u32) {
         let Some(waiter) = self.current_run.waiters.get_mut(&call) else { return };
 
-        // The *breaker* is the switch that makes the server stop early. An event stream that has already begun has no
-        // breaker, and needs none: its client already has a part of the response.
+        // `breaker` is the switch for step 1. An event stream that has already begun has no such switch, and needs
+        // none: its client already has a part of the response.
         let Some(breaker) = &waiter.breaker else { return };
         breaker.trip();
 
-        // The server also needs a response to send. The simulator keeps the lost one as long as the client waits.
+        // The simulator keeps the lost response as long as the client waits.
         if let Some(whole_response) = lost_response(&self.simulator, call) {
             waiter.on_connection_break = OnConnectionBreak::SendTruncated(whole_response);
         }
@@ -70,7 +71,6 @@ impl EngineState {
             close_stream();
             return;
         }
-        // Break the simulated connection. `EngineState::respond` then gives the real client what `on_connection_break` says.
         self.simulator.reset_connection(call);
     }
 

@@ -1,4 +1,4 @@
-//! A client under `retryscope lab` has sent a write request, or *call*. What must happen before the service gets it?
+//! A client under `retryscope lab` has sent a call. What must happen before the service gets it?
 //!
 //! Suppose that the user ran `retryscope lab --any-path --fault lost-ack -- ./client`, and the client sends its first
 //! request: `POST /orders` with `{"item": "book", "password": "s3cret"}`.
@@ -6,11 +6,10 @@
 //! 1. The password is masked, because the run's trace can be shown and saved.
 //! 2. This is the first write, so it is chosen to get the fault.
 //! 3. No earlier call looks like it, so it starts a new task. A retry would join that task.
-//! 4. The call goes to `live`, the simulator that injects the fault and records the trace.
+//! 4. The call goes to the simulator, which injects the fault and records the trace.
 //! 5. The client is stored as a [`Waiter`], until the simulator delivers or loses its response.
 //!
-//! The lab keeps its own record of the calls, their tasks and their effects, in `evidence.ledger`. Only a deprecated
-//! mode runs without that record, and skips steps 2 and 3.
+//! Only a deprecated mode runs without a ledger. It skips steps 2 and 3.
 
 use retryscope_core::internal::live::declare_next_write;
 use retryscope_core::model::AgentId;
@@ -23,7 +22,6 @@ use crate::lab::engine::aim::{self, WriteDetection};
 use crate::lab::engine::call::Call;
 use crate::lab::engine::{CallHooks, Ticket, UrlWrite, call_index};
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// Accepts a call, whose result is later sent through `responder`. `hooks` are callbacks for events on its way.
     ///
@@ -45,8 +43,7 @@ impl EngineState {
         self.aim_fault(&call);
         self.assign_task(&call);
         let number = self.send_to_simulator(call, &waiter.hooks)?;
-        // The HTTP endpoint has stored the raw request in `attempts`, to compare it with later retries. The call had no
-        // number at that time, so add the number now.
+        // Link the call to the HTTP request that carried it, which is kept for comparison with later retries.
         self.current_run.attempts.assign_call(call_index(number));
 
         Ok(self.store_waiter(number, waiter))
@@ -65,7 +62,8 @@ impl EngineState {
             self.current_run.secrets.mask_call(call);
         }
 
-        // The simulator holds a limited number of calls and keys.
+        // The simulator holds a limited number of calls and keys. If a call has no key, the trace shows its task name
+        // instead, such as `42` with `--key order_id`. So the simulator stores that name as a key.
         if !self.simulator.accepts(call.key_or_task_name.as_deref()) {
             self.record_refused_write();
             return Err(Full);
@@ -85,8 +83,7 @@ impl EngineState {
             self.current_run.key_places.add(key);
         }
 
-        // The lab may have no way to tell that `POST /orders` writes and `POST /login` does not, unless the user
-        // declares the write with `--match "POST /orders"`. It then counts an effect for both. Collect these kinds of
+        // Without a count or `--match`, every POST is assumed to write, even `POST /login`. Collect these kinds of
         // request, so that the report can warn if there are several.
         let is_only_assumed_to_write =
             self.write_detection() == WriteDetection::OnlyMatchOption && !call.identity.is_declared_write();
@@ -95,18 +92,13 @@ impl EngineState {
         }
     }
 
-    /// If the client logs in before it orders, a fault on its first call would be wasted on the login. So `aim` guesses
-    /// which call is the first real write, and tells the simulator whether this one gets the fault.
+    /// Tells the simulator whether this call gets the fault, which should not be wasted on a request such as a login.
     fn aim_fault(&mut self, call: &Call) {
-        let Some(evidence) = &self.ledger_state else { return };
+        let Some(ledger_state) = &self.ledger_state else { return };
         if aim::is_fault_meant_for_first_write(&self.setup) {
             let write_detection = self.write_detection();
-            self.current_run.fault_aim.before_call(
-                &call.identity,
-                write_detection,
-                &evidence.ledger,
-                &mut self.simulator,
-            );
+            let ledger = &ledger_state.ledger;
+            self.current_run.fault_aim.before_call(&call.identity, write_detection, ledger, &mut self.simulator);
         }
     }
 

@@ -1,15 +1,14 @@
-//! Passes what the simulator (`live`) emits to the real clients and to the real service.
+//! Passes what the simulator emits to the real clients and to the real service.
 //!
-//! The lab injects faults by sending each write request, or *call*, through a simulated network. Meanwhile, the real
-//! client is stored as the call's *waiter*. For example, a client sends `POST /orders` through the lab's proxy:
+//! While a call passes through the simulated network, its real client is stored as a *waiter*. For example, a client
+//! sends `POST /orders` through the lab's proxy:
 //!
 //! 1. When the simulated request arrives, the simulator announces that with `InHand`. It then emits `Work`, which tells
 //!    the proxy to forward the real request.
 //! 2. The service's response goes into the simulator, which emits `Answer`, or `Lost` if a fault loses the response.
 //! 3. Once no further copy of the request can arrive, the simulator emits `Over`.
 //!
-//! Without a real service, the simulator itself plays a mock payment API, so there is no `Work`. A client can also send
-//! that mock a *lookup*, which searches its charges.
+//! Without a real service, the simulator itself plays a mock payment API, so there is no `Work`.
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::live::Outgoing;
@@ -20,7 +19,6 @@ use super::waiter::OnConnectionBreak;
 use crate::lab::engine::delays::is_delayed;
 use crate::lab::engine::{CallHooks, Dispatch, LossMode, call_index};
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// Acts on everything that the simulator has emitted. `Engine::update` calls this after each change.
     pub(in crate::lab::engine) fn deliver_outgoing(&mut self) {
@@ -38,8 +36,8 @@ impl EngineState {
                 }
                 // The arrival hook sends a progress notification to an MCP client that has asked for one.
                 Outgoing::InHand { call } => {
-                    if let Some(on_arrival) = self.hooks(call).and_then(CallHooks::take_arrival_hook) {
-                        on_arrival();
+                    if let Some(arrival_hook) = self.hooks(call).and_then(CallHooks::take_arrival_hook) {
+                        arrival_hook();
                     }
                 }
                 Outgoing::Lost { call } => self.show_loss_to_client(call),
@@ -59,6 +57,8 @@ impl EngineState {
         }
     }
 
+    /// Passes a response to the endpoint that submitted the call. That endpoint, a mock or the proxy, then writes to
+    /// the real client.
     fn respond(&mut self, call: u32, simulated: Response) {
         self.end_call_in_ledger(call, simulated);
         let Some(waiter) = self.current_run.waiters.remove(&call) else { return };
@@ -69,16 +69,16 @@ impl EngineState {
             Response::Broken { .. } => match waiter.on_connection_break {
                 // Dropping the waiter without a response resets the client's connection.
                 OnConnectionBreak::Reset => return,
-                // Hand over the whole response. The HTTP layer will stop partway through its body.
+                // The HTTP server has already been told to stop within the body, so it can take the whole response.
                 OnConnectionBreak::SendTruncated(whole_response) => whole_response,
-                // The real service broke off its response. Wake the proxy, which sends the client the part that
-                // arrived. `refused` is false because the service did accept the connection.
+                // The real service accepted the connection, but broke off its response. The proxy holds the part that
+                // arrived, and sends that part to the client once it receives this value.
                 OnConnectionBreak::RelayUpstreamBytes => Response::Broken { refused: false },
             },
             intact => intact,
         };
 
-        // If no call follows, the report says that the client stopped after an error response.
+        // This is kept for the report, which checks whether the last call ended in an error.
         let is_error_response = !matches!(response, Response::Success { .. } | Response::Broken { .. });
         if is_error_response {
             self.current_run.last_error_call = Some(call);
@@ -91,7 +91,6 @@ impl EngineState {
         _ = waiter.responder.send(Ok((response, charge)));
     }
 
-    /// Tells the lab's `Ledger`, which follows every call in order to decide the verdict, how this call has ended.
     fn end_call_in_ledger(&mut self, call: u32, simulated: Response) {
         if let (Response::Refused(_), Some(ledger)) = (simulated, self.ledger()) {
             ledger.reject_call(call_index(call));

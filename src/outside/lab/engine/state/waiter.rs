@@ -1,6 +1,5 @@
-//! A client has sent a write request, or *call*, such as `POST /orders`. The call goes through a simulated network,
-//! where a fault may delay or lose the response. Meanwhile, the lab keeps the real client as a [`Waiter`]. This file
-//! has that type, and the ways in which the wait ends.
+//! While a call passes through the simulated network, where a fault may delay or lose its response, the lab keeps the
+//! real client as a [`Waiter`]. This file has that type, and the ways in which the wait ends.
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Response;
@@ -48,18 +47,18 @@ impl Waiter {
             hooks,
             sent_at,
             substitute,
+            // The HTTP server gives each request's handler a breaker, as a task-local value.
             breaker: ResponseBreaker::current(),
             on_connection_break: OnConnectionBreak::Reset,
         }
     }
 }
 
-/// [`EngineState`] is the engine's data: the lab's set-up, and all that has happened in the current run.
 impl EngineState {
     /// Records how a call ended for its client. Only the first ending counts.
     pub(super) fn end_call(&mut self, call: u32, succeeded: bool) {
-        if let Some(evidence) = &mut self.ledger_state {
-            evidence.ledger.end_call(call_index(call), succeeded);
+        if let Some(ledger_state) = &mut self.ledger_state {
+            ledger_state.ledger.end_call(call_index(call), succeeded);
         }
     }
 

@@ -33,14 +33,14 @@ pub(in crate::lab) enum TrafficState {
 }
 
 impl TrafficState {
-    pub(in crate::lab) fn of(live: &Live) -> Self {
-        if live.calls() == 0 {
+    pub(in crate::lab) fn of(simulator: &Live) -> Self {
+        if simulator.calls() == 0 {
             return Self::None;
         }
-        if live.waiting() > 0 {
+        if simulator.waiting() > 0 {
             return Self::Waiting;
         }
-        let trace = live.trace();
+        let trace = simulator.trace();
         let last_ending = trace.events().iter().rev().find_map(|event| match event.what {
             EventKind::TimedOut { .. } => Some(Self::MayRetry),
             EventKind::Arrived(id) => match trace.message(id).payload {
@@ -86,6 +86,7 @@ impl OverlapDetector {
 
         self.open_tests = self.open_tests.saturating_sub(1);
         self.was_result_read = true;
+        // After one detection, no run that began during an open test is trusted.
         self.began_during_open_test && self.is_detected
     }
 }

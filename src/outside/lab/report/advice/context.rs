@@ -8,7 +8,7 @@ use retryscope_core::sim::live::FaultSchedule;
 use crate::evidence::Source;
 use crate::lab::config::options::Options;
 use crate::lab::engine::key::{KeyPlace, Protocol, VendorRule};
-use crate::lab::engine::{AtMostOnceViolation, Engine, Judgement, LossMode, TestShortfall};
+use crate::lab::engine::{AtMostOnceViolation, Engine, Judgement, LossMode, TestShortfall, is_mock};
 use crate::lab::report::problem::Problem;
 
 const ERROR_NOT_UNDERSTOOD: &str = "The client stopped at an error that the lab injected, and may not have \
@@ -44,6 +44,7 @@ pub(in crate::lab::report) struct AdviceContext<'a> {
     pub(super) has_fault_free_run: bool,
     /// The headers and fields in which a retry without an idempotency key repeated an ID, such as `X-Request-Id`.
     pub(super) repeated_id_places: Vec<KeyPlace>,
+    /// Whether the client gave up at its first HTTP error, which the lab had injected.
     has_stopped_at_injected_error: bool,
     /// The factor by which `--time-scale` multiplies a fault's delays.
     pub(super) time_scale: f64,
@@ -62,8 +63,7 @@ impl<'a> AdviceContext<'a> {
         let options = engine.options();
         let service = if options.any_path.is_some() {
             ServiceKind::AnyPath
-        } else if engine.inspect(|live, _| live.trace().knows_contract()) {
-            // The lab knows only the contracts of its own mocks.
+        } else if engine.inspect(|simulator, _| is_mock(simulator)) {
             ServiceKind::PaymentMock
         } else {
             ServiceKind::Upstream

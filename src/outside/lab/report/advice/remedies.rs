@@ -5,7 +5,7 @@
 //! what to change instead: `settle_hint` is "Pass --settle TIME." without that option, and "Raise --settle." with it. A
 //! hint that does not apply is empty or `None`, and is left out of the advice.
 //!
-//! The client talks to one of three kinds of [`ServiceKind`]:
+//! The client talks to one of three kinds of service:
 //!
 //! - `PaymentMock`: the lab's mock payment API, which is the default.
 //! - `AnyPath`: the mock of `--any-path`, which accepts any request, and so can stand in for a vendor's API.
@@ -86,10 +86,7 @@ impl AdviceContext<'_> {
     }
 }
 
-/// Aiming and timing the fault.
-///
-/// `--match` selects the requests that count as writes. The user either passed it (`has_explicit_match`) or left it out
-/// (`has_default_match`). Both flags are false if the lab runs as a library, without a command line.
+/// Aiming and timing the fault. `--match` selects the requests that count as writes.
 impl AdviceContext<'_> {
     /// For a run in which no request counted as a write.
     pub(super) const fn no_write_matched_hint(&self) -> &'static str {
@@ -153,12 +150,10 @@ impl AdviceContext<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // A `--time-scale` below 1 shortens all faults, and `--time-scale 1` restores them all. If one of them takes
-        // the service down for a long time, most clients then give up. Only `--at-most-once` lets such a client pass.
-        // Without that option, suggest raising the scale only as far as needed.
+        // Suggest the full `--time-scale 1` only under `--at-most-once`, which lets a task stay undone. That scale also
+        // restores long outages, during which most clients run out of retries.
         let are_faults_shortened = self.time_scale < 1.0;
-        let may_client_give_up = self.options.at_most_once;
-        if are_faults_shortened && may_client_give_up {
+        if are_faults_shortened && self.options.at_most_once {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
             format!("Raise --time-scale until the delay is longer than the client waits. Or {shorten}.")
@@ -180,11 +175,8 @@ impl AdviceContext<'_> {
 /// `--key` has two uses. It selects the field with the *task name*, such as `order_id`. It can also tell the lab which
 /// header or field holds the idempotency key.
 ///
-/// `--contract` says how a mock treats keys:
-///
-/// - By default, a mock honours idempotency keys. Under `--at-most-once`, the `AnyPath` mock ignores them instead.
-/// - With `--contract keyed`, the `AnyPath` mock always honours keys, and also deduplicates by the task name.
-/// - A *vendor's contract*, such as `--contract square`, reads the key from the same place as that vendor's API.
+/// `--contract` says how a mock treats keys. With `--contract keyed`, the `AnyPath` mock honours keys, and also
+/// deduplicates by the task name. A *vendor's contract*, such as `square`, reads the key where that vendor's API does.
 impl AdviceContext<'_> {
     /// For a run in which the lab could not tell a retry from a second task.
     pub(super) const fn name_tasks_hint(&self) -> &'static str {
@@ -235,15 +227,7 @@ impl AdviceContext<'_> {
     /// lab does not know, so the hint suggests passing that name to `--key`.
     pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
         let place = self.repeated_id_places.first()?;
-        let could_id_be_key = match problem {
-            // The lab saw no idempotency key. At most it saw a task name such as `order_id`, which is not a key.
-            Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName => true,
-            // The mock ignored keys. The real API may still have them, unless the user said otherwise with
-            // `--contract`.
-            Problem::KeylessApi => self.options.has_default_contract,
-            _ => false,
-        };
-        if !could_id_be_key {
+        if !self.could_unknown_key_help(problem) {
             return None;
         }
         // There is nothing to suggest if the user has already passed this name, or the contract names the key.
@@ -264,6 +248,16 @@ impl AdviceContext<'_> {
             }
         };
         Some(format!("The retry repeated an ID in {}. {remedy}.", place.describe(Protocol::Http)))
+    }
+
+    const fn could_unknown_key_help(&self, problem: Problem) -> bool {
+        match problem {
+            // The lab saw no idempotency key. At most it saw a task name such as `order_id`, which is not a key.
+            Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName => true,
+            // If the user passed no `--contract`, the lab has only assumed that the real API has no keys.
+            Problem::KeylessApi => self.options.has_default_contract,
+            _ => false,
+        }
     }
 }
 

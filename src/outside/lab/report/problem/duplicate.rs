@@ -12,9 +12,6 @@
 //! | No idempotency keys, but the task name 7 both times | `SameTaskName` |
 //!
 //! A *task name* is the value of a field that the user has chosen to identify tasks, such as `order_id`.
-//!
-//! `live` has the run's write requests (*calls*) and effects (*charges*), and `judgement` has the lab's conclusions. A
-//! *mock* is a service that the lab plays itself, unlike a real one behind its proxy.
 
 use std::collections::BTreeMap;
 
@@ -28,10 +25,10 @@ use crate::lab::config::options::Options;
 use crate::lab::engine::{Judgement, RepeatedEffect};
 
 impl Problem {
-    pub(super) fn of_duplicate(judgement: &Judgement, live: &Live, options: &Options) -> Self {
+    pub(super) fn of_duplicate(judgement: &Judgement, simulator: &Live, options: &Options) -> Self {
         // If no task was sent twice and there was no fault, the extra effect probably comes from another kind of
         // request, such as `POST /login`.
-        let is_fault_free = live.faulted_calls().next().is_none();
+        let is_fault_free = simulator.faulted_calls().next().is_none();
         if judgement.has_several_request_kinds && !judgement.has_resent_task && is_fault_free {
             return Self::SeveralRequestKinds;
         }
@@ -41,8 +38,8 @@ impl Problem {
         }
 
         let problem = match &judgement.repeated_effect {
-            Some(effects) => Self::of_known_request_pair(effects, judgement, live, options),
-            None => Self::of_unknown_request_pair(judgement, live),
+            Some(effects) => Self::of_known_request_pair(effects, judgement, simulator, options),
+            None => Self::of_unknown_request_pair(judgement, simulator),
         };
 
         // A key is *misplaced* if the client sent it where the service does not look, such as in the body instead of a
@@ -53,16 +50,22 @@ impl Problem {
     }
 
     /// Explains a duplicate by the keys of the two requests that took effect.
-    fn of_known_request_pair(effects: &RepeatedEffect, judgement: &Judgement, live: &Live, options: &Options) -> Self {
+    fn of_known_request_pair(
+        effects: &RepeatedEffect,
+        judgement: &Judgement,
+        simulator: &Live,
+        options: &Options,
+    ) -> Self {
         let RepeatedEffect { first, second, name_comparison, has_same_caller } = effects;
         let have_same_key = first.key.is_some() && first.key == second.key;
         // The client sent one request, and the network delivered it twice.
         let are_copies = first.call == second.call;
         // If no request took longer than the normal latency, both copies arrived together.
-        let were_simultaneous = are_copies && live.longest_request_delay() <= live.trace().scenario().network.latency;
+        let were_simultaneous =
+            are_copies && simulator.longest_request_delay() <= simulator.trace().scenario().network.latency;
 
         // A real service may keep separate keys for each caller.
-        if !is_mock(live) && have_same_key && !has_same_caller {
+        if !is_mock(simulator) && have_same_key && !has_same_caller {
             return Self::CallerChanged;
         }
 
@@ -74,19 +77,18 @@ impl Problem {
                 TaskNameComparison::Different if judgement.has_possible_retry => Self::NewTaskName,
                 TaskNameComparison::Different => Self::UnexplainedEffects,
                 // A real service may use the task name as its key.
-                TaskNameComparison::Same if were_simultaneous && !is_mock(live) => Self::KeyNotLocked,
+                TaskNameComparison::Same if were_simultaneous && !is_mock(simulator) => Self::KeyNotLocked,
                 TaskNameComparison::Same => Self::SameTaskName,
             };
         }
 
-        // A mock can play an API that has no keys. The user can ask for that with `--contract`. If the user chose no
-        // contract, it is a side effect of `--at-most-once`, the option for testing clients of such APIs.
-        if is_keyless_mock(live) {
-            // The repeated key would have prevented the duplicate, but for that side effect.
+        if is_keyless_mock(simulator) {
+            // `--at-most-once` turns the mock's keys off, unless `--contract` is given. With keys on, this repeated key
+            // would have prevented the duplicate.
             if have_same_key && options.at_most_once && options.has_default_contract {
                 return Self::KeysTurnedOff;
             }
-            // The client resent its request, which is never safe with such an API.
+            // The client resent its request, which is never safe with an API that has no keys.
             if !are_copies {
                 return Self::KeylessApi;
             }
@@ -94,6 +96,7 @@ impl Problem {
             if have_same_key {
                 return Self::CopiedToKeylessApi;
             }
+            // That leaves copies without a key, which the next rule handles for every service.
         }
 
         // Without a repeated key, no service could have recognised the second request.
@@ -106,10 +109,11 @@ impl Problem {
         }
 
         // Both requests had the same key, so the service is to blame.
-        let has_service_failed = fault_of(live, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
+        let has_service_failed =
+            fault_of(simulator, first.call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
         if were_simultaneous {
             Self::KeyNotLocked
-        } else if is_mock(live) && has_service_failed {
+        } else if is_mock(simulator) && has_service_failed {
             // A fault made the first request fail after its effect, and the mock did not keep the key.
             Self::KeyReleased
         } else {
@@ -119,24 +123,24 @@ impl Problem {
 
     /// Explains a duplicate if the events do not show which task took effect twice. A cause then has to hold for every
     /// request that had an effect.
-    fn of_unknown_request_pair(judgement: &Judgement, live: &Live) -> Self {
+    fn of_unknown_request_pair(judgement: &Judgement, simulator: &Live) -> Self {
         // No request repeated a task or followed a failure, so there is no retry to blame.
         if !judgement.has_possible_retry {
             return Self::UnexplainedEffects;
         }
-        // If a request has no idempotency key, `live` stores its task name in that place. The rules below would then
-        // mistake the order number 7 for an idempotency key.
+        // If a request has no idempotency key, the simulator stores its task name in that place. The rules below would
+        // then mistake the order number 7 for an idempotency key.
         if judgement.assessment.has_task_names_but_no_keys {
             return Self::UnexplainedEffects;
         }
-        if is_keyless_mock(live) {
+        if is_keyless_mock(simulator) {
             return Self::KeylessApi;
         }
 
-        let key_by_call: BTreeMap<_, _> = live.charges().iter().map(|entry| (entry.call, entry.key)).collect();
+        let key_by_call: BTreeMap<_, _> = simulator.charges().iter().map(|entry| (entry.call, entry.key)).collect();
         let are_all_keyed = key_by_call.values().all(Option::is_some);
-        let distinct_key_count = live.keys();
-        let has_each_call_own_key = distinct_key_count == live.calls_keyed();
+        let distinct_key_count = simulator.keys();
+        let has_each_call_own_key = distinct_key_count == simulator.calls_keyed();
         if key_by_call.len() < 2 {
             Self::UnexplainedEffects
         } else if key_by_call.values().all(Option::is_none) {
@@ -151,6 +155,6 @@ impl Problem {
     }
 }
 
-fn is_keyless_mock(live: &Live) -> bool {
-    is_mock(live) && matches!(live.trace().scenario().contract.keys, Keys::Ignored | Keys::Refused)
+fn is_keyless_mock(simulator: &Live) -> bool {
+    is_mock(simulator) && matches!(simulator.trace().scenario().contract.keys, Keys::Ignored | Keys::Refused)
 }

@@ -25,9 +25,9 @@ use crate::lab::report::suite::SuiteResult;
 impl RunSummary {
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        // `result` has the client's report, such as "completed", only as text. If it has a report, take the typed value
-        // from the engine.
-        let engine_report = engine.inspect(|live, _| live.report_so_far()).map(|(_, report)| report);
+        // `result` has the client's report only as text, so take the typed value from the engine. If the client
+        // reported only after `result` was made, ignore that report, so that the summary agrees with `result`.
+        let engine_report = engine.inspect(|simulator, _now| simulator.report_so_far()).map(|(_time, report)| report);
         let client_report = if result.report.is_some() { engine_report } else { None };
 
         let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, client_report) };
@@ -47,8 +47,8 @@ impl RunSummary {
             summary.baseline = judgement.baseline_for_later_runs;
         }
 
-        // If the client is a test suite, such as `pytest`, the suite's result replaces that of this run. It is set
-        // last, because the steps above need the run's own result.
+        // This must come last. If the client is a test suite, `failure()` returns the suite's result once `suite` is
+        // set, but the steps above need the run's own result.
         summary.suite = SuiteResult::of(engine, &summary);
         summary
     }
@@ -70,7 +70,7 @@ impl RunSummary {
             is_strict: false,
             shortfall: None,
             at_most_once_violation: None,
-            may_have_retry: false,
+            has_possible_retry: false,
             baseline: Baseline::default(),
             unchecked_completion: None,
         }
@@ -78,7 +78,7 @@ impl RunSummary {
 
     fn copy_evidence(&mut self, judgement: &Judgement) {
         let Judgement { assessment, shortfall, .. } = judgement;
-        // Say whether the identity of each task, and the number of effects, were observed or only inferred.
+        // Each of these two fields is a `Source`: either `Observed` or `Inferred`.
         self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
         self.doubts = assessment.doubts.iter().copied().collect();
         self.untested_tasks.clone_from(&judgement.untested_tasks);
@@ -89,7 +89,7 @@ impl RunSummary {
         self.delay_too_short = matches!(shortfall, Some(TestShortfall::ClientOutlastedDelay(_)));
         self.request_facts = RequestFacts::of(judgement);
         self.at_most_once_violation = judgement.at_most_once_violation;
-        self.may_have_retry = judgement.has_possible_retry;
+        self.has_possible_retry = judgement.has_possible_retry;
     }
 
     fn add_advice(&mut self, engine: &Engine, judgement: &Judgement, context: &AdviceContext<'_>) {
@@ -99,7 +99,7 @@ impl RunSummary {
         }
         // The run may become a table row, so prepare advice even if it would pass as a single run.
         if self.failure_in_fault_table().is_some() {
-            let problem = engine.inspect(|live, _| Problem::of(self, judgement, live, engine.options()));
+            let problem = engine.inspect(|simulator, _| Problem::of(self, judgement, simulator, engine.options()));
             self.advice = problem.map(|problem| problem.advice(context));
         }
     }

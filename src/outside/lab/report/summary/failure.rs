@@ -23,49 +23,11 @@ use super::RunSummary;
 use crate::lab::report::result::LabResult;
 
 impl RunSummary {
-    /// Why the run fails, if it does. If a test suite drives the lab, the suite's result counts instead.
-    pub fn failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        if let Some(suite) = &self.suite {
-            return suite.failure.clone();
-        }
-        self.failure_ignoring_suite(scenario_expect)
-    }
-
-    pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        // Only one reason is returned. A duplicate is more serious than a defect, and is reported further down.
-        let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
-        if !is_unexpected_duplicate && let Some(defect) = self.request_facts.retry_defect() {
-            return Some(defect.reason());
-        }
-        // A *violation* is a failure that `--at-most-once` adds, such as a false report.
-        if let Some(violation) = self.at_most_once_violation {
-            return Some(format!("--at-most-once: {}", violation.reason()));
-        }
-
-        let result_failure = match scenario_expect {
-            // The outcome must match, even under `--at-most-once`.
-            Some(expect) => self.result.failure(Some(expect)),
-            // A run that passes `--at-most-once` is excused from having an effect.
-            None if self.passes_at_most_once == Some(true) => None,
-            // Every other run is held to the default of one effect per task. That includes a run that has failed
-            // `--at-most-once`, for example with a duplicate, and so gets the usual message.
-            None => self.result.failure(None),
-        };
-        if result_failure.is_some() {
-            return result_failure;
-        }
-
-        // A *shortfall* is a reason why the run tested too little. For example, the fault may have hit only a login.
-        if let Some(shortfall) = self.shortfall
-            && shortfall.may_leave_write_untested()
-        {
-            return Some(shortfall.reason());
-        }
-        self.strict_failure(scenario_expect)
-    }
-
-    /// Sets `passes_at_most_once`, while the summary is built. To pass, a run needs at most one effect per task, no
-    /// violation, and none of the ordinary problems, such as a defective retry.
+    /// Sets `passes_at_most_once`, while the summary is built. To pass, a run needs at most one effect per task, and no
+    /// other problem. Two such problems are:
+    ///
+    /// - A *violation*: a broken rule that only `--at-most-once` has, such as that the client's report must be true.
+    /// - A *shortfall*: a reason why the run tested too little, such as a fault that only hit a login.
     pub(super) fn judge_at_most_once(&mut self) {
         let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
         let has_allowed_verdict = match verdict {
@@ -79,6 +41,45 @@ impl RunSummary {
             || self.shortfall.is_some()
             || self.at_most_once_violation.is_some();
         self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
+    }
+
+    /// Why the run fails, if it does. If a test suite drives the lab, the suite's result counts instead.
+    pub fn failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
+        if let Some(suite) = &self.suite {
+            return suite.failure.clone();
+        }
+        self.failure_ignoring_suite(scenario_expect)
+    }
+
+    /// The first reason that applies: a defective retry, a violation, a wrong result, a shortfall, or `--strict`.
+    pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
+        // If a defective retry comes with an unexpected duplicate, skip the defect, so that the duplicate is reported.
+        let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
+        if !is_unexpected_duplicate && let Some(defect) = self.request_facts.retry_defect() {
+            return Some(defect.reason());
+        }
+        if let Some(violation) = self.at_most_once_violation {
+            return Some(format!("--at-most-once: {}", violation.reason()));
+        }
+
+        let result_failure = match scenario_expect {
+            // The outcome must match, even under `--at-most-once`.
+            Some(expect) => self.result.failure(Some(expect)),
+            // A run that passes `--at-most-once` is excused from having an effect.
+            None if self.passes_at_most_once == Some(true) => None,
+            // Every other run needs exactly one effect per task.
+            None => self.result.failure(None),
+        };
+        if result_failure.is_some() {
+            return result_failure;
+        }
+
+        if let Some(shortfall) = self.shortfall
+            && shortfall.may_leave_write_untested()
+        {
+            return Some(shortfall.reason());
+        }
+        self.strict_failure(scenario_expect)
     }
 
     pub(super) fn is_duplicate(&self) -> bool {

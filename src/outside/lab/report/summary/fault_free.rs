@@ -7,7 +7,7 @@
 //! a lost request passes `--at-most-once`, but so would a client that always reports that. The steps are:
 //!
 //! 1. [`RunSummary::new`] lets the run pass for now, with a note, and `needs_fault_free_run` returns true.
-//! 2. The `lab` command makes that run, and passes it to `apply_fault_free_run`.
+//! 2. The `lab` command makes the fault-free run, and passes it to `apply_fault_free_run`.
 //! 3. The note is removed. If the client did not complete its task even then, the run with the fault fails.
 
 use retryscope_core::model::Text;

@@ -45,7 +45,7 @@ impl RunSummary {
             return None;
         }
 
-        let tasks = match self.expected_effects {
+        let expectation_basis = match self.expected_effects {
             Some(ExpectedEffects { effects, source: ExpectationSource::Stated }) => format!("--expect {effects}"),
             Some(ExpectedEffects { effects, source: ExpectationSource::FaultFreeRun }) => {
                 format!("{} in the fault-free run", counted(effects, "effect"))
@@ -56,7 +56,7 @@ impl RunSummary {
         let effects = if sources.effects == Source::Observed { "counted" } else { "inferred from responses" };
         let has_at_most_once_option = self.passes_at_most_once.is_some();
         let rule = if has_at_most_once_option { ", judged by --at-most-once" } else { "" };
-        Some(format!("{tasks}, effects {effects}{rule}"))
+        Some(format!("{expectation_basis}, effects {effects}{rule}"))
     }
 
     /// The status that the client reported, shortened for a table's cell.
