@@ -42,7 +42,7 @@ const IDENTIFIER_WORDS: &str = "id uid uuid ref reference number no name";
 ///
 /// | Kind | Equal values | Different values |
 /// |---|---|---|
-/// | `Object` | Suggest a retry | Rule out a retry |
+/// | `ObjectId` | Suggest a retry | Rule out a retry |
 /// | `MadeUpId` | Suggest a retry | Leave a retry possible |
 /// | `SharedDetail` | Say little | Rule out a retry |
 /// | `OtherId` | Say little | Leave a retry possible |
@@ -154,15 +154,15 @@ impl Arguments {
         }
     }
 
-    /// Changes what is compared, but not what is shown. For a shell command, `identity` omits options such as
+    /// Changes what is compared, but not what is shown. For a shell command, `compared` omits options such as
     /// `--timeout`.
-    pub(crate) fn with_compared_payload(self, tool_or_route: &str, identity: &Value) -> Self {
-        let normalized = spelling::normalized_if_changed(identity);
-        let identity = normalized.as_ref().unwrap_or(identity);
+    pub(crate) fn with_compared_payload(self, tool_or_route: &str, compared: &Value) -> Self {
+        let normalized = spelling::normalized_if_changed(compared);
+        let compared = normalized.as_ref().unwrap_or(compared);
         Self {
-            fingerprints: Some(payload::fingerprints(identity)),
-            compared_json: Some(StoredJson::new(identity)),
-            without_ids: Self::without_made_up_ids(identity, tool_or_route),
+            fingerprints: Some(payload::fingerprints(compared)),
+            compared_json: Some(StoredJson::new(compared)),
+            without_ids: Self::without_made_up_ids(compared, tool_or_route),
             ..self
         }
     }
@@ -178,7 +178,7 @@ impl Arguments {
         }
     }
 
-    /// Identifies the payload apart from its made-up IDs. `None` if it has none.
+    /// `None` if the payload has no made-up IDs.
     pub(crate) fn fingerprints_without_made_up_ids(&self) -> Option<Fingerprints> {
         self.without_ids.as_ref()?.fingerprints
     }
@@ -193,7 +193,7 @@ impl Arguments {
         self.shown_json.text.len() + compared_bytes + copy_bytes + size_of_val(&*self.labels)
     }
 
-    /// About how much memory the result of [`Self::to_map`] takes besides its text.
+    /// About how much memory the result of [`Self::to_shown_map`] takes besides its text.
     pub(crate) fn tree_bytes(&self) -> usize {
         json_size::tree_bytes(self.shown_json.text.as_bytes())
     }
@@ -252,8 +252,8 @@ pub(crate) fn is_retry_setting(name: &str) -> bool {
     words::list_contains_any(RETRY_SETTING_WORDS, &words::split(name))
 }
 
-/// Whether a field is named after one execution of a job, as `run_id` is. A UUID in it may change if the job restarts.
-/// Words for an execution's result or environment, such as `status` and `host`, count too.
+/// Whether a field describes one execution of a job, as `run_id`, `status` and `host` do. A UUID in such a field may
+/// change if the job restarts.
 pub(super) fn is_job_execution_field(name: &str) -> bool {
     words::split(name)
         .iter()

@@ -148,7 +148,7 @@ pub struct Assessment {
     pub(crate) has_fault_hit_task_with_effect: bool,
     /// The index of the first call of each task whose route never changed the count.
     pub(crate) uncounted_first_calls: Vec<usize>,
-    /// Whether `--key` named the tasks, and no call had an idempotency key.
+    /// Whether a field named the tasks, as with `--key order_id`, and no call had an idempotency key.
     pub(crate) has_task_names_but_no_keys: bool,
     /// How it is known which requests are the same task.
     pub identity: Source,

@@ -46,7 +46,10 @@ fn stable_credential_part(credential: &str) -> Fingerprint {
     if let Some((_, scope)) = credential.split_once("Credential=") {
         return Fingerprint::of(scope.split('/').next());
     }
-    jwt_claims(credential).map(Fingerprint::of).or_else(|| signer(credential)).unwrap_or(Fingerprint::of(credential))
+    if let Some(claims) = jwt_claims(credential) {
+        return Fingerprint::of(claims);
+    }
+    signer(credential).unwrap_or(Fingerprint::of(credential))
 }
 
 /// A JSON Web Token's claims, without those that change when it is reissued (RFC 7519, section 4.1).
@@ -86,7 +89,7 @@ fn signer(credential: &str) -> Option<Fingerprint> {
     if is_signing_scheme { Some(Fingerprint::of(scheme)) } else { None }
 }
 
-/// Whether a name is that of a value which changes with each signed request, such as `oauth_nonce` or `mac`.
+/// True for names such as `oauth_nonce` and `mac`.
 fn changes_per_signed_request(name: &str) -> bool {
     words::split(name).iter().any(|word| fields::is_volatile(word) || words::list_contains(PROOF_PARAMETERS, word))
 }

@@ -1,6 +1,6 @@
 //! Recognises the IDs that a caller makes up, such as `client_order_id`.
 //!
-//! Such an ID works like an idempotency key, so a new one does not prove a new operation. A different ID of an
+//! A caller may make up another such ID for a retry, so a new one does not prove a new operation. A different ID of an
 //! existing object does prove one: `create_refund` with another `order_id` refunds another order.
 //!
 //! The first row that fits a field decides:

@@ -4,7 +4,7 @@
 //! are normal. Here a call only joins an earlier one for a reason that concerns those two calls: a [`LinkReason`].
 //!
 //! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
-//! All three are one task. Only calls 0 and 1 certainly belong together, so the task has two *parts*.
+//! All three are one task. Calls 0 and 1 certainly belong together, and form one *part*. Call 2 is a second part.
 //!
 //! Most retries are in the same *scope* as their first attempt: one conversation, or else one OpenTelemetry trace.
 //!
@@ -40,7 +40,7 @@ pub(crate) struct LoggedCall<'a> {
     pub client: Option<Fingerprint>,
     /// The service that handled the call. `None` if only the client's side was logged.
     pub server: Option<Fingerprint>,
-    /// A name that all attempts at the task share, and no other task has.
+    /// A name that all attempts at the task share, and no other task has, such as an order number.
     pub task_name: Option<Fingerprint>,
     /// A hash that is equal for the corresponding calls of a job that ran more than once.
     pub rerun_fingerprint: Option<Fingerprint>,
@@ -60,39 +60,39 @@ pub(crate) struct LoggedCall<'a> {
     pub succeeded: bool,
 }
 
-/// Where a call's retry may appear. `across_scopes` uses this to look for retries in other traces.
+/// Where in the log to expect a call's retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RetryLocation {
-    /// The call starts its own trace, so a retry does too.
+    /// In a new trace, because the client starts a trace for each call.
     OwnTrace,
-    /// A job, which may be run again in a new trace.
-    Job { name: Fingerprint, is_expected_to_run_again: bool },
-    /// The log does not say.
+    /// In another run of the job that made the call, such as `nightly-billing`.
+    Job {
+        name: Fingerprint,
+        /// True if the job failed. Always false for a server or a queue consumer, whose next run may be unrelated.
+        is_expected_to_run_again: bool,
+    },
+    /// Anywhere, as when only the server logged the call.
     Unknown,
-    /// Retries stay in the same scope.
+    /// Only in the call's own scope, as when an agent retries within its conversation.
     SameScope,
 }
 
 /// Why a call belongs to the same task as an earlier one, from the strongest reason to the weakest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum LinkReason {
-    /// The same task name, such as an order number.
     SameTaskName,
-    /// The same idempotency key.
     SameKey,
     /// The corresponding call in another run of one job.
     JobRerun,
-    /// It followed a failure, with the same payload.
     SamePayloadAfterFailure,
-    /// The same payload, although the earlier call had succeeded or was still running.
+    /// The earlier call had succeeded or was still running.
     SamePayloadWithoutFailure,
-    /// It was the next call on the route after a failure. This finds a retry even if the log has no payloads.
+    /// The next call on the same route. This finds a retry even if the log has no payloads.
     NextCallAfterFailure,
     /// It followed a failure, and differs only in an ID that the caller made up. It may be another task.
     NewMadeUpId,
     /// It followed a failure with a reworded payload. It may be another task.
     Reworded,
-    /// It may be a retry or another task.
     PossibleRetry,
 }
 
@@ -111,7 +111,6 @@ impl LinkReason {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TaskMembership {
     pub task: usize,
-    /// The part of the task whose calls certainly belong together.
     pub certain_part: usize,
     /// `None` for a task's first call.
     pub link: Option<LinkReason>,
@@ -163,12 +162,22 @@ struct History<'a> {
     parts: UnionFind,
     /// Each call's link to an earlier call.
     links: Vec<Option<LinkReason>>,
-    /// Whether a later call is linked to each call.
     has_linked_retry: Vec<bool>,
     /// Whether another call has the same idempotency key.
     has_repeated_key: Vec<bool>,
     /// Whether a limit kept each call from being compared with one that may be its retry.
     is_search_incomplete: Vec<bool>,
+}
+
+/// What two calls must share to be linked by their idempotency key.
+#[derive(Hash)]
+struct KeyUse {
+    /// `"client"` or `"server"`: the role of `service` in the call.
+    side: &'static str,
+    service: Option<Fingerprint>,
+    route: Fingerprint,
+    task_name: Option<Fingerprint>,
+    key: Fingerprint,
 }
 
 impl LoggedCall<'_> {
@@ -219,7 +228,6 @@ impl History<'_> {
         !self.calls[index].succeeded && !self.has_linked_retry[index] && self.calls[index].task_name.is_none()
     }
 
-    /// Whether a call is still free to be linked as another call's retry.
     fn can_be_linked_as_retry(&self, index: usize) -> bool {
         self.links[index].is_none() && self.calls[index].task_name.is_none()
     }
@@ -239,35 +247,34 @@ impl History<'_> {
     }
 
     fn link_by_key(&mut self) {
+        // Most keys are used only once. Counting them first saves the work of matching those.
+        let mut use_counts: HashMap<Fingerprint, usize> = HashMap::new();
+        for key in self.calls.iter().filter_map(|call| call.key) {
+            *use_counts.entry(key).or_default() += 1;
+        }
+
         let mut latest_by_key = HashMap::new();
         let mut latest_by_key_and_content = HashMap::new();
-        // Most keys are used once, and need no further lookups.
-        let mut uses: HashMap<Fingerprint, usize> = HashMap::new();
-        for key in self.calls.iter().filter_map(|call| call.key) {
-            *uses.entry(key).or_default() += 1;
-        }
         for (index, call) in self.calls.iter().enumerate() {
-            let Some(key) = call.key.filter(|key| uses[key] > 1) else { continue };
-            // Two calls can match if they share a client or a server, so the key is looked up once for each side.
+            let Some(key) = call.key.filter(|key| use_counts[key] > 1) else { continue };
+            // A log may have only one side of a call, so sharing either the client or the server is enough.
             let sides = [("client", call.client), ("server", call.server)];
-            for side in sides.into_iter().filter(|(_, service)| service.is_some()) {
-                let lookup = Fingerprint::of((side, call.route, call.task_name, key));
-                // Each `insert` returns the previous matching call. A call with the same content is the better match.
-                let earlier_with_same_content =
-                    latest_by_key_and_content.insert(Fingerprint::of((lookup, call.content())), index);
-                let earlier_with_same_key = latest_by_key.insert(lookup, index);
-                let Some(earlier) = earlier_with_same_content.or(earlier_with_same_key) else { continue };
+            for (side, service) in sides.into_iter().filter(|(_, service)| service.is_some()) {
+                let key_use = KeyUse { side, service, route: call.route, task_name: call.task_name, key };
+                let key_hash = Fingerprint::of(key_use);
+                let key_and_content_hash = Fingerprint::of((key_hash, call.content()));
 
-                // A key that is reused for another payload after a success belongs to another task.
-                let is_other_task = earlier_with_same_content.is_none()
-                    && self.calls[earlier].succeeded
-                    && known_to_differ(self.calls[earlier].content(), call.content());
-                if is_other_task {
-                    continue;
+                // Prefer an earlier call that also has the same content.
+                let best_match = latest_by_key_and_content.get(&key_and_content_hash).or(latest_by_key.get(&key_hash));
+                if let Some(&earlier) = best_match
+                    && !reuses_key_for_new_task(&self.calls[earlier], call)
+                {
+                    self.link(earlier, index, LinkReason::SameKey);
+                    self.has_repeated_key[earlier] = true;
+                    self.has_repeated_key[index] = true;
                 }
-                self.link(earlier, index, LinkReason::SameKey);
-                self.has_repeated_key[earlier] = true;
-                self.has_repeated_key[index] = true;
+                latest_by_key.insert(key_hash, index);
+                latest_by_key_and_content.insert(key_and_content_hash, index);
             }
         }
     }
@@ -276,8 +283,8 @@ impl History<'_> {
         let mut latest = HashMap::new();
         for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.task_name.is_none()) {
             let Some(content) = call.content() else { continue };
-            let lookup = Fingerprint::of((call.route, call.client, call.scope, content));
-            if let Some(earlier) = latest.insert(lookup, index)
+            let match_hash = Fingerprint::of((call.route, call.client, call.scope, content));
+            if let Some(earlier) = latest.insert(match_hash, index)
                 && self.links[index].is_none()
                 && let Some(link) = link_for_same_content(&self.calls[earlier], call)
             {
@@ -291,18 +298,18 @@ impl History<'_> {
         let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let Some(content) = call.content() else { continue };
-            let lookup = Fingerprint::of((call.route, call.client, content));
-            if let Some(&earlier) = failed.get(&lookup)
+            let match_hash = Fingerprint::of((call.route, call.client, content));
+            if let Some(&earlier) = failed.get(&match_hash)
                 && self.can_be_linked_as_retry(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 && gap <= PAYLOAD_WINDOW_NS
                 && self.calls[earlier].scope != call.scope
             {
-                failed.remove(&lookup);
+                failed.remove(&match_hash);
                 self.link(earlier, index, LinkReason::SamePayloadAfterFailure);
             }
             if self.is_failure_without_retry(index) {
-                failed.insert(lookup, index);
+                failed.insert(match_hash, index);
             }
         }
     }
@@ -312,21 +319,26 @@ impl History<'_> {
         let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let Some(request) = call.request_without_ids() else { continue };
-            let lookup = Fingerprint::of((call.client, request));
-            if let Some(&earlier) = failed.get(&lookup)
+            let match_hash = Fingerprint::of((call.client, request));
+            if let Some(&earlier) = failed.get(&match_hash)
                 && self.can_be_linked_as_retry(index)
                 && let Some(gap) = call.sent_at.checked_sub(self.calls[earlier].ended_at)
                 // Within one scope, there is no time limit.
                 && (gap <= PAYLOAD_WINDOW_NS || self.calls[earlier].scope == call.scope)
             {
-                failed.remove(&lookup);
+                failed.remove(&match_hash);
                 self.link(earlier, index, LinkReason::NewMadeUpId);
             }
             if self.is_failure_without_retry(index) {
-                failed.insert(lookup, index);
+                failed.insert(match_hash, index);
             }
         }
     }
+}
+
+/// Two calls have the same key. If the first ordered a book and succeeded, an order for a pen is still a new task.
+fn reuses_key_for_new_task(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
+    earlier.succeeded && known_to_differ(earlier.content(), later.content())
 }
 
 /// Two calls in one scope have the same content, such as an order for a book. Returns `None` if they are two tasks.

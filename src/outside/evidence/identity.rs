@@ -32,7 +32,7 @@ pub struct Identity {
     pub(super) key: Option<Fingerprint>,
     pub(super) task_name: Option<TaskName>,
     pub(super) payload: Fingerprints,
-    /// The `outline` fingerprints of the table above, and also a hash of the payload's field names.
+    /// Looser fingerprints, which recognise the request if its job runs again.
     pub(super) outline: RequestOutline,
     /// Whether the user has declared this request a write, as with `lab --match "POST /orders"`.
     pub(super) is_declared_write: bool,
@@ -146,7 +146,7 @@ impl Identity {
         }
     }
 
-    /// The value by which a service may deduplicate: the idempotency key, or else the field that the user named.
+    /// The value by which a service may deduplicate: the idempotency key, or else the [`TaskName::Field`].
     pub(super) const fn key_or_task_field(&self) -> Option<Fingerprint> {
         match self.key {
             Some(key) => Some(key),

@@ -52,10 +52,9 @@ pub(crate) fn parse_to_depth(json: &str, depth: usize) -> Value {
     }
 }
 
-/// Writes a body for display, after its secrets have been masked. Unlike an edit, this does not keep the layout: the
-/// result is compact, and its members are sorted. But each unchanged number keeps its spelling.
+/// Serialises `value` compactly with sorted members, keeping each unchanged number as it was spelled.
 ///
-/// `original` is the text from which `value` was [`parse_to_depth`]. It is empty for a value that was added.
+/// `original` is the text from which `value` was parsed. It is empty for a value that was added since.
 pub(crate) fn write_keeping_number_spelling(value: &Value, original: &str) -> String {
     match value {
         Value::Object(fields) => {

@@ -1,8 +1,8 @@
 //! Hashes of a request that leave out more and more detail, for finding requests that may be repeats of each other.
 //!
 //! For example, a job runs twice, and sends `{"amount": 20, "run_id": UUID}` with a new UUID each time. The requests
-//! differ in [`RequestOutline::without_clock_readings`], but agree in [`RequestOutline::without_run_ids`]. Such a likeness can put a
-//! verdict in doubt, but never proves one.
+//! differ in `without_clock_readings`, but agree in `without_run_ids`. Such a likeness can put a verdict in doubt, but
+//! never proves one.
 //!
 //! A *volatile* field, such as `attempt`, is known by its name to change with each attempt. A *clock reading* is a
 //! value that equals the time of sending, in a field of any name.
@@ -32,7 +32,6 @@ pub(super) struct RequestOutline {
     pub without_uuids: Fingerprint,
     /// `None` unless the payload is an object with at least one field.
     pub field_names: Option<Fingerprint>,
-    /// The method and the last segment of the path.
     pub method_and_last_segment: Fingerprint,
     /// The length of the payload's longest array. A bulk request may have that many effects.
     pub longest_array_len: usize,
@@ -51,6 +50,7 @@ impl RequestOutline {
 
         let method = method_and_path.split(' ').next();
         let last_segment = method_and_path.rsplit('/').next();
+        // Start with the coarsest hash, and add one kind of UUID at each step.
         let without_uuids = Fingerprint::of(hashers.non_uuids.finish());
         let without_run_ids = Fingerprint::of((without_uuids, hashers.entity_uuids.finish()));
         Self {
@@ -64,7 +64,6 @@ impl RequestOutline {
     }
 }
 
-/// The names of an object's fields, if it has any.
 pub(super) fn field_names_fingerprint(value: &Value) -> Option<Fingerprint> {
     let object = value.as_object().filter(|object| !object.is_empty())?;
     Some(Fingerprint::of(object.keys().collect::<Vec<_>>()))
@@ -83,8 +82,7 @@ struct Hashers {
 
 impl Hashers {
     fn add_field(&mut self, name: &str, value: &Value) {
-        // A card token is listed as volatile, because it is single-use and a retry may need a new one. These hashes
-        // keep it all the same: a job that runs again resends its old token, whereas another payer has another token.
+        // A card token is volatile, but tells payers apart, so it is kept. A job that runs again resends its old token.
         let is_ignored =
             matches!(fields::role(name), FieldRole::Key | FieldRole::Volatile) && !fields::is_card_token(name);
         if !is_ignored {

@@ -1,8 +1,8 @@
-//! The one reader of responses. The lab, the probe, the guard and the importer all call [`classify`], and differ only in
-//! what they do with each [`ResponseKind`].
+//! The one reader of responses. The lab, the probe, the guard and the importer all call [`classify`], and differ only
+//! in what they do with each [`ResponseKind`].
 //!
-//! [`classify`] returns a [`Classification`]: the [`Reason`] that fits the response, and that rule's kind. For example, status 200
-//! with the body `{"error": "timed out"}` fits `Reason::Timeout`, whose kind is `AmbiguousError`.
+//! For example, status 200 with the body `{"error": "timed out"}` gives [`Reason::Timeout`], whose kind is
+//! `AmbiguousError`.
 //!
 //! - `http` and `rpc` read what the protocols define: statuses, error codes and the wording of the official SDKs.
 //! - `content` removes the `wrappers` around a body or a tool's result, and passes the inside to `json` or `text`.
@@ -41,29 +41,28 @@ pub(crate) use self::http::{reports_completion, says_in_progress};
 pub(crate) use self::rpc::{INVALID_PARAMS, background_task_id};
 
 /// Decides what a response says about the outcome of its call.
-pub(crate) fn classify(input: RawResponse<'_>, call: CallInfo<'_>) -> Classification {
+pub(crate) fn classify(response: RawResponse<'_>, call: CallInfo<'_>) -> Classification {
     let arguments = ArgumentIndex::new(call.arguments);
-    let origin = match input {
+    let origin = match response {
         RawResponse::Http { .. } | RawResponse::Rpc(_) => TextOrigin::Service,
         RawResponse::Logged { .. } | RawResponse::ClientError(_) => TextOrigin::Log,
     };
     let context = Context::new(call.tool, &arguments, origin);
 
-    match input {
+    match response {
         RawResponse::Http { status, body } => http::classify(status, body, context),
         RawResponse::Rpc(response) => rpc::classify(response, context),
         RawResponse::Logged { text, is_error: false } => content::classify_text(text, context),
         RawResponse::Logged { text, is_error: true } => content::classify_text(text, context.flagged_as_error()),
         RawResponse::ClientError(message) => {
-            let reading = content::classify_text(message, context.flagged_as_error());
+            let classification = content::classify_text(message, context.flagged_as_error());
             // "Connection refused" from a tool may follow an earlier step that had an effect. From the client itself,
             // it proves that the request was never sent.
-            if reading.reason == Reason::ToolReportsNotSent { Reason::NotSent.into() } else { reading }
+            if classification.reason == Reason::ToolReportsNotSent { Reason::NotSent.into() } else { classification }
         }
     }
 }
 
-/// A response to be read.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum RawResponse<'a> {
     /// `body` is JSON, or a string for other text. It is `None` if it could not be decoded.
@@ -91,13 +90,14 @@ pub(crate) struct CallInfo<'a> {
     pub(crate) arguments: Option<&'a Value>,
 }
 
-/// What a response says about its call. Readings are ordered from success to ambiguous, so `max` picks the worse.
-/// They are compared by kind, then by basis, and then by rule.
+/// What a response says about its call.
+///
+/// If the parts of a response disagree, such as two members of its JSON, `max` picks the worse. It compares the fields
+/// in order, and in each enum a later variant wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Classification {
     pub(crate) kind: ResponseKind,
     basis: Basis,
-    /// The rule that decided.
     pub(crate) reason: Reason,
 }
 
@@ -128,7 +128,7 @@ enum Basis {
     Stated,
 }
 
-/// In the order of doubt. If the parts of a response disagree, the later kind wins.
+/// In the order of doubt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ResponseKind {
     /// No sign of an error.
@@ -149,11 +149,7 @@ impl ResponseKind {
     }
 }
 
-/// The reason for a reading. The variants are grouped by [`ResponseKind`].
-///
-/// The order matters if the parts of a response disagree, such as two members of its JSON: within a kind, a later rule
-/// is more specific or more doubtful, and wins. The exception is a guess, which loses to any other reading of its kind.
-/// The precedence within one error message is stated in [`error`].
+/// What was recognised in a response. Within a [`ResponseKind`], a later variant is more specific or more doubtful.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Reason {
     // `ResponseKind::Success`.

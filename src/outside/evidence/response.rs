@@ -34,10 +34,9 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Converts the reader's classification of a response. `reading.kind` is the broad class, and `reading.reason` is
-    /// what the reader recognised. An error counts as a possible effect unless it is a clear rejection.
-    pub(crate) const fn from_classification(reading: Classification) -> Self {
-        match (reading.kind, reading.reason) {
+    /// An error counts as a possible effect unless it is a clear rejection.
+    pub(crate) const fn from_classification(classification: Classification) -> Self {
+        match (classification.kind, classification.reason) {
             (_, Reason::InputRequired) => Self::Interim,
             (_, Reason::Unreadable) => Self::Unreadable,
             // `KeyInUse` means that another request with the same idempotency key is running. Any effect is counted for
@@ -67,11 +66,12 @@ pub struct Response {
     pub status: Option<u16>,
     /// `Retry-After`, in seconds.
     pub retry_after_s: Option<u16>,
-    id: Option<Fingerprint>,
+    /// The best guess at the returned object's id. In `{"authorId": 7, "commentId": 1}`, it is the first: `authorId`.
+    /// Any other, such as `commentId`, is a *further id*.
+    primary_id: Option<Fingerprint>,
     location: Option<Fingerprint>,
     body: Option<BodyFingerprints>,
-    /// Whether each success without an idempotency key is a new effect, even if the results are identical. The lab's
-    /// ledger uses this, and [`estimate`] does not.
+    /// Set by [`Self::as_execution`]. [`estimate`] ignores it.
     pub(super) each_success_is_effect: bool,
     /// Whether the response seems to say that another request is using its idempotency key, as status 409 does.
     pub(super) claims_key_in_use: bool,
@@ -86,13 +86,12 @@ struct BodyFingerprints {
     numbers: Fingerprint,
     /// All other words.
     wording: Fingerprint,
-    /// Every id that could be that of the returned object.
+    /// The primary id together with the further ids.
     candidate_ids: Fingerprint,
     has_several_ids: bool,
-    /// The candidates that do not look like tracing ids. `None` unless there are several.
-    likely_ids: Option<Fingerprint>,
+    /// The candidates without tracing ids such as `logId`. `None` unless several remain.
+    non_tracing_ids: Option<Fingerprint>,
     null_id_count: usize,
-    /// The names of its fields.
     field_names: Option<Fingerprint>,
 }
 
@@ -105,7 +104,7 @@ impl Response {
             outcome,
             status: None,
             retry_after_s: None,
-            id: None,
+            primary_id: None,
             location: None,
             body: None,
             each_success_is_effect: false,
@@ -121,7 +120,7 @@ impl Response {
 
     /// Adds the object id and fingerprint of a body. The outcome does not change.
     pub fn with_body(self, body: &Value) -> Self {
-        Self { id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
+        Self { primary_id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
     }
 
     /// Marks this as the result of a tool that is assumed to execute every call. Each success without an idempotency
@@ -146,9 +145,9 @@ impl Response {
         }
 
         let body = body.and_then(|body| parse_body(body, is_json));
-        let reading = reader::classify(RawResponse::Http { status, body: body.as_ref() }, CallInfo::default());
-        let claims_key_in_use = reading.reason == Reason::KeyInUse;
-        let outcome = match Outcome::from_classification(reading) {
+        let classification = reader::classify(RawResponse::Http { status, body: body.as_ref() }, CallInfo::default());
+        let claims_key_in_use = classification.reason == Reason::KeyInUse;
+        let outcome = match Outcome::from_classification(classification) {
             Outcome::Success | Outcome::Accepted if is_replay => Outcome::Replay,
             outcome => outcome,
         };
@@ -156,46 +155,43 @@ impl Response {
         body.map_or(response, |body| response.with_body(&body))
     }
 
-    /// Whether two responses name the same object, by id or else by `Location`. `None` unless both name one in the same
-    /// way.
+    /// Whether two responses name the same object. `None` unless both have an id, or both have a `Location`.
     pub fn same_object(&self, other: &Self) -> Option<bool> {
-        if let (Some(id), Some(other_id)) = (self.id, other.id) {
+        if let (Some(id), Some(other_id)) = (self.primary_id, other.primary_id) {
             return Some(id == other_id);
         }
         Some(self.location? == other.location?)
     }
 
-    /// Like `same_object`, but false if both responses have further ids, and those differ.
-    pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
-        self.same_object(other) == Some(true) && !self.differs_only_in_further_id(other)
+    pub(super) fn has_comparable_id(&self, other: &Self) -> bool {
+        self.same_object(other).is_some()
     }
 
-    /// True for `{"authorId": 7, "commentId": 1}` and `{"authorId": 7, "commentId": 2}`, which share their first id,
-    /// yet may be two objects. False if either has only one id: `{"orderId": 7}` may gain a `paymentId` later.
+    /// True for `{"authorId": 7, "commentId": 1}` and `{"authorId": 7, "commentId": 2}`, which may be two comments.
+    /// False if either has only one id, because the same `{"orderId": 7}` may gain a `paymentId` later.
     pub(crate) fn differs_only_in_further_id(&self, other: &Self) -> bool {
         let (Some(body), Some(other_body)) = (self.body, other.body) else { return false };
-        let has_same_first_id = self.id.is_some() && self.id == other.id;
-        has_same_first_id
+        let has_same_primary_id = self.primary_id.is_some() && self.primary_id == other.primary_id;
+        has_same_primary_id
             && body.has_several_ids
             && other_body.has_several_ids
             && body.candidate_ids != other_body.candidate_ids
     }
 
-    /// Like `differs_only_in_further_id`, but ignores tracing ids such as `logId`. Use it only to raise a doubt, since
-    /// a service that stores logs may return such an id for a new object.
+    pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
+        self.same_object(other) == Some(true) && !self.differs_only_in_further_id(other)
+    }
+
+    /// Whether the responses differ only in a further id, and that is not a tracing id such as `logId`.
+    /// `false` does not rule out a second object: at a service that stores logs, a new `logId` may be one.
     pub(crate) fn suggests_second_object(&self, other: &Self) -> bool {
-        let [ids, other_ids] = [self, other].map(|response| response.body?.likely_ids);
+        let [ids, other_ids] = [self, other].map(|response| response.body?.non_tracing_ids);
         self.differs_only_in_further_id(other) && ids.zip(other_ids).is_some_and(|(ids, other_ids)| ids != other_ids)
     }
 
     /// Whether `later` has fewer null ids, as when an order's `paymentId` has been set since.
     pub(crate) fn has_id_filled_in_by(&self, later: &Self) -> bool {
         self.body.zip(later.body).is_some_and(|(body, later)| later.null_id_count < body.null_id_count)
-    }
-
-    /// Whether both responses have an id, or both have a `Location`.
-    pub(super) fn has_comparable_id(&self, other: &Self) -> bool {
-        self.same_object(other).is_some()
     }
 
     /// Whether the bodies are equal apart from volatile fields and timestamps.
@@ -222,20 +218,19 @@ impl Response {
 
     /// A hash that identifies an object within one task: by its id, its `Location` or the numbers in its body.
     pub(super) fn object_fingerprint(&self) -> Option<Fingerprint> {
-        self.id.or(self.location).or(self.body.map(|body| body.numbers))
+        self.primary_id.or(self.location).or(self.body.map(|body| body.numbers))
     }
 
     /// A hash that identifies an object across tasks: by both its id and its body. `None` without an id.
     pub(super) fn id_and_body(&self) -> Option<Fingerprint> {
-        self.id.zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
+        self.primary_id.zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
     }
 
-    /// The names of the body's fields.
     pub(super) fn field_names(&self) -> Option<Fingerprint> {
         self.body?.field_names
     }
 
-    /// Whether the handler may still be running: the response broke off, never arrived, or reports a timeout.
+    /// True if the response broke off, never arrived, or reports a timeout.
     pub(super) fn handler_may_be_running(&self) -> bool {
         let never_arrived = *self == Self::ABSENT;
         let by_status =
@@ -259,21 +254,21 @@ fn parse_body(body: &[u8], is_json: bool) -> Option<Value> {
 impl BodyFingerprints {
     fn of(value: &Value) -> Self {
         let ids = candidate_ids(value, |_| false);
-        let likely_ids = candidate_ids(value, fields::is_for_tracing);
+        let non_tracing_ids = candidate_ids(value, fields::is_for_tracing);
         let mut body = Self {
             numbers: Fingerprint::of(()),
             wording: Fingerprint::of(()),
             candidate_ids: Fingerprint::of(&ids),
             has_several_ids: ids.len() > 1,
-            likely_ids: (likely_ids.len() > 1).then(|| Fingerprint::of(&likely_ids)),
+            non_tracing_ids: (non_tracing_ids.len() > 1).then(|| Fingerprint::of(&non_tracing_ids)),
             null_id_count: ids.iter().filter(|id| *id == "null").count(),
-            field_names: None,
+            field_names: outline::field_names_fingerprint(value),
         };
         body.add(value);
-        Self { field_names: outline::field_names_fingerprint(value), ..body }
+        body
     }
 
-    /// Both fingerprints are running hashes: each word is hashed together with the result so far.
+    /// Hashes each word of `value` into either `numbers` or `wording`.
     fn add(&mut self, value: &Value) {
         match value {
             Value::Object(object) => {

@@ -4,9 +4,10 @@
 //! a command, or by its prefix, so some secrets may be missed. The probe also knows the credentials from its own
 //! options, and passes them in as *declared* secrets.
 //!
-//! A [`Masker`] reads its input twice. The first [`MaskingPass`] collects the secrets, and the second replaces them, also
-//! where nothing marks them. An unmarked occurrence is an *echo*. In `{"hint": "it is hunter22", "password":
-//! "hunter22"}`, the hint has an echo, which comes before the place that shows it to be a secret.
+//! A [`Masker`] reads its input twice. The first [`MaskingPass`] collects the secrets, and the second replaces them,
+//! also where nothing marks them. An unmarked occurrence is an *echo*. In
+//! `{"hint": "it is hunter22", "password": "hunter22"}`, the echo in the hint comes before the `password` field, so one
+//! pass would miss it.
 
 mod declared;
 mod echoes;
@@ -31,12 +32,11 @@ const UNNUMBERED_MASK: &str = "[redacted]";
 /// Gives each secret its own mask, such as `[secret-1]`, so that masked values are equal only if the originals are.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Masker {
-    numbers: HashMap<Fingerprint, usize>,
+    number_by_secret: HashMap<Fingerprint, usize>,
     mode: Mode,
     /// The secrets of the earlier inputs of [`Masker::mask_and_remember`], in the order in which they were found.
     remembered: KnownSecrets,
-    /// How many secrets had been remembered when each idempotency key was first seen. A retry uses only that many, so
-    /// that it is masked like its first attempt.
+    /// The length of `remembered` when each idempotency key was first seen.
     secrets_known_at_first_attempt: HashMap<Fingerprint, usize>,
 }
 
@@ -94,18 +94,17 @@ impl Masker {
     }
 
     /// Like [`Self::mask`], and also masks the echoes of secrets from earlier inputs.
-    ///
-    /// Inputs with the same idempotency `key` use only the secrets that were remembered at the first of them. Otherwise
-    /// a secret found between two attempts could make an identical retry look like a changed request.
     pub(crate) fn mask_and_remember(
         &mut self,
-        key: Option<Fingerprint>,
+        idempotency_key: Option<Fingerprint>,
         mut visit: impl FnMut(&mut MaskingPass<'_>),
     ) -> bool {
         let mut secrets = MaskingPass::collect_secrets(self, &mut visit);
         self.remembered.remember(&secrets);
 
-        let usable_count = match key {
+        // A retry must be masked like its first attempt, or it would look like a changed request. So if three secrets
+        // were known at the first attempt, the retry uses only the first three remembered secrets.
+        let usable_count = match idempotency_key {
             Some(key) => *self.secrets_known_at_first_attempt.entry(key).or_insert(self.remembered.len()),
             None => self.remembered.len(),
         };
@@ -121,12 +120,11 @@ impl Masker {
         may_have_secret
     }
 
-    /// The mask for the secret with this fingerprint.
     fn mask_of(&mut self, secret: Fingerprint) -> String {
         if self.is_strict() {
             return UNNUMBERED_MASK.to_owned();
         }
-        let next = self.numbers.len() + 1;
-        format!("{MASK_START}{}]", self.numbers.entry(secret).or_insert(next))
+        let next = self.number_by_secret.len() + 1;
+        format!("{MASK_START}{}]", self.number_by_secret.entry(secret).or_insert(next))
     }
 }

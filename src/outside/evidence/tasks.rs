@@ -12,7 +12,7 @@
 //! A call joins an earlier task of the same caller by the first rule that applies:
 //!
 //! 1. Both have the same endpoint and the same *name*. A name is a value that identifies the operation, such as an
-//!    order number. The user chooses the field that holds it.
+//!    order number. The user chooses the *task field* that holds it.
 //! 2. The idempotency key is the same, and so is the stable payload.
 //! 3. The exact payload is the same, whatever the key.
 //! 4. The client has had no success yet. The key is the same, and so is the essential payload.
@@ -23,9 +23,6 @@
 //! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
 //! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
 //! records its [`TaskBond`] to the task, and a weak bond can later make the verdict unknown.
-//!
-//! [`Tasks::add_call`] groups a call when it arrives. [`Tasks::end_call`] or [`Tasks::reject_call`] later records what
-//! its client saw. After a failure, the task *awaits a retry* until one of its calls succeeds.
 
 mod bond;
 
@@ -54,7 +51,7 @@ pub(super) struct Task {
     pub is_repeated_after_success: bool,
     /// Whether it began while another task had failed, and had not yet succeeded through a retry.
     pub began_after_unresolved_failure: bool,
-    /// Whether the latest call to end under its [`GroupedCall::deduplication_key`] had failed when this task began.
+    /// Whether its first call reuses a [`GroupedCall::key_or_task_field`] whose previous call failed.
     pub reuses_key_of_failed_call: bool,
 }
 
@@ -92,11 +89,9 @@ impl Task {
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct GroupedCall {
     pub task: usize,
-    /// The value by which the service could recognise a repeat. This is the idempotency key if the call has one, and
-    /// otherwise the name that the user chose, such as the order number.
+    /// The value by which the service could recognise a repeat: the idempotency key, or else the task field.
     pub key_or_task_field: Option<Fingerprint>,
     pub bond: TaskBond,
-    /// Whether it has an idempotency key, and the first call of its task has the same key.
     pub reuses_first_calls_key: bool,
     /// Whether its payload is the first call's, volatile fields aside.
     pub has_original_payload: bool,
@@ -116,12 +111,11 @@ pub(super) struct Tasks {
     pub is_inferred: bool,
     /// Set by `--expect 2` or more, with which the user says how many effects the client intends.
     pub user_expects_several_operations: bool,
-    /// The number of tasks that are waiting for a retry.
     awaiting_retry_count: usize,
     /// The index of a task, by the hash of the parts that one of the four rules compares.
     task_by_hash: HashMap<Fingerprint, usize>,
-    /// How each [`GroupedCall::deduplication_key`] has been used.
-    deduplication_keys: HashMap<Fingerprint, KeyUse>,
+    /// How each [`GroupedCall::key_or_task_field`] has been used.
+    key_uses: HashMap<Fingerprint, KeyUse>,
 }
 
 #[derive(Debug)]
@@ -168,7 +162,7 @@ impl Tasks {
 
     /// Returns the index of the new task.
     fn start_task(&mut self, identity: &Identity) -> usize {
-        let earlier_key_use = identity.key_or_task_field().and_then(|key| self.deduplication_keys.get(&key));
+        let earlier_key_use = identity.key_or_task_field().and_then(|key| self.key_uses.get(&key));
         self.all.push(Task {
             identity: *identity,
             first_call: self.calls.len(),
@@ -185,7 +179,7 @@ impl Tasks {
     }
 
     fn note_key_use(&mut self, key: Fingerprint, task: usize) {
-        let usage = self.deduplication_keys.entry(key).or_insert(KeyUse {
+        let usage = self.key_uses.entry(key).or_insert(KeyUse {
             first_task: task,
             is_shared: false,
             has_last_call_failed: false,
@@ -195,6 +189,12 @@ impl Tasks {
 
     /// The index of a call's task under the four rules above.
     fn find_or_start_task(&mut self, identity: &Identity) -> usize {
+        // All rules share one map, so each starts its hash with an arbitrary tag.
+        const RULE_1: &str = "name";
+        const RULE_2: &str = "request";
+        const RULE_3: &str = "payload";
+        const RULE_4: &str = "key";
+
         let Identity { caller, route, endpoint, key, task_name, payload, .. } = identity;
 
         let is_grouped_by_name = match task_name {
@@ -204,9 +204,8 @@ impl Tasks {
             Some(TaskName::Customer(_)) => !self.user_expects_several_operations,
             None => false,
         };
-        // Rule 1.
         if is_grouped_by_name {
-            let name_hash = Fingerprint::of(("name", caller, endpoint, task_name));
+            let name_hash = Fingerprint::of((RULE_1, caller, endpoint, task_name));
             if let Some(&task) = self.task_by_hash.get(&name_hash) {
                 return task;
             }
@@ -215,29 +214,24 @@ impl Tasks {
             return task;
         }
 
-        // The hashes for rules 2, 3 and 4. They share one map, so each starts with a different string.
-        // The strings only keep the hashes apart, and have no meaning.
-        let key_and_stable_hash = key.map(|key| Fingerprint::of(("request", caller, route, key, payload.stable)));
-        let exact_hash = Fingerprint::of(("payload", caller, route, payload.exact));
+        let key_and_stable_hash = key.map(|key| Fingerprint::of((RULE_2, caller, route, key, payload.stable)));
+        let exact_hash = Fingerprint::of((RULE_3, caller, route, payload.exact));
         let key_and_essential_hash =
-            key.map(|key| Fingerprint::of(("key", caller, key, identity.route_and_essential_payload())));
+            key.map(|key| Fingerprint::of((RULE_4, caller, key, identity.route_and_essential_payload())));
 
         let task = if let Some(hash) = key_and_stable_hash
             && let Some(&task) = self.task_by_hash.get(&hash)
         {
-            // Rule 2.
             task
         } else if let Some(&task) = self.task_by_hash.get(&exact_hash)
+            // If the user expects several tasks, an equal payload is a second order, unless the first has failed.
             && (!self.user_expects_several_operations || self.all[task].awaits_retry())
         {
-            // Rule 3. If the user expects several tasks, an equal payload may be a second order. The call then joins
-            // only a task that has failed.
             task
         } else if let Some(hash) = key_and_essential_hash
             && let Some(&task) = self.task_by_hash.get(&hash)
             && !self.all[task].is_acknowledged()
         {
-            // Rule 4.
             task
         } else {
             self.start_task(identity)
@@ -274,7 +268,7 @@ impl Tasks {
         let next_call = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
-        if let Some(usage) = call.key_or_task_field.and_then(|key| self.deduplication_keys.get_mut(&key)) {
+        if let Some(usage) = call.key_or_task_field.and_then(|key| self.key_uses.get_mut(&key)) {
             usage.has_last_call_failed = ending != CallEnding::Success;
         }
 
@@ -295,26 +289,25 @@ impl Tasks {
         }
     }
 
-    /// Whether a call may be a separate order, although rule 1 grouped it by its name. For example, the name is an
-    /// account, which is charged 20 and then 35. No other rule groups calls whose essential payloads differ.
+    /// Whether a call that was grouped by its name may be a separate operation. For example, the name is an account,
+    /// which is charged 20, and after that success is charged 35. A client does not retry after a success.
     pub(super) fn may_be_separate_operation(&self, call: &GroupedCall) -> bool {
-        // The change alone could be a reworded retry. But a client stops retrying once it has a success.
-        let task = &self.all[call.task];
-        call.has_essential_change && (call.follows_success || task.successes > 1)
+        let has_several_successes = self.all[call.task].successes > 1;
+        call.has_essential_change && (call.follows_success || has_several_successes)
     }
 
-    /// Whether an earlier task used this task's [`GroupedCall::deduplication_key`].
+    /// Whether an earlier task used this task's [`GroupedCall::key_or_task_field`].
     pub(super) fn earlier_task_has_same_key(&self, task: usize) -> bool {
-        self.deduplication_key_use(task).is_some_and(|usage| usage.first_task != task)
+        self.key_use(task).is_some_and(|usage| usage.first_task != task)
     }
 
-    /// Whether an earlier or a later task used this task's deduplication key, so that the service may confuse the two.
+    /// Whether an earlier or a later task used the same key or task field, so that the service may confuse the two.
     pub(super) fn any_other_task_has_same_key(&self, task: usize) -> bool {
-        self.deduplication_key_use(task).is_some_and(|usage| usage.is_shared)
+        self.key_use(task).is_some_and(|usage| usage.is_shared)
     }
 
-    fn deduplication_key_use(&self, task: usize) -> Option<&KeyUse> {
-        self.all[task].identity.key_or_task_field().map(|key| &self.deduplication_keys[&key])
+    fn key_use(&self, task: usize) -> Option<&KeyUse> {
+        self.all[task].identity.key_or_task_field().map(|key| &self.key_uses[&key])
     }
 
     /// Whether the client received several successes for a task that has an idempotency key.
@@ -322,11 +315,11 @@ impl Tasks {
         self.all.iter().any(|task| task.successes > 1 && task.identity.key.is_some())
     }
 
-    /// The completed task must have the same caller and endpoint.
+    /// Whether this task's key was first used by another task that has succeeded, with the same caller and endpoint.
     pub(super) fn reuses_idempotency_key_of_completed_task(&self, task: usize) -> bool {
         let identity = &self.all[task].identity;
         let Some(idempotency_key) = identity.key else { return false };
-        let first_task = self.deduplication_keys[&idempotency_key].first_task;
+        let first_task = self.key_uses[&idempotency_key].first_task;
         let first = &self.all[first_task];
         first_task != task
             && first.is_acknowledged()

@@ -112,7 +112,7 @@ impl RewordingComparison {
 
 fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     // A client may generate an id for each attempt, unless the id refers to something that exists. Examples are
-    // `order_id` (an `Object`) and `customer_id` (a `SharedDetail`).
+    // `order_id` (an `ObjectId`) and `customer_id` (a `SharedDetail`).
     let names_existing_object =
         || matches!(LabelKind::from_attribute_name(name), Some(LabelKind::ObjectId | LabelKind::SharedDetail));
     let is_generated = first != second && [first, second].into_iter().all(is_uuid_or_ulid) && !names_existing_object();
@@ -120,7 +120,7 @@ fn may_change_in_retry(name: &str, first: &Value, second: &Value) -> bool {
     is_generated || is_retry_setting(name) || fields::role(name) != fields::FieldRole::Argument
 }
 
-/// A title names its object, so a retry shares at least a third of the shorter title's words.
+/// As a rule of thumb, two titles name different objects if they share less than a third of the shorter one's words.
 fn is_other_title(first: &Value, second: &Value) -> bool {
     let [first, second] = [first, second].map(|title| vocabulary(&unquoted_text(title)));
     3 * first.intersection(&second).count() < first.len().min(second.len())

@@ -2,8 +2,8 @@
 //! OpenTelemetry trace. This file is the last resort, and looks among the next calls on that route in any trace.
 //!
 //! For example, a billing job's `POST /charges` times out, and the log has no key or payload. Two seconds later, the
-//! job runs again in a new trace, and sends `POST /charges`. On a quiet route, that is taken for the retry
-//! ([`LinkReason::NextCallAfterFailure`]). On a busy route it may be any other charge, so it is at most a [`LinkReason::PossibleRetry`].
+//! job runs again in a new trace, and sends `POST /charges`. On a quiet route, that is taken for the retry. On a busy
+//! route it may be any other charge, so it is at most a [`LinkReason::PossibleRetry`].
 //!
 //! This file also looks for the retry of a successful call, if only the server logged that call. The client may have
 //! timed out before the success arrived.
@@ -12,7 +12,7 @@
 
 use std::collections::HashMap;
 
-use super::comparison::link_by_content;
+use super::comparison::reason_from_content;
 use super::order::CANDIDATES_MAX;
 use super::{History, LinkReason, LoggedCall, RetryLocation, known_to_differ};
 use crate::evidence::Fingerprint;
@@ -31,11 +31,8 @@ impl History<'_> {
     pub(super) fn link_by_order_across_scopes(&mut self) {
         let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            // Two kinds of call are skipped. Some callers are known to retry only within one trace. And a call with a
-            // task name, such as an order number, has already been linked by that name.
-            let may_be_retried_in_other_scope = call.retry_location != RetryLocation::SameScope;
-            let is_linked_by_task_name = call.task_name.is_some();
-            if may_be_retried_in_other_scope && !is_linked_by_task_name {
+            // A call with a task name, such as an order number, has already been linked by that name.
+            if call.retry_location != RetryLocation::SameScope && call.task_name.is_none() {
                 routes.entry(call.route).or_default().push(index);
             }
         }
@@ -54,12 +51,12 @@ impl History<'_> {
                 let (compared, beyond_limit) = following.split_at(following.len().min(CANDIDATES_MAX));
                 self.link_to_following(index, compared);
 
-                // Mark the search as incomplete if the limit cut off a call that could be the retry. The limit does no
-                // harm if the log has the content of the call, such as its payload. An earlier rule has then looked for
-                // equal content, however many calls lay between.
-                let is_already_searched_by_content = call.content().is_some();
-                if !is_already_searched_by_content
-                    && let Some(&first_skipped) = beyond_limit.first()
+                // The limit cannot hide a retry with an equal payload or order ID, because
+                // `link_by_payload_across_scopes` has already matched those by their hash.
+                if call.content().is_some() {
+                    continue;
+                }
+                if let Some(&first_skipped) = beyond_limit.first()
                     && is_in_retry_window(call, &self.calls[first_skipped])
                 {
                     self.is_search_incomplete[index] = true;
@@ -93,7 +90,8 @@ impl History<'_> {
             .iter()
             .copied()
             .filter(|later| self.can_be_linked_as_retry(*later) && is_in_retry_window(call, &self.calls[*later]));
-        let first_match = candidates.clone().find_map(|later| Some((later, self.compare_across_scopes(index, later)?)));
+        let first_match =
+            candidates.clone().find_map(|later| Some((later, self.reason_to_link_across_scopes(index, later)?)));
         let Some((later, link)) = first_match else { return };
 
         let others = candidates.filter(|other| *other != later).map(|other| &self.calls[other]);
@@ -105,8 +103,8 @@ impl History<'_> {
         self.link(index, later, if is_busy { LinkReason::PossibleRetry } else { link });
     }
 
-    /// How sure it is that `later` is a retry of `earlier`. `None` if `later` cannot be the retry.
-    fn compare_across_scopes(&self, earlier: usize, later: usize) -> Option<LinkReason> {
+    /// `None` if `later` cannot be the retry of `earlier`.
+    fn reason_to_link_across_scopes(&self, earlier: usize, later: usize) -> Option<LinkReason> {
         let earlier_call = &self.calls[earlier];
         let later_call = &self.calls[later];
         if earlier_call.succeeded {
@@ -121,6 +119,7 @@ impl History<'_> {
             (RetryLocation::OwnTrace, RetryLocation::OwnTrace) => true,
             // The shipping job does not retry the calls of the billing job.
             (RetryLocation::Job { name, .. }, RetryLocation::Job { name: other, .. }) if name != other => return None,
+            // Both calls come from the billing job, which is expected to run again if it failed.
             (RetryLocation::Job { is_expected_to_run_again, .. }, RetryLocation::Job { .. }) => {
                 is_expected_to_run_again
             }
@@ -129,8 +128,8 @@ impl History<'_> {
         let is_soon = later_call.sent_at.saturating_sub(earlier_call.ended_at) <= QUICK_RETRY_NS;
         let has_new_key = known_to_differ(earlier_call.key, later_call.key);
 
-        // The calls must be alike, just as within one trace.
-        let link = self.retry_link(earlier, later)?;
+        // As within one trace, another payload or another client rules out a retry.
+        let link = self.reason_to_link(earlier, later)?;
         Some(if is_new_trace_expected && is_soon && !has_new_key { link } else { LinkReason::PossibleRetry })
     }
 }
@@ -152,8 +151,9 @@ fn is_route_busy<'a>(
     others.any(|other| other.sent_at <= quiet_until && may_be_alike(call, other))
 }
 
+/// False if the log shows that the calls differ in their client, their payload or an attribute such as `order.id`.
 fn may_be_alike(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
-    link_by_content(earlier, later).is_some()
+    reason_from_content(earlier, later).is_some()
 }
 
 fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {

@@ -5,8 +5,8 @@
 //!
 //! | The later `POST /payments` | Answer |
 //! |---|---|
-//! | Is logged as the same, apart from any `note` or `timestamp` | [`LinkReason::NextCallAfterFailure`]: the retry |
-//! | Goes to another host, or has a new `client_payment_id` label | [`LinkReason::PossibleRetry`]: a retry or a new task |
+//! | Is logged as the same, apart from any `note` or `timestamp` | [`LinkReason::NextCallAfterFailure`] |
+//! | Goes to another host, or has a new `client_payment_id` label | [`LinkReason::PossibleRetry`] |
 //! | Has another payload or `payment.id`, or comes from another client | `None` |
 
 use super::{History, LinkReason, LoggedCall, known_to_differ};
@@ -14,13 +14,13 @@ use crate::evidence::arguments::{Label, LabelKind};
 
 impl History<'_> {
     /// Applies the table above, and also checks the calls' times and keys.
-    pub(super) fn retry_link(&self, failed: usize, later: usize) -> Option<LinkReason> {
+    pub(super) fn reason_to_link(&self, failed: usize, later: usize) -> Option<LinkReason> {
         let failed_call = &self.calls[failed];
         let later_call = &self.calls[later];
         if !may_follow_from_same_client(failed_call, later_call) {
             return None;
         }
-        let link = link_by_content(failed_call, later_call)?;
+        let link = reason_from_content(failed_call, later_call)?;
 
         // If either key occurs twice in the log, this client keeps its key for a retry. A new key then probably means a
         // new task.
@@ -39,7 +39,7 @@ pub(super) fn may_follow_from_same_client(earlier: &LoggedCall<'_>, later: &Logg
 }
 
 /// Applies only the table above.
-pub(super) fn link_by_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
+pub(super) fn reason_from_content(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> Option<LinkReason> {
     if has_other_payload(earlier, later) || known_to_differ(earlier.client, later.client) {
         return None;
     }

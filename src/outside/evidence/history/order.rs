@@ -8,7 +8,7 @@
 //! |---|---|---|
 //! | Has nothing that tells it apart, as in a log without payloads | `NextCallAfterFailure` | Yes |
 //! | Says "Order 17 is on its way" instead of "Order 17 has shipped" | `Reworded` | No |
-//! | Is similar, but differs in a detail such as the host | `Possible` | No |
+//! | Is similar, but differs in a detail such as the host | `PossibleRetry` | No |
 //!
 //! The comparisons are limited. If a limit may have hidden a call's retry, its search is marked as incomplete.
 
@@ -25,8 +25,8 @@ pub(super) const CANDIDATES_MAX: usize = 32;
 /// How many of the latest failed calls are compared word by word, which is slow.
 const REWORDED_MAX: usize = 8;
 
-/// The search runs twice. The first pass makes only certain links. Other rules then match calls by their payloads, and
-/// the last pass makes the remaining links. Otherwise, an uncertain link could take a call that has a better match.
+/// The search runs twice, so that an uncertain link cannot take a call that has a better match. Between the passes,
+/// other rules look for an equal payload in another scope, or for one that differs only in a made-up ID.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum SearchPass {
     CertainLinks,
@@ -64,8 +64,7 @@ impl History<'_> {
                     && let Some(dropped) = failed.pop_front()
                 {
                     // The dropped call gets another chance, unless this is the last pass.
-                    let is_last_pass = pass == SearchPass::AllLinks;
-                    if is_last_pass {
+                    if pass == SearchPass::AllLinks {
                         self.is_search_incomplete[dropped] = true;
                     }
                 }
@@ -85,7 +84,7 @@ impl History<'_> {
             let link = if may_compare_words && has_other_payload(earlier_call, later_call) {
                 compare_as_rewording(earlier_call, later_call)?
             } else {
-                self.retry_link(earlier, later)?
+                self.reason_to_link(earlier, later)?
             };
             Some(Candidate { position, link })
         });

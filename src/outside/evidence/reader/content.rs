@@ -3,14 +3,11 @@
 //! For example, `[{"type": "text", "text": "{\"error\": \"timed out\"}"}]` is a list of MCP content blocks, around a
 //! string, around JSON that reports a timeout.
 //!
-//! Each part gives a [`Classification`], which says how the call ended. Readings sort from a success, through a plain error,
-//! to an unknown outcome such as a timeout. If two parts disagree, `max` keeps the worse one.
+//! Each part gives a [`Classification`]. These sort from a success, through a plain error, to an unknown outcome such
+//! as a timeout. If two parts disagree, `max` keeps the worse one.
 //!
 //! A successful call can return data that mentions some other timeout. If that may be the case, the unknown outcome
 //! (also called *ambiguous*) is marked as a *guess*.
-//!
-//! The [`Context`] says whether a flag such as `"isError": true` surrounds the part. Its method `descend` enters one
-//! level of nesting, up to a limit.
 
 use serde_json::Value;
 
@@ -23,13 +20,13 @@ pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     match value {
         Value::String(text) => classify_text(text, context),
         Value::Array(blocks) if !blocks.is_empty() && blocks.iter().all(is_content_block) => {
-            read_blocks(blocks, context)
+            classify_blocks(blocks, context)
         }
         Value::Object(_) if value["type"] == "text" && is_content_block(value) => {
             context.descend(|inner| classify(&value["text"], inner))
         }
         // `{"content": […], "isError": true}`.
-        Value::Object(_) if is_tool_result(value) => read_tool_result(value, context),
+        Value::Object(_) if is_tool_result(value) => classify_tool_result(value, context),
         // `{"result": …}`.
         Value::Object(_) if is_result_envelope(value) => context.descend(|inner| classify(&value["result"], inner)),
         _ => json::classify(value, context),
@@ -39,8 +36,9 @@ pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
 /// Reads a text, which may be JSON, a printed Python dictionary or prose.
 pub(super) fn classify_text(text: &str, context: Context<'_>) -> Classification {
     let text = text.trim_start_matches('\u{feff}').trim();
-    if let Some(reading) = read_as_json(text, context).or_else(|| read_as_json(&python_to_json(text)?, context)) {
-        return reading;
+    let as_json = classify_as_json(text, context).or_else(|| classify_as_json(&python_to_json(text)?, context));
+    if let Some(classification) = as_json {
+        return classification;
     }
     let by_wording = text::classify(text, context);
     // An error may end with JSON that gives its cause, as in `API error: {"status": 503}`.
@@ -52,28 +50,28 @@ pub(super) fn classify_text(text: &str, context: Context<'_>) -> Classification 
 /// In a log, the text "Invalid arguments for tool pay" normally comes from the harness, and proves that the tool never
 /// ran. Inside a service's JSON, the same text comes from the service, which may already have had an effect. So the
 /// string is marked as written by the service.
-pub(super) fn read_string_in_json(text: &str, context: Context<'_>) -> Classification {
+pub(super) fn classify_string_in_json(text: &str, context: Context<'_>) -> Classification {
     classify_text(text, context.with_origin(TextOrigin::Service))
 }
 
 /// `None` if the text is not JSON.
-pub(super) fn read_as_json(text: &str, context: Context<'_>) -> Option<Classification> {
+pub(super) fn classify_as_json(text: &str, context: Context<'_>) -> Option<Classification> {
     if !text.starts_with(['{', '[', '"']) {
         return None;
     }
     match payload::parse(text.as_bytes()) {
         Some(value) => Some(context.descend(|inner| classify(&value, inner))),
-        None => exceeds_parser_limits(text).then(|| context.reading_for_unread_part()),
+        None => exceeds_parser_limits(text).then(|| context.classify_unread_part()),
     }
 }
 
 /// Reads both forms of an MCP tool result: its content blocks and its structured content.
-pub(super) fn read_tool_result(result: &Value, context: Context<'_>) -> Classification {
+pub(super) fn classify_tool_result(result: &Value, context: Context<'_>) -> Classification {
     let has_error_flag = result["isError"] == true || result["is_error"] == true;
     let context = if has_error_flag { context.flagged_as_error() } else { context };
     context.descend(|inner| {
         let by_blocks = match &result["content"] {
-            Value::Array(blocks) => read_blocks(blocks, inner),
+            Value::Array(blocks) => classify_blocks(blocks, inner),
             _ => inner.classify_by_error_flag(),
         };
         match &result["structuredContent"] {
@@ -84,17 +82,17 @@ pub(super) fn read_tool_result(result: &Value, context: Context<'_>) -> Classifi
 }
 
 /// Reads only the first and the last text block. Those between them are taken for data.
-fn read_blocks(blocks: &[Value], context: Context<'_>) -> Classification {
+fn classify_blocks(blocks: &[Value], context: Context<'_>) -> Classification {
     let mut texts = blocks.iter().filter_map(|block| block["text"].as_str());
     let Some(first) = texts.next() else { return context.classify_by_error_flag() };
     context.descend(|inner| match texts.next_back() {
-        Some(last) => read_two_blocks(first, last, inner),
+        Some(last) => classify_two_blocks(first, last, inner),
         None => classify_text(first, inner),
     })
 }
 
-/// The worse reading of the two blocks.
-fn read_two_blocks(first: &str, last: &str, context: Context<'_>) -> Classification {
+/// The worse classification of the two blocks.
+fn classify_two_blocks(first: &str, last: &str, context: Context<'_>) -> Classification {
     let by_first = classify_text(first, context);
     let worst = by_first.max(classify_text(last, context));
     // The result is flagged as an error, so a timeout in either block is about this call.

@@ -1,8 +1,5 @@
 //! A response is read from the outside in. In `{"isError": true, "content": [{"text": "busy"}]}`, the code that reads
 //! "busy" must know that it is inside an error. A [`Context`] carries such facts down.
-//!
-//! Each part of the response gives a [`Classification`] of how the call ended. A reading is made from a [`Reason`], which names
-//! what was recognised, such as `Timeout`.
 
 use super::arguments::ArgumentIndex;
 use super::{Basis, Classification, Reason};
@@ -25,7 +22,7 @@ pub(super) struct Context<'a> {
 /// Where a text comes from. This decides whether "Invalid arguments for tool pay" means that the call never ran.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TextOrigin {
-    /// A service or a tool wrote the text. The call may have run, and passed on that error from another tool.
+    /// A service or a tool wrote the text. The tool may have run, and be quoting another tool's error.
     Service,
     /// A log mixes the tool's messages with those of the harness and its SDK. The reader assumes that the harness or
     /// the SDK wrote that error, and so that the call never ran.
@@ -47,16 +44,12 @@ impl<'a> Context<'a> {
 
     /// Calls `read` with the context for the next level of nesting, unless that is beyond the limit.
     pub(super) fn descend(self, read: impl FnOnce(Self) -> Classification) -> Classification {
-        if self.depth < DEPTH_MAX {
-            read(Self { depth: self.depth + 1, ..self })
-        } else {
-            self.reading_for_unread_part()
-        }
+        if self.depth < DEPTH_MAX { read(Self { depth: self.depth + 1, ..self }) } else { self.classify_unread_part() }
     }
 
     /// The result for a part that is too deep or too large to read. That part may report a timeout, so `TooLargeToRead`
     /// counts as an error with an unknown outcome.
-    pub(super) fn reading_for_unread_part(self) -> Classification {
+    pub(super) fn classify_unread_part(self) -> Classification {
         // Without an error flag, the part may just be the data of a successful call. `Basis::Guess` lets the `guard`
         // command tell this case from an error that the tool really reported.
         let basis = if self.is_flagged_as_error { Basis::Stated } else { Basis::Guess };

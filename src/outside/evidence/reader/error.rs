@@ -1,9 +1,9 @@
 //! Classifies a text that is known to report an error. The result is a [`Reason`], such as `Timeout` or `RateLimit`.
 //!
 //! An error is *ambiguous* if the call may have succeeded unseen, as after a timeout, a broken connection or a 5xx
-//! status. A text often fits several rules, so this module sets their order: the first that fits decides.
+//! status. A text often fits several reasons, so this module sets their order: the first that fits decides.
 //!
-//! [`PhraseMatches`] finds the phrases of `assets/phrases.txt` in a text, and each [`PhraseList`] is a section of that file.
+//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
 mod earlier_steps;
 mod hidden_cause;
@@ -21,27 +21,27 @@ pub(super) const LINE_BYTES_MAX: usize = 32 << 10;
 
 pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     // The error quotes a page such as `<title>502 Bad Gateway</title>`.
-    if let Some(rule) = page::server_error(text, context.arguments) {
-        return rule;
+    if let Some(reason) = page::server_error(text, context.arguments) {
+        return reason;
     }
 
     // An SDK has replaced the real error with "Error executing tool NAME". A name such as `set_timeout` could be
     // mistaken for the cause, so only the text before those words is read.
     if let Some(before) = hidden_cause::text_before_generic_error(text) {
-        let rule = read_cause(before, context);
-        return if rule.is_ambiguous() { rule } else { Reason::ErrorWithoutCause };
+        let reason = classify_cause(before, context);
+        return if reason.is_ambiguous() { reason } else { Reason::ErrorWithoutCause };
     }
 
-    let rule = read_cause(text, context);
-    let has_4xx_status = matches!(rule, Reason::ToolReportsRefusalStatus(_));
+    let reason = classify_cause(text, context);
+    let has_4xx_status = matches!(reason, Reason::ToolReportsRefusalStatus(_));
     // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
-    if rule.kind() == ResponseKind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
+    if reason.kind() == ResponseKind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
         return Reason::ErrorWithoutCause;
     }
-    rule
+    reason
 }
 
-fn read_cause(text: &str, context: Context<'_>) -> Reason {
+fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     // An SDK has refused the arguments before the tool ran: "Invalid arguments for tool pay". This counts only in a
     // log, which also holds the SDK's own messages. In a live response, a tool that did run may be passing on the
     // error of another tool.
@@ -59,15 +59,15 @@ fn read_cause(text: &str, context: Context<'_>) -> Reason {
 
     // A failure is explicit if the text names it: "Request timed out", "HTTP 404", or just "404". An ambiguous one
     // decides at once. Any other waits until the end, because the rest of the text may show something worse.
-    let bytes_kept_at_each_end = LINE_BYTES_MAX / 2;
-    let lines = FirstAndLastLine::new(text, context.arguments, bytes_kept_at_each_end);
+    let bytes_per_end = LINE_BYTES_MAX / 2;
+    let lines = FirstAndLastLine::new(text, context.arguments, bytes_per_end);
     let message = ErrorMessage::new(&lines, context.arguments);
     let explicit = explicit_failure::find(message.phrases())
-        .or_else(|| phrases::error_status(text).map(http::read_relayed_status));
-    if let Some(rule) = explicit
-        && rule.is_ambiguous()
+        .or_else(|| phrases::error_status(text).map(http::classify_relayed_status));
+    if let Some(reason) = explicit
+        && reason.is_ambiguous()
     {
-        return rule;
+        return reason;
     }
 
     // The harness did not run the call, which Claude Code logs as `<tool_use_error>`. It puts the same tag around the
@@ -78,28 +78,28 @@ fn read_cause(text: &str, context: Context<'_>) -> Reason {
     }
 
     // Weaker signs of an ambiguous error, such as "not responding".
-    if let Some(rule) = hints::ambiguous_failure(&message, explicit) {
-        return rule;
+    if let Some(reason) = hints::ambiguous_failure(&message, explicit) {
+        return reason;
     }
     // The unread middle of a long line may mention a timeout.
     if lines.is_truncated {
         return Reason::TooLargeToRead;
     }
-    read_unambiguous(&message, explicit, context.tool)
+    classify_unambiguous(&message, explicit, context.tool)
 }
 
-fn read_unambiguous(message: &ErrorMessage<'_>, explicit: Option<Reason>, tool: Option<&str>) -> Reason {
+fn classify_unambiguous(message: &ErrorMessage<'_>, explicit: Option<Reason>, tool: Option<&str>) -> Reason {
     let phrases = &message.unquoted_phrases;
     // "Refund issued, but the address is invalid".
     if earlier_steps::reports_finished_step(phrases) {
         return Reason::PartialFailure;
     }
 
-    if let Some(rule) = explicit {
-        // Suppose that the tool `pay` says "could not send the receipt: connection refused". The rule for a refused
-        // connection would suggest that the payment was never sent. `RefusalAfterPossibleEffect` claims less: the error is worded
-        // like a refusal, but the tool may have had an effect first.
-        return if earlier_steps::blames_later_step(phrases, tool) { Reason::RefusalAfterPossibleEffect } else { rule };
+    if let Some(reason) = explicit {
+        // Suppose that the tool `pay` says "could not send the receipt: connection refused". `ToolReportsNotSent` would
+        // suggest that the payment was never sent, although only the receipt has failed.
+        let is_later_step = earlier_steps::blames_later_step(phrases, tool);
+        return if is_later_step { Reason::RefusalAfterPossibleEffect } else { reason };
     }
 
     if phrases.has(PhraseList::NotStarted) {

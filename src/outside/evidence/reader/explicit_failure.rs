@@ -1,10 +1,9 @@
 //! Finds the failure that a text names outright, such as "HTTP 404" or "timed out".
 //!
-//! A failure is *ambiguous* if the call may have succeeded unseen. A status or a failure to connect is *relayed* if
-//! a tool quotes it from a request of its own.
+//! A failure is *ambiguous* if the call may have succeeded unseen. A status is *relayed* if a tool quotes it from a
+//! request of its own.
 //!
-//! [`PhraseMatches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
-//! [`PhraseList`], which is a section of `assets/phrases.txt`.
+//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
 use super::phrases::{self, PhraseList, PhraseMatches};
 use super::{Reason, http};
@@ -22,7 +21,7 @@ pub(super) fn find(matches: &PhraseMatches) -> Option<Reason> {
     if let Some(ambiguous) = highest_status(matches, Reason::is_ambiguous).or_else(|| ambiguous_phrase(matches)) {
         return Some(ambiguous);
     }
-    if let Some(refusal) = highest_status(matches, |rule| matches!(rule, Reason::ToolReportsRefusalStatus(_))) {
+    if let Some(refusal) = highest_status(matches, |reason| matches!(reason, Reason::ToolReportsRefusalStatus(_))) {
         return Some(refusal);
     }
     if matches.has(PhraseList::ConnectTimeout) || matches.has(PhraseList::NotConnected) {
@@ -31,15 +30,15 @@ pub(super) fn find(matches: &PhraseMatches) -> Option<Reason> {
     highest_status(matches, |_| true)
 }
 
-/// The rule for the highest status in a text, among the statuses whose rule is wanted.
+/// The reason for the highest status in a text, among the statuses whose reason is wanted.
 fn highest_status(matches: &PhraseMatches, is_wanted: fn(Reason) -> bool) -> Option<Reason> {
-    let statuses = matches.explicit_error_statuses().filter(|status| is_wanted(http::read_relayed_status(*status)));
-    statuses.max().map(http::read_relayed_status)
+    let statuses = matches.explicit_error_statuses().filter(|status| is_wanted(http::classify_relayed_status(*status)));
+    statuses.max().map(http::classify_relayed_status)
 }
 
 /// The first list with a match decides.
 fn ambiguous_phrase(matches: &PhraseMatches) -> Option<Reason> {
-    let rules = [
+    let reasons = [
         (PhraseList::GatewayTimeout, Reason::ServerError(504)),
         (PhraseList::Timeout, Reason::Timeout),
         (PhraseList::Disconnect, Reason::Disconnect),
@@ -47,11 +46,11 @@ fn ambiguous_phrase(matches: &PhraseMatches) -> Option<Reason> {
         (PhraseList::Killed, Reason::Killed),
         (PhraseList::UnknownOutcome, Reason::UnknownOutcome),
     ];
-    rules.into_iter().find(|(list, _)| matches.has(*list)).map(|(_, rule)| rule)
+    reasons.into_iter().find(|(list, _)| matches.has(*list)).map(|(_, reason)| reason)
 }
 
 /// The first 5xx number anywhere in the text, or 500 if there is none. This finds the bare number in "502 Bad Gateway",
-/// while `PhraseMatches::statuses` finds only labelled numbers, as in "HTTP 502".
+/// while `explicit_error_statuses` finds only labelled numbers, as in "HTTP 502".
 fn server_error_status(matches: &PhraseMatches) -> u16 {
     let mut numbers = matches.words.iter().filter_map(|word| phrases::error_status(&word.text));
     numbers.find(|status| *status >= 500).unwrap_or(500)

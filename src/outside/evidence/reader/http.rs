@@ -1,7 +1,4 @@
 //! Reads HTTP statuses, and the bodies with which a service answers a repeated request.
-//!
-//! The result is a [`Classification`] of how the call ended. It is made from a [`Reason`], such as `Timeout`, and has a coarser
-//! [`ResponseKind`], which for a timeout is `AmbiguousError`.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
@@ -15,7 +12,7 @@ pub(super) fn classify(status: u16, body: Option<&Value>, context: Context<'_>) 
     match (status, body) {
         // 301 and 302 may lead to a login page.
         (301 | 302, _) | (200..=299, None) => Reason::Unreadable.into(),
-        (200..=299, Some(body)) => read_2xx(status, body, context),
+        (200..=299, Some(body)) => classify_2xx(status, body, context),
         // After 303 the client only fetches the result (RFC 9110, section 15.4.4).
         (303, _) => Reason::NoSignOfError.into(),
         // MCP 2026-07-28 sends every "invalid params" error under status 400, even if a tool raised it halfway through
@@ -25,12 +22,12 @@ pub(super) fn classify(status: u16, body: Option<&Value>, context: Context<'_>) 
         (409 | 423 | 425, Some(body)) if names_final_conflict(&unquoted_text(body)) => {
             Reason::RefusalStatus(status).into()
         }
-        _ => read_unsuccessful_status(status).into(),
+        _ => classify_unsuccessful_status(status).into(),
     }
 }
 
 /// A 2xx status does not prove a success, because the body may report an error.
-fn read_2xx(status: u16, body: &Value, context: Context<'_>) -> Classification {
+fn classify_2xx(status: u16, body: &Value, context: Context<'_>) -> Classification {
     // JSON-RPC's own codes are negative. Other APIs put an HTTP status in the same place.
     let is_rpc_error = body["error"]["code"].as_i64().is_some_and(i64::is_negative);
     let by_body = if is_rpc_error { rpc::classify(body, context) } else { content::classify(body, context) };
@@ -46,7 +43,7 @@ fn read_2xx(status: u16, body: &Value, context: Context<'_>) -> Classification {
     }
 }
 
-fn read_unsuccessful_status(status: u16) -> Reason {
+fn classify_unsuccessful_status(status: u16) -> Reason {
     match status {
         // A timeout wrapper answers 408 while its handler carries on. 460 and 499 are proxies' names for a hang-up.
         408 | 460 | 499 => Reason::Timeout,
@@ -63,19 +60,19 @@ fn read_unsuccessful_status(status: u16) -> Reason {
 
 /// Reads an error status that a tool passes on, as in "Request failed with status code 404". The 404 covers only one
 /// request of the tool. An earlier request may have had an effect, so the call does not count as rejected.
-pub(super) fn read_relayed_status(status: u16) -> Reason {
-    match read_unsuccessful_status(status) {
+pub(super) fn classify_relayed_status(status: u16) -> Reason {
+    match classify_unsuccessful_status(status) {
         Reason::RefusalStatus(_) | Reason::KeyInUse => Reason::ToolReportsRefusalStatus(status),
-        rule => rule,
+        reason => reason,
     }
 }
 
-/// Like [`read_relayed_status`], for a JSON number or string. `None` unless the value is an error status.
-pub(super) fn read_status_in_json(value: &Value) -> Option<Reason> {
+/// Like [`classify_relayed_status`], for a JSON number or string. `None` unless the value is an error status.
+pub(super) fn classify_status_in_json(value: &Value) -> Option<Reason> {
     if !value.is_number() && !value.is_string() {
         return None;
     }
-    phrases::error_status(&unquoted_text(value)).map(read_relayed_status)
+    phrases::error_status(&unquoted_text(value)).map(classify_relayed_status)
 }
 
 /// True for "order already exists", and false for "The key exists, try again later".

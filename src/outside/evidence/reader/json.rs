@@ -1,24 +1,23 @@
 //! Walks a JSON response to find out whether its call has failed.
 //!
-//! Each part gives a [`Classification`], with a `reason` such as `Timeout`, and a coarser `kind`. If two parts disagree, `max`
-//! keeps the greater reading in this order:
+//! If two parts disagree, `max` keeps the later of: no sign of an error, confirmed, still running, a plain error, and
+//! an *ambiguous* error such as a timeout.
 //!
-//! `NoSignOfError` (no information) < `Confirmed` < `StillRunning` < a plain error < an *ambiguous* error, such as a timeout.
+//! After an ambiguous error, the guard blocks a retry until a person has checked. But a successful call may return
+//! stored data about some other timeout. If that is possible, the error is marked as a *guess*, and the guard normally
+//! only warns. A plain error needs no such mark, because it leads to a warning anyway.
 //!
-//! A successful call may return stored data about some other timeout. If that is possible, the timeout is either
-//! ignored or marked as a *guess*. Only an ambiguous error can be a guess.
-//!
-//! | Response | Reading |
+//! | Response | Classification |
 //! |---|---|
-//! | `{"error": "timed out"}` | A timeout |
+//! | `{"error": "timed out"}`, with or without an id | A timeout |
 //! | `{"job": {"error": "timed out"}}` | A guessed timeout |
-//! | `{"id": 7, "message": "timed out"}` | A success: the message belongs to the object that the call made |
+//! | `{"id": 7, "message": "timed out"}` | A success: a `message` may just belong to the object that the call made |
 
 mod member;
 
 use serde_json::{Map, Value};
 
-use self::member::{Member, StatedOutcome, read_error_value};
+use self::member::{Member, StatedOutcome, classify_error_value};
 use super::context::Context;
 use super::phrases::PhraseList;
 use super::{Classification, Reason, content, http, page};
@@ -30,29 +29,29 @@ const OBJECT_DEPTH_MAX: usize = 3;
 /// Reads a value whose protocol wrappers have been removed.
 pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     // Under a flag such as `"isError": true`, even an empty value is an error.
-    let reading = read_at_depth(value, 0, context).max(context.classify_by_error_flag());
+    let classification = classify_at_depth(value, 0, context).max(context.classify_by_error_flag());
     // `object_id` finds an id at any depth, as in `{"order": {"id": 7}}`.
-    match reading.reason {
+    match classification.reason {
         // In `{"id": 7, "status": "pending"}`, the call has finished: it made an object that is pending.
         Reason::StillRunning if object_id(value).is_some() => Reason::UnfinishedObject.into(),
         Reason::NoSignOfError if object_id(value).is_some() => Reason::Confirmed.into(),
-        _ => reading,
+        _ => classification,
     }
 }
 
-/// Lists do not add to `object_depth`, so `Context::descend` enforces a separate limit on all nesting.
-fn read_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Classification {
+/// `object_depth` counts the objects around `value`. `Context::descend` has a separate limit, which also counts lists.
+fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Classification {
     if object_depth > OBJECT_DEPTH_MAX {
         return Reason::NoSignOfError.into();
     }
     match value {
         Value::Object(object) => {
-            let reading = context.descend(|inner| read_object(object, object_depth, inner));
+            let classification = context.descend(|inner| classify_object(object, object_depth, inner));
             // `{"id": 7, "error": "invalid address"}` sounds like a refusal, but the call may have created object 7.
-            let may_have_created = reading.reason == Reason::RefusalAfterPossibleEffect && object_id(value).is_some();
-            if may_have_created { Reason::PartialFailure.into() } else { reading }
+            let is_refusal = classification.reason == Reason::RefusalAfterPossibleEffect;
+            if is_refusal && object_id(value).is_some() { Reason::PartialFailure.into() } else { classification }
         }
-        Value::Array(items) => context.descend(|inner| read_items(items, object_depth, inner)),
+        Value::Array(items) => context.descend(|inner| classify_items(items, object_depth, inner)),
         // A client that cannot parse a gateway's HTML page passes it on, in a member of any name.
         Value::String(text) if context.is_flagged_as_error => {
             page::server_error(text, context.arguments).unwrap_or(Reason::NoSignOfError).into()
@@ -62,33 +61,33 @@ fn read_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Cl
 }
 
 /// The worst failure among the items of a list.
-fn read_items(items: &[Value], object_depth: usize, context: Context<'_>) -> Classification {
+fn classify_items(items: &[Value], object_depth: usize, context: Context<'_>) -> Classification {
     let mut worst = Classification::from(Reason::NoSignOfError);
     for item in items {
         // In `{"jobs": [{"id": 1, "status": "failed"}]}`, an old job has failed, and not this call.
-        // But an item of a top-level list, or one like `{"id": 1, "ok": false}`, may be a result of this call.
-        let is_stored_object =
-            object_depth > 0 && item.as_object().is_some_and(has_own_id) && !has_false_success_flag(item);
-        if is_stored_object {
+        // The items of a top-level list are never skipped, because they may be the results of a batch.
+        let looks_stored = object_depth > 0 && item.as_object().is_some_and(has_own_id);
+        // An item like `{"id": 1, "ok": false}` still counts, because it may be a result of this call.
+        if looks_stored && !has_false_success_flag(item) {
             continue;
         }
-        let reading = read_at_depth(item, object_depth, context);
-        if reading.kind.is_error() {
-            worst = worst.max(reading);
+        let classification = classify_at_depth(item, object_depth, context);
+        if classification.kind.is_error() {
+            worst = worst.max(classification);
         }
     }
     // Unless an error surrounds the list, the remaining items may be stored data too.
     if context.is_flagged_as_error { worst } else { worst.into_guess_if_ambiguous() }
 }
 
-fn read_object(object: &Map<String, Value>, object_depth: usize, context: Context<'_>) -> Classification {
+fn classify_object(object: &Map<String, Value>, object_depth: usize, context: Context<'_>) -> Classification {
     let members: Vec<_> = object.iter().map(|(name, value)| Member::new(name, value)).collect();
     // Members such as `error`, `ok` and `status` state the outcome directly.
     let stated = StatedOutcome::of(&members, context);
 
     // Something around the object, such as `"isError": true`, has already reported a failure.
     if context.is_flagged_as_error {
-        return read_failed_object(&stated, object_depth, context);
+        return classify_failed_object(&stated, object_depth, context);
     }
 
     // A failure in a nested object may be stored data. So may a failure that another member contradicts, as in
@@ -97,7 +96,7 @@ fn read_object(object: &Map<String, Value>, object_depth: usize, context: Contex
 
     // The object states a failure itself: `{"error": "timed out"}`.
     if stated.worst.kind.is_error() {
-        let failure = read_failed_object(&stated, object_depth, context.flagged_as_error());
+        let failure = classify_failed_object(&stated, object_depth, context.flagged_as_error());
         return if may_be_stored_data { failure.into_guess_if_ambiguous() } else { failure };
     }
 
@@ -107,8 +106,8 @@ fn read_object(object: &Map<String, Value>, object_depth: usize, context: Contex
     }
 
     // The outcome is still open, so look in messages and in nested objects.
-    let readings = members.iter().map(|member| read_message_or_nested(member, object_depth, context));
-    let worst = readings.fold(stated.worst, Classification::max);
+    let classifications = members.iter().map(|member| classify_message_or_nested(member, object_depth, context));
+    let worst = classifications.fold(stated.worst, Classification::max);
 
     // An error code is another way to state a failure: `{"code": 504, "message": "oops"}`.
     if let Some(by_code) = error_code_beside_message(&members) {
@@ -121,27 +120,27 @@ fn read_object(object: &Map<String, Value>, object_depth: usize, context: Contex
 }
 
 /// Looks for the cause of a failure in the other members, as in `{"ok": false, "description": "timed out"}`.
-fn read_failed_object(stated: &StatedOutcome<'_>, object_depth: usize, context: Context<'_>) -> Classification {
+fn classify_failed_object(stated: &StatedOutcome<'_>, object_depth: usize, context: Context<'_>) -> Classification {
     let causes = stated.members_without_failure.iter().map(|member| {
         if member.is_numeric_code() {
-            http::read_status_in_json(member.value).unwrap_or(Reason::NoSignOfError).into()
+            http::classify_status_in_json(member.value).unwrap_or(Reason::NoSignOfError).into()
         } else if member.has_name_in(PhraseList::ErrorDetail) {
-            read_error_value(member.value, context)
+            classify_error_value(member.value, context)
         } else {
-            read_message_or_nested(member, object_depth, context)
+            classify_message_or_nested(member, object_depth, context)
         }
     });
     causes.fold(stated.worst, Classification::max)
 }
 
-fn read_message_or_nested(member: &Member<'_>, object_depth: usize, context: Context<'_>) -> Classification {
+fn classify_message_or_nested(member: &Member<'_>, object_depth: usize, context: Context<'_>) -> Classification {
     match member.value {
         Value::String(text)
             if member.has_name_in(PhraseList::MessageMember) || member.has_name_in(PhraseList::StatusMember) =>
         {
-            content::read_string_in_json(text, context)
+            content::classify_string_in_json(text, context)
         }
-        value => read_at_depth(value, object_depth + 1, context),
+        value => classify_at_depth(value, object_depth + 1, context),
     }
 }
 
@@ -149,7 +148,7 @@ fn read_message_or_nested(member: &Member<'_>, object_depth: usize, context: Con
 fn error_code_beside_message(members: &[Member<'_>]) -> Option<Reason> {
     let code = members.iter().find(|member| member.is_numeric_code())?;
     let has_message = members.iter().any(|member| member.has_name_in(PhraseList::MessageMember));
-    if has_message { http::read_status_in_json(code.value) } else { None }
+    if has_message { http::classify_status_in_json(code.value) } else { None }
 }
 
 /// Whether one of these members is an id. The ids of nested objects do not count.

@@ -1,17 +1,18 @@
 //! Reduces the message in a tool's response to the words that can describe its outcome.
 //!
-//! A file, a test or a column can have any name, including "timeout". So before phrases are matched, [`FirstAndLastLine`] keeps
-//! only the first and the last line and replaces such names with `_`, and [`without_quotes`] does the same for
-//! quotations. For example, `Cannot open /srv/timeout.log as "502"` becomes `Cannot open _ as _`.
+//! A file, a test or a column can have any name, including "timeout". So before phrases are matched,
+//! [`FirstAndLastLine`] keeps only the first and the last line and replaces such names with `_`, and [`without_quotes`]
+//! does the same for quotations. For example, `Cannot open /srv/timeout.log as "502"` becomes `Cannot open _ as _`.
 
 use std::borrow::Cow;
 
 use super::arguments::ArgumentIndex;
 
-/// How much of each end of a long line is read, in bytes. Errors have the larger `error::LINE_BYTES_MAX`.
+/// By default, a long line is cut down to its first and its last 500 bytes.
 pub(super) const BYTES_KEPT_PER_END: usize = 500;
 
-/// The first and the last line of a message, without names and without the text that repeats the call's arguments.
+/// The first and the last line of a message, without names such as `timeout.log`, and without the text that repeats the
+/// call's arguments.
 pub(super) struct FirstAndLastLine {
     pub(super) first: String,
     /// Empty if the message has only one line.
@@ -21,8 +22,7 @@ pub(super) struct FirstAndLastLine {
 }
 
 impl FirstAndLastLine {
-    /// Keeps `end_bytes` at each end of a long line.
-    pub(super) fn new(whole_response: &str, arguments: &ArgumentIndex<'_>, end_bytes: usize) -> Self {
+    pub(super) fn new(whole_response: &str, arguments: &ArgumentIndex<'_>, bytes_per_end: usize) -> Self {
         let mut lines = whole_response.lines().map(str::trim).filter(|line| !line.is_empty());
         let mut first = Cow::Borrowed(lines.next().unwrap_or_default());
         // A bare label, such as `Error:` or `### Error`, belongs to the next line.
@@ -33,12 +33,14 @@ impl FirstAndLastLine {
         let last = lines.rfind(|line| !only_closes_brackets(line)).unwrap_or_default();
 
         let clean = |line: &str| {
-            let shortened = keep_ends(line, end_bytes).into_owned();
-            // An argument that makes up the whole response may be a real error, and is not removed.
+            let shortened = keep_ends(line, bytes_per_end).into_owned();
+            // If the call sent the title "Login timed out", those words are removed from "Created Login timed out".
+            // They stay if they are the whole response, because the tool may really have timed out.
             let without_echoes = arguments.remove_echoes(shortened, whole_response);
             mask_identifiers(&without_echoes)
         };
-        Self { first: clean(&first), last: clean(last), is_truncated: first.len().max(last.len()) > 2 * end_bytes }
+        let is_truncated = first.len().max(last.len()) > 2 * bytes_per_end;
+        Self { first: clean(&first), last: clean(last), is_truncated }
     }
 }
 
@@ -52,12 +54,12 @@ pub(super) fn truncate_middle(text: &str) -> Cow<'_, str> {
     keep_ends(text, BYTES_KEPT_PER_END)
 }
 
-fn keep_ends(text: &str, end_bytes: usize) -> Cow<'_, str> {
-    if text.len() <= 2 * end_bytes {
+fn keep_ends(text: &str, bytes_per_end: usize) -> Cow<'_, str> {
+    if text.len() <= 2 * bytes_per_end {
         return text.into();
     }
     let boundary = |at: usize| (0..=at).rev().find(|at| text.is_char_boundary(*at)).unwrap_or_default();
-    format!("{} {}", &text[..boundary(end_bytes)], &text[boundary(text.len() - end_bytes)..]).into()
+    format!("{} {}", &text[..boundary(bytes_per_end)], &text[boundary(text.len() - bytes_per_end)..]).into()
 }
 
 /// Replaces paths, addresses, options and the names of tests with `_`, because they may contain any word.
@@ -86,7 +88,7 @@ fn is_file_name(token: &str) -> bool {
 }
 
 fn is_path_or_address(token: &str) -> bool {
-    // One slash between two plain words, as in `502/timeout`, may mean "or".
+    // `/tmp` and `src/timeout.d` are paths. `502/timeout` is not, because a slash between plain words may mean "or".
     let has_directories =
         token.split_once('/').is_some_and(|(before, after)| before.is_empty() || after.contains(['/', '.', '-', '_']));
     // `{"url":"/v1/pay","code":"ECONNRESET"}` is one token, and its code must not be removed with its path.
@@ -102,9 +104,9 @@ fn is_compact_json(token: &str) -> bool {
 pub(super) enum QuotesToRemove<'a> {
     /// Every quotation. In a text that reports no error, a quotation is data: `Ticket "Login timed out" is open`.
     All,
-    /// Quoted single words that the predicate accepts.
+    /// Quoted single words that the predicate accepts, as in `no column "timeout"`.
     ///
-    /// An error may quote its cause, so a quoted phrase stays, and so does a value in JSON: `{"code": "EPIPE"}`.
+    /// An error may quote its cause, so `"timed out"` always stays. So does a value in JSON: `{"code": "EPIPE"}`.
     WordsIf(&'a dyn Fn(&str) -> bool),
 }
 

@@ -2,7 +2,7 @@
 //! success, as in "Created ticket: Login failed"? Only the *label* counts: up to four space-separated tokens, before
 //! any colon.
 //!
-//! [`PhraseMatches`] finds the phrases of `assets/phrases.txt` in a text, and each [`PhraseList`] is a section of that file.
+//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
 use super::lines::{QuotesToRemove, without_quotes};
 use super::phrases::{PhraseList, PhraseMatches};
@@ -20,12 +20,13 @@ pub(super) enum Opening {
 pub(super) fn opening(line: &str) -> Opening {
     // Quoted text is data, and is replaced with `_`.
     let line = without_quotes(line, QuotesToRemove::All);
-    // The label is cut off after a few *tokens*, which spaces separate. But `PhraseMatches` gives positions in words, and the
-    // token `RuntimeException` is two words. So count the label's words, to compare positions with its end.
+    // The label is cut off after a few *tokens*, which spaces separate. But `PhraseMatches` gives positions in words,
+    // and the token `RuntimeException` is two words. So count the label's words, to compare positions with its end.
     let label_tokens = before_colon(&line).split_whitespace().take(LABEL_TOKENS_MAX);
     let label_word_count: usize = label_tokens.map(|token| words::split(token).len()).sum();
 
-    // The whole line is matched, because `PhraseMatches` leaves out a phrase that later words deny, as in `error: null`.
+    // The whole line is matched, because `PhraseMatches` leaves out a phrase that later words deny, as in
+    // `error: null`.
     let matches = PhraseMatches::new(&line);
     let position_in_label =
         |list| matches.word_ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_word_count);

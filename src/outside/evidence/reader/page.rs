@@ -1,8 +1,7 @@
-//! Finds the 5xx status in an HTML page, such as a gateway's error page. The result is a [`Reason`], which classifies the
-//! response: `<title>502 Bad Gateway</title>` gives `Reason::ServerError(502)`.
+//! Finds the 5xx status in an HTML page, such as a gateway's error page.
+//! For example, `<title>502 Bad Gateway</title>` gives `Reason::ServerError(502)`.
 //!
-//! Only the page's *headlines* are read, which are its title and its first heading. [`PhraseMatches`] splits a headline into
-//! words, and finds the known phrases of `assets/phrases.txt` in it.
+//! Only the page's *headlines* are read, which are its title and its first heading.
 
 use super::arguments::ArgumentIndex;
 use super::lines::truncate_middle;
@@ -27,17 +26,17 @@ pub(super) fn headlines(text: &str) -> Vec<String> {
 /// ignored if it occurs in the call's arguments.
 pub(super) fn server_error(error: &str, arguments: &ArgumentIndex<'_>) -> Option<Reason> {
     for headline in headlines(error) {
-        if let Some(rule) = read_headline(&headline)
+        if let Some(reason) = classify_headline(&headline)
             && !arguments.contain_words_of(&headline)
         {
-            return Some(rule);
+            return Some(reason);
         }
     }
     None
 }
 
 /// Reads "502 Bad Gateway", "shop.test | 524: A timeout occurred" or "Service Unavailable", but not "Top 500 songs".
-fn read_headline(headline: &str) -> Option<Reason> {
+fn classify_headline(headline: &str) -> Option<Reason> {
     // Titles separate their parts with `|` or `-`. `PhraseMatches` only knows ordinary punctuation, so give it colons.
     let with_colons = PhraseMatches::new(&headline.replace(['|', '-'], ":"));
     let number_5xx =
@@ -53,7 +52,7 @@ fn read_headline(headline: &str) -> Option<Reason> {
     if named_failure.is_some_and(Reason::is_ambiguous) {
         return number_5xx.map(Reason::ServerError);
     }
-    // `StatusNumber` matches a number in a place that is typical of a status, such as after a `|` or a `-`:
+    // `StatusNumber` matches a number in a place that is typical of a status, such as the start of a part:
     // "Shop | 500 Back soon".
     if with_colons.has(PhraseList::StatusNumber) {
         return number_5xx.map(Reason::ServerError);

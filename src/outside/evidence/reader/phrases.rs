@@ -1,7 +1,7 @@
 //! Finds the phrases of `assets/phrases.txt` in a text.
 //!
 //! A text is split into *clauses* at its punctuation, and then into lower-case words. A *phrase* is a sequence of
-//! patterns for such words, and belongs to one [`List`]. Positions are indices of words, not of bytes.
+//! patterns for such words, and belongs to one [`PhraseList`]. Positions are indices of words, not of bytes.
 //!
 //! | In a phrase | Matches |
 //! |---|---|
@@ -12,7 +12,7 @@
 //! | `4xx`, `5xx` | An HTTP status of that class |
 //!
 //! For example, the section `[server-error]` has the phrase `service .. unavailable`. So
-//! `Matches::new("The service is unavailable").has(List::ServerError)` is true.
+//! `PhraseMatches::new("The service is unavailable").has(PhraseList::ServerError)` is true.
 //!
 //! A phrase can match across punctuation, as `status 5xx` does in "status: 500". Only `..` stays within one clause.
 
@@ -40,8 +40,8 @@ pub(super) enum PhraseList {
     BareTimeout,
     /// The noun "timeout" anywhere in a text
     TimeoutWord,
-    /// "gave up waiting"
-    Wait,
+    #[strum(serialize = "wait")]
+    GaveUpWaiting,
     /// "reset by peer"
     Disconnect,
     /// "operation was aborted"
@@ -80,7 +80,8 @@ pub(super) enum PhraseList {
     /// "line 502"
     Position,
     /// "no error"
-    Denial,
+    #[strum(serialize = "denial")]
+    NegatedError,
 
     // Words that show the outcome of a result that is not marked as an error.
     /// "Error", "Traceback"
@@ -104,7 +105,8 @@ pub(super) enum PhraseList {
     /// "invalid", "not found"
     Refusal,
     /// "parameter", "field"
-    Input,
+    #[strum(serialize = "input")]
+    ParameterWord,
     /// A sign that the failure came after the work, as "response" is in "invalid response"
     LateFailure,
     /// "could not", "failed to"
@@ -113,8 +115,9 @@ pub(super) enum PhraseList {
     /// A verb for the tool's main request, as "connect" is in "could not connect"
     #[strum(serialize = "own-step")]
     MainRequestVerb,
-    /// A sign that an earlier step has finished: "after charging"
-    Sequence,
+    /// "after charging"
+    #[strum(serialize = "sequence")]
+    AfterEarlierStep,
     /// The harness did not run the call: "The user doesn't want to proceed"
     NotRun,
 
@@ -159,6 +162,8 @@ pub(super) struct PhraseMatches {
 
 impl PhraseMatches {
     pub(super) fn new(text: &str) -> Self {
+        use PhraseList::{BareTimeout, ErrorOpening, FailedState, Timeout, TimeoutWord};
+
         let words = split_words(text);
         let mut occurrences = Vec::new();
         for (start, word) in words.iter().enumerate() {
@@ -169,20 +174,9 @@ impl PhraseMatches {
         let mut matches = Self { words, occurrences };
         // The more specific phrase wins. "No error" overrides "error", "connect timeout" overrides "timeout", and
         // "line 502" overrides "502".
-        matches.drop_weaker_overlaps(
-            PhraseList::Denial,
-            &[
-                PhraseList::Timeout,
-                PhraseList::BareTimeout,
-                PhraseList::TimeoutWord,
-                PhraseList::ErrorOpening,
-                PhraseList::FailedState,
-            ],
-        );
-        matches.drop_weaker_overlaps(
-            PhraseList::ConnectTimeout,
-            &[PhraseList::Timeout, PhraseList::BareTimeout, PhraseList::TimeoutWord],
-        );
+        let failures = [Timeout, BareTimeout, TimeoutWord, ErrorOpening, FailedState];
+        matches.drop_weaker_overlaps(PhraseList::NegatedError, &failures);
+        matches.drop_weaker_overlaps(PhraseList::ConnectTimeout, &[Timeout, BareTimeout, TimeoutWord]);
         matches.drop_weaker_overlaps(PhraseList::Position, &[PhraseList::StatusNumber]);
         matches
     }
@@ -344,7 +338,7 @@ fn fits(pattern: &str, word: &str) -> bool {
     }
 }
 
-/// Parses an HTTP error status. The range ends at 530, so that an SMTP refusal such as 550 does not count.
+/// Parses an HTTP error status. The range ends at Cloudflare's 530, so that an SMTP refusal such as 550 does not count.
 pub(super) fn error_status(word: &str) -> Option<u16> {
     word.parse().ok().filter(|status| (400..=530).contains(status))
 }

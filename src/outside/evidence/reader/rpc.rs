@@ -1,9 +1,8 @@
-//! Decides from the JSON-RPC response to MCP's `tools/call` whether the tool ran, and how it ended. A [`Reason`] names
-//! the reason, and converts into a [`Classification`].
+//! Decides from the JSON-RPC response to MCP's `tools/call` whether the tool ran, and how it ended.
 //!
 //! An SDK checks the input before the tool runs, and the output afterwards. Both official SDKs report the two failures
 //! alike: as -32602, or as a result with `isError`. Only the SDK's wording tells them apart. The wording for invalid
-//! input proves a rejection, so it is parsed exactly, and not matched as a phrase.
+//! input proves a rejection, so it must match from the start of the message.
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
@@ -29,14 +28,14 @@ const URL_ELICITATION_REQUIRED: i64 = -32_042;
 pub(super) fn classify(response: &Value, context: Context<'_>) -> Classification {
     let result = &response["result"];
     if !response["error"].is_null() {
-        return read_error(&response["error"], context.flagged_as_error());
+        return classify_error(&response["error"], context.flagged_as_error());
     }
     if background_task_id(result).is_some() {
         return Reason::TaskHandle.into();
     }
     match result["resultType"].as_str().unwrap_or("complete") {
         "input_required" => Reason::InputRequired.into(),
-        "complete" if result.is_object() => read_result(result, context),
+        "complete" if result.is_object() => classify_result(result, context),
         _ => Reason::Unreadable.into(),
     }
 }
@@ -48,22 +47,21 @@ pub(crate) fn background_task_id(result: &Value) -> Option<String> {
     task.get("taskId").map(unquoted_text)
 }
 
-fn read_error(error: &Value, context: Context<'_>) -> Classification {
+fn classify_error(error: &Value, context: Context<'_>) -> Classification {
     let message = error["message"].as_str().unwrap_or_default();
-    // `max` keeps the reading that leaves more doubt about whether the call took effect.
+    // `max` keeps the classification that leaves more doubt about whether the call took effect.
     let by_message = || content::classify_text(message, context).max(content::classify(&error["data"], context));
     match error["code"].as_i64() {
         Some(URL_ELICITATION_REQUIRED) => Reason::InputRequired.into(),
         // A running tool asked the client for something, such as user input, and passed on the answer "not supported".
-        // The tool may have had an effect by then. `RefusalAfterPossibleEffect` allows for that, while `InvalidRequest` would mean
-        // that the tool never ran.
+        // The tool may have had an effect by then.
         Some(INVALID_REQUEST) if message.ends_with("not supported") => Reason::RefusalAfterPossibleEffect.into(),
         // These codes mean a rejection. But a tool can raise them too, so "upstream timed out" overrules the code.
         Some(
             PARSE_ERROR | METHOD_NOT_FOUND | INVALID_REQUEST | HEADER_MISMATCH | MISSING_CAPABILITY
             | UNSUPPORTED_VERSION,
         ) => match by_message() {
-            reading if reading.kind == ResponseKind::AmbiguousError => reading,
+            classification if classification.kind == ResponseKind::AmbiguousError => classification,
             _ => Reason::InvalidRequest.into(),
         },
         Some(INVALID_PARAMS) if is_input_error(message, context.tool) => Reason::InvalidRequest.into(),
@@ -74,14 +72,14 @@ fn read_error(error: &Value, context: Context<'_>) -> Classification {
         Some(INTERNAL_ERROR) => by_message().max(Reason::InternalError.into()),
         // Some SDKs use an HTTP status as the code.
         Some(code) => {
-            let by_code = http::read_status_in_json(&Value::from(code)).unwrap_or(Reason::OtherError);
+            let by_code = http::classify_status_in_json(&Value::from(code)).unwrap_or(Reason::OtherError);
             by_message().max(by_code.into())
         }
         None => by_message(),
     }
 }
 
-fn read_result(result: &Value, context: Context<'_>) -> Classification {
+fn classify_result(result: &Value, context: Context<'_>) -> Classification {
     let is_error = result["isError"] == true;
     if is_error && result["content"][0]["text"].as_str().is_some_and(|text| is_input_error(text, context.tool)) {
         return Reason::InvalidRequest.into();
@@ -89,7 +87,7 @@ fn read_result(result: &Value, context: Context<'_>) -> Classification {
     if is_error && is_blank(result) {
         return Reason::ErrorWithoutCause.into();
     }
-    content::read_tool_result(result, context)
+    content::classify_tool_result(result, context)
 }
 
 /// Whether a result has only empty text, as SDKs return for an exception without a message.
@@ -118,7 +116,7 @@ pub(super) fn is_input_error(message: &str, tool: Option<&str>) -> bool {
         return is_called_tool(name, tool) && matches!(state, "not found" | "disabled");
     }
 
-    // The Python SDK's. Pydantic names the class that failed, and the class of the input of `pay` is `payArguments`.
+    // The Python SDK names the class that failed its validation. For the input of `pay`, that is `payArguments`.
     if let Some((name, error)) = split_at_tool_name(line, "Error executing tool ", ": ") {
         return is_called_tool(name, tool) && pydantic_class(error).is_some_and(|class| class.ends_with("Arguments"));
     }

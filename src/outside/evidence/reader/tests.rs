@@ -1,14 +1,14 @@
-//! Tests the classifier of responses. Each `read_*` helper puts a text into one form of response, and returns the rule
-//! by which it is read.
+//! Tests the classifier of responses. Each `read_*` helper puts a text into one form of response, and returns its
+//! [`Reason`].
 //!
-//! Each rule has a kind:
+//! Each reason has a kind:
 //!
-//! | Kind | The call | Rules, for example |
+//! | Kind | The call | Reasons, for example |
 //! |---|---|---|
 //! | `Success` | Shows no sign of an error | `NoSignOfError`, `Confirmed` (by an id or "done"), `UnfinishedObject` |
 //! | `Pending` | Has not finished | `Accepted`, `StillRunning`, `KeyInUse` |
 //! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus`, `InputRequired` |
-//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `RefusalAfterPossibleEffect` (only sounds like a refusal) |
+//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `RefusalAfterPossibleEffect` |
 //! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError`, `Unreadable` |
 
 mod doubts;
@@ -21,7 +21,7 @@ use serde_json::json;
 use self::ErrorFlag::{Flagged, Unflagged};
 use super::*;
 
-const PAY: CallInfo<'static> = CallInfo { tool: Some("pay"), arguments: None };
+const PAY_CALL: CallInfo<'static> = CallInfo { tool: Some("pay"), arguments: None };
 
 /// Whether the protocol or the log marks a result as an error, as MCP's `isError` does.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,19 +35,19 @@ fn tool_result(text: &str, flag: ErrorFlag) -> Value {
 }
 
 fn read_flagged(text: &str) -> Reason {
-    classify(RawResponse::Rpc(&tool_result(text, Flagged)), PAY).reason
+    classify(RawResponse::Rpc(&tool_result(text, Flagged)), PAY_CALL).reason
 }
 
 fn read_unflagged(text: &str) -> Reason {
-    classify(RawResponse::Rpc(&tool_result(text, Unflagged)), PAY).reason
+    classify(RawResponse::Rpc(&tool_result(text, Unflagged)), PAY_CALL).reason
 }
 
 fn read_logged(text: &str, flag: ErrorFlag) -> Reason {
-    classify(RawResponse::Logged { text, is_error: flag == Flagged }, PAY).reason
+    classify(RawResponse::Logged { text, is_error: flag == Flagged }, PAY_CALL).reason
 }
 
 fn read_rpc_error(code: i64, message: &str) -> Reason {
-    classify(RawResponse::Rpc(&json!({ "error": { "code": code, "message": message } })), PAY).reason
+    classify(RawResponse::Rpc(&json!({ "error": { "code": code, "message": message } })), PAY_CALL).reason
 }
 
 fn read_http(status: u16, body: &str) -> Reason {
@@ -70,7 +70,7 @@ fn an_http_response_is_read_by_its_status_and_body() {
         (303, "", Reason::NoSignOfError),
         (307, "", Reason::RefusalStatus(307)),
         (400, "amount is required", Reason::RefusalStatus(400)),
-        // The SDK refused the result, so the tool has already run.
+        // The server's SDK refused the result, so the tool has already run.
         (400, r#"{"error":{"code":-32602,"message":"Invalid tools/call result"}}"#, Reason::InvalidOutput),
         (408, "", Reason::Timeout),
         (409, "", Reason::KeyInUse),
@@ -96,8 +96,8 @@ fn the_input_errors_of_the_typescript_and_python_sdks_are_rejections() {
         "Input validation error: 'timeout of' is not a number",
         "Unknown tool: pay",
     ] {
-        for rule in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message), read_logged(message, Flagged)] {
-            assert_eq!(rule, Reason::InvalidRequest, "{message}");
+        for reason in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message), read_logged(message, Flagged)] {
+            assert_eq!(reason, Reason::InvalidRequest, "{message}");
         }
     }
 }
@@ -120,10 +120,10 @@ fn no_error_that_can_occur_after_the_tool_ran_is_a_rejection() {
         // The running tool may have passed on a JSON error as its text.
         r#"{"error":{"code":-32601,"message":"Unknown tool: pay"}}"#,
     ] {
-        for rule in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message)] {
+        for reason in [read_flagged(message), read_rpc_error(INVALID_PARAMS, message)] {
             assert!(
-                matches!(rule.kind(), ResponseKind::OrdinaryError | ResponseKind::AmbiguousError),
-                "{message}: {rule:?}"
+                matches!(reason.kind(), ResponseKind::OrdinaryError | ResponseKind::AmbiguousError),
+                "{message}: {reason:?}"
             );
         }
     }
@@ -220,7 +220,7 @@ fn a_success_may_mention_a_failure() {
 }
 
 #[test]
-fn words_from_the_calls_own_arguments_are_only_quoted() {
+fn an_echo_of_the_arguments_is_not_an_error() {
     let arguments = json!({ "title": "Login timed out", "command": "git commit -m 'Fix connection reset'", "edits": [{ "old": "try:\n    raise TimeoutError(url)" }] });
     for (text, flag, expected) in [
         ("[main 1a2b] Fix connection reset", Unflagged, ResponseKind::Success),
@@ -234,7 +234,7 @@ fn words_from_the_calls_own_arguments_are_only_quoted() {
         // If the words are the whole response, they may be a real error.
         ("Login timed out", Unflagged, ResponseKind::AmbiguousError),
     ] {
-        let call = CallInfo { arguments: Some(&arguments), ..PAY };
+        let call = CallInfo { arguments: Some(&arguments), ..PAY_CALL };
         assert_eq!(classify(RawResponse::Rpc(&tool_result(text, flag)), call).kind, expected, "{text}");
     }
 }
@@ -247,7 +247,6 @@ fn wrappers_are_removed_also_from_strings() {
         (block("Error: timed out after 45 seconds"), Reason::Timeout),
         (format!("[{}]", block("socket hang up")), Reason::Disconnect),
         (block(&result("no such table", Flagged)), Reason::RefusalAfterPossibleEffect),
-        // A status is "relayed" if the tool passes it on from a request of its own.
         (block(&result(r#"{"status":400,"object":"error"}"#, Unflagged)), Reason::ToolReportsRefusalStatus(400)),
         (block(&result(r#"{"id":"m2"}"#, Unflagged)), Reason::Confirmed),
         (block("Error: MCP error -32602: Invalid arguments for tool pay: []"), Reason::InvalidRequest),

@@ -9,8 +9,7 @@
 //! | "Created ticket: Login timed out" | `Confirmation` | A success |
 //! | "Still processing" | `Neutral` | The work is still running |
 //!
-//! A [`Reason`] names what was recognised, such as `Timeout`. A [`Classification`] is a rule together with whether it is a
-//! guess. Rules and readings sort from success to ambiguous, so `max` picks the worse.
+//! Both [`Reason`] and [`Classification`] sort from success to ambiguous, so `max` picks the worse.
 
 use super::context::Context;
 use super::lines::{BYTES_KEPT_PER_END, FirstAndLastLine, QuotesToRemove, only_closes_brackets, without_quotes};
@@ -25,19 +24,19 @@ const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
 
 pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
     if !page::is_html(text) {
-        return read_plain_text(text, context);
+        return classify_plain_text(text, context);
     }
     // An HTML page is read by its headline: its title, or else its first heading.
     let headline = page::headlines(text).into_iter().next().unwrap_or_default();
-    let by_headline = read_plain_text(&headline, context);
+    let by_headline = classify_plain_text(&headline, context);
     // A page with the title "Error" may give its status separately, in the heading "502 Bad Gateway".
     match page::server_error(text, context.arguments) {
-        Some(rule) if reports_error(&headline, context) => by_headline.max(rule.into()),
+        Some(reason) if reports_error(&headline, context) => by_headline.max(reason.into()),
         _ => by_headline,
     }
 }
 
-fn read_plain_text(text: &str, context: Context<'_>) -> Classification {
+fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
     // Something around the text, such as `"isError": true`, has flagged it. It only remains to say which error it is.
     if context.is_flagged_as_error {
         return error::classify(text, context).into();
@@ -45,16 +44,16 @@ fn read_plain_text(text: &str, context: Context<'_>) -> Classification {
 
     let lines = cleaned_lines(text, context);
     if opening(&lines.first) == Opening::Error {
-        let reading = Classification::from(error::classify(text, context));
+        let classification = Classification::from(error::classify(text, context));
         // A data row, such as the table heading `id,status,error`, may open like an error by chance.
-        return if is_data_row(&lines.first) { reading.into_guess_if_ambiguous() } else { reading };
+        return if is_data_row(&lines.first) { classification.into_guess_if_ambiguous() } else { classification };
     }
     // Nothing announces an error, so a timeout is only a guess, as in "Payment API timed out".
-    Classification::from(read_apparent_success(text, &lines, context)).into_guess_if_ambiguous()
+    Classification::from(classify_apparent_success(text, &lines, context)).into_guess_if_ambiguous()
 }
 
 /// The first and the last line, without the parts that could be mistaken for a failure: names such as `timeout.py`, and
-/// quotations of the call's own arguments. A very long line keeps only `BYTES_KEPT_PER_END` at each end.
+/// quotations of the call's own arguments.
 fn cleaned_lines(text: &str, context: Context<'_>) -> FirstAndLastLine {
     FirstAndLastLine::new(text, context.arguments, BYTES_KEPT_PER_END)
 }
@@ -85,21 +84,19 @@ fn starts_with_timestamp(line: &str) -> bool {
 }
 
 /// Reads a text that is not flagged as an error, and does not open like one.
-fn read_apparent_success(text: &str, lines: &FirstAndLastLine, context: Context<'_>) -> Reason {
+fn classify_apparent_success(text: &str, lines: &FirstAndLastLine, context: Context<'_>) -> Reason {
     // Look for a failure only in the first and the last line. A timeout in the middle of a returned log is just data.
     let (first_sentence, after_first_sentence) = lines.first.split_once(". ").unwrap_or((&lines.first, ""));
     let last_line = if ends_with_data(text) { "" } else { &lines.last };
-    if let Some(failure) = worst_stated_failure(first_sentence, after_first_sentence, last_line) {
-        // "Payment API timed out" is already the worst kind of failure.
-        if failure.is_ambiguous() {
-            return failure;
-        }
-        // "Connection refused. The bank is not responding" has turned out to be an error. In an error, even a vague
-        // phrase such as "not responding" suggests a timeout. Only `error::classify` looks for such phrases.
-        return error::classify(text, context);
+    match worst_stated_failure(first_sentence, after_first_sentence, last_line) {
+        // "Payment API timed out".
+        Some(failure) if failure.is_ambiguous() => return failure,
+        // A plain failure, such as "Connection refused", shows that the text is an error. Classify it again as one,
+        // because a vague phrase such as "the bank is not responding" can make an error ambiguous.
+        Some(_) => return error::classify(text, context),
+        None => {}
     }
 
-    // `PhraseMatches` finds known phrases in a text, and `PhraseList::Running` is the list of phrases that mean "still running".
     let opens_with_running_status =
         is_short(first_sentence) && PhraseMatches::new(first_sentence).has(PhraseList::Running) && !is_checklist(lines);
     if opens_with_running_status || has_running_process(text, context) {
@@ -109,7 +106,8 @@ fn read_apparent_success(text: &str, lines: &FirstAndLastLine, context: Context<
 }
 
 fn worst_stated_failure(first_sentence: &str, after_first_sentence: &str, last_line: &str) -> Option<Reason> {
-    // The first sentence always counts. Later text counts if it may be a status: "Message saved. Delivery timed out."
+    // The first sentence always counts. Later text may be returned data, so it counts only if it opens like an error or
+    // is short, as in "Message saved. Delivery timed out."
     let later_statuses =
         [after_first_sentence, last_line].into_iter().filter(|part| is_short(part) || opening(part) == Opening::Error);
     later_statuses.chain([first_sentence]).filter_map(stated_failure).max()
@@ -180,7 +178,7 @@ fn stated_failure(sentence: &str) -> Option<Reason> {
     };
 
     let mut matches = PhraseMatches::new(&without_quotes(statement, QuotesToRemove::All));
-    // "Request timeout set to 30" reports no timeout.
+    // "Request timeout set to 30" describes a setting, so its "timeout" is dropped.
     matches.drop_weaker_overlaps(PhraseList::Setting, &[PhraseList::Timeout, PhraseList::BareTimeout]);
     let explicit = explicit_failure::find(&matches);
     // `Timeout` lists phrases such as "timed out". `BareTimeout` is the noun nearly alone, as in "Operation timeout".

@@ -13,7 +13,7 @@ pub(super) fn is_content_block(value: &Value) -> bool {
     has_block_shape && value.get("id").is_none()
 }
 
-/// Whether a value is an MCP tool result: a list of content blocks, and no member that such a result does not have.
+/// Whether a value is an MCP tool result: a list of content blocks, and only known members.
 pub(super) fn is_tool_result(value: &Value) -> bool {
     let has_blocks = value["content"].as_array().is_some_and(|blocks| blocks.iter().all(is_content_block));
     has_blocks && value.as_object().is_some_and(|members| members.keys().all(|name| is_result_member(name)))

@@ -20,7 +20,7 @@ const REMEMBERED_BYTES_MAX: usize = 4 * 1024;
 /// The shortest start of a secret that is masked where a text was cut off, as in `hun...`.
 const CUT_BYTES_MIN: usize = 3;
 
-/// Secrets in the order in which they were found: either those of one input, or those remembered from all inputs.
+/// Secrets in the order in which they were found: those of one input, such as a request, or of all inputs so far.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KnownSecrets(Vec<String>);
 
@@ -47,8 +47,7 @@ impl KnownSecrets {
         input.0.iter().filter(|secret| secret.len() <= REMEMBERED_BYTES_MAX).for_each(|secret| self.add(secret));
     }
 
-    /// Adds the first `count` of the remembered secrets to `self`, the secrets of one input. A retry passes the same
-    /// `count` as its first attempt, so that both are masked alike even if more secrets were found between them.
+    /// Adds the first `count` of the remembered secrets to `self`, the secrets of one input.
     pub(super) fn include_remembered(&mut self, remembered: &Self, count: usize) {
         self.0.extend_from_slice(&remembered.0[..count]);
     }
@@ -57,10 +56,8 @@ impl KnownSecrets {
     pub(super) fn echoes_longest_first(&self) -> Vec<Echo> {
         let mut echoes = Vec::new();
         for secret in &self.0 {
-            let fingerprint = Fingerprint::of(secret);
-            echoes.extend(
-                quotable_parts(secret).map(|part| Echo { part: part.to_owned(), secret_fingerprint: fingerprint }),
-            );
+            let secret_fingerprint = Fingerprint::of(secret);
+            echoes.extend(quotable_parts(secret).map(|part| Echo { part: part.to_owned(), secret_fingerprint }));
         }
         echoes.sort_by_key(|echo| Reverse(echo.part.len()));
         echoes

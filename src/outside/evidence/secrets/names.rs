@@ -100,10 +100,11 @@ pub(super) fn secrecy(name: &str) -> Secrecy {
         return Secrecy::None;
     }
 
-    // A key is a secret in a variable (`STRIPE_KEY`), and in a header or an option, shown by a hyphen
-    // (`--stripe-key`). In a field such as `stripe_key`, the value decides.
-    let is_key_variable_header_or_option = name.ends_with("KEY") || (last == "key" && name.contains('-'));
-    let has_secret_name = is_key_variable_header_or_option
+    // `STRIPE_KEY` and `--stripe-key` always hold a secret. In a field such as `stripe_key`, the value decides.
+    let is_key_variable = name.ends_with("KEY");
+    let is_key_header_or_option = last == "key" && name.contains('-');
+    let has_secret_name = is_key_variable
+        || is_key_header_or_option
         || last == "session"
         || words.iter().any(|word| is_secret_word(word))
         || adjacent_pairs(&words).any(|(kind, noun)| is_credential_pair(kind, noun));

@@ -1,6 +1,6 @@
-//! A [`Masker`] visits its input twice: first to collect the secrets, and then to mask them. A [`MaskingPass`] performs either
-//! visit. Both times, the caller hands each part of the input to a method such as `mask_text` or `mask_json`. During
-//! the first pass, these methods change nothing.
+//! A [`Masker`] visits its input twice: first to collect the secrets, and then to mask them. A [`MaskingPass`] performs
+//! either visit. Both times, the caller hands each part of the input to a method such as `mask_text` or `mask_json`.
+//! During the first pass, these methods change nothing.
 //!
 //! For example, the first pass over `{"hint": "it is hunter22", "password": "hunter22"}` collects `hunter22`, and the
 //! second replaces both occurrences with `[secret-1]`.
@@ -10,13 +10,8 @@
 //! *Declared* secrets are the credentials that the user passed in command-line options. A masker that was given such a
 //! list is *strict*: it also masks doubtful values that other maskers leave readable.
 //!
-//! The name of a field has one of three levels of [`Secrecy`]:
-//!
-//! - `None`: the name does not make the value a secret (`city`).
-//! - `IfGenerated`: the value is a secret if it looks like a generated token (`stripe_key`).
-//! - `Always`: any value is a secret (`password`).
-//!
-//! `secrecy.makes_secret(value)` says whether a value is a secret at that level.
+//! A field's name gives it a [`Secrecy`], from `None` (`city`) through `IfGenerated` (`stripe_key`) to `Always`
+//! (`password`).
 
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
@@ -33,23 +28,23 @@ const KEY_BYTES_MAX: usize = 255;
 
 pub(crate) struct MaskingPass<'a> {
     masker: &'a mut Masker,
-    stage: Stage,
+    phase: Phase,
     /// The keys visited so far. They stay readable where a later text quotes them.
     idempotency_keys: Vec<String>,
 }
 
-enum Stage {
+enum Phase {
     Collecting(KnownSecrets),
     Replacing(Vec<Echo>),
 }
 
 impl<'a> MaskingPass<'a> {
     pub(super) fn collect_secrets(masker: &'a mut Masker, visit: &mut dyn FnMut(&mut MaskingPass<'_>)) -> KnownSecrets {
-        let mut pass = Self { masker, stage: Stage::Collecting(KnownSecrets::default()), idempotency_keys: Vec::new() };
+        let mut pass = Self { masker, phase: Phase::Collecting(KnownSecrets::default()), idempotency_keys: Vec::new() };
         visit(&mut pass);
-        match pass.stage {
-            Stage::Collecting(secrets) => secrets,
-            Stage::Replacing(_) => unreachable!("a pass keeps its stage"),
+        match pass.phase {
+            Phase::Collecting(secrets) => secrets,
+            Phase::Replacing(_) => unreachable!("a pass keeps its phase"),
         }
     }
 
@@ -60,7 +55,7 @@ impl<'a> MaskingPass<'a> {
     ) {
         visit(&mut Self {
             masker,
-            stage: Stage::Replacing(secrets.echoes_longest_first()),
+            phase: Phase::Replacing(secrets.echoes_longest_first()),
             idempotency_keys: Vec::new(),
         });
     }
@@ -105,7 +100,7 @@ impl<'a> MaskingPass<'a> {
     pub(crate) fn collect_header_credential(&mut self, value: &str) {
         // A value with several parts is skipped, because some are harmless, such as the path in a Digest header.
         let secret = scan::credential(value).filter(|secret| !secret.contains([' ', ',']));
-        if let (Stage::Collecting(secrets), Some(secret)) = (&mut self.stage, secret) {
+        if let (Phase::Collecting(secrets), Some(secret)) = (&mut self.phase, secret) {
             secrets.add(secret);
         }
     }
@@ -129,7 +124,7 @@ impl<'a> MaskingPass<'a> {
 
     /// Masks only the declared secrets.
     pub(crate) fn mask_declared(&mut self, text: &mut String) {
-        if let (Stage::Replacing(_), Mode::Strict(declared)) = (&self.stage, &self.masker.mode) {
+        if let (Phase::Replacing(_), Mode::Strict(declared)) = (&self.phase, &self.masker.mode) {
             *text = declared.replace(text, UNNUMBERED_MASK);
         }
     }
@@ -248,12 +243,12 @@ impl<'a> MaskingPass<'a> {
 
     /// The first pass collects the secret and returns `None`. The second returns its mask.
     fn collect_or_mask(&mut self, secret: &str) -> Option<String> {
-        match &mut self.stage {
-            Stage::Collecting(secrets) => {
+        match &mut self.phase {
+            Phase::Collecting(secrets) => {
                 secrets.add(secret);
                 None
             }
-            Stage::Replacing(_) => Some(self.masker.mask_of(Fingerprint::of(secret))),
+            Phase::Replacing(_) => Some(self.masker.mask_of(Fingerprint::of(secret))),
         }
     }
 
@@ -267,11 +262,12 @@ impl<'a> MaskingPass<'a> {
             masked.extend([&text[end..start], &mask]);
             end = start + secret.len();
         }
-        if masked.is_empty() { None } else { Some(masked + &text[end..]) }
+        let has_masked_any = !masked.is_empty();
+        has_masked_any.then(|| masked + &text[end..])
     }
 
     fn mask_echoes(&mut self, text: &mut String) {
-        let Stage::Replacing(echoes) = &self.stage else { return };
+        let Phase::Replacing(echoes) = &self.phase else { return };
         for echo in echoes {
             echo.replace(text, || self.masker.mask_of(echo.secret_fingerprint));
         }

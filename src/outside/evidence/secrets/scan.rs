@@ -151,7 +151,7 @@ impl<'a> Scanner<'a> {
             // `--password VALUE`, unless another option follows instead.
             next_argument(after).filter(|value| !value.starts_with("--"))
         } else if self.options.attached_password(option).is_some() {
-            // `-pVALUE`.
+            // `-pVALUE`. The password may go on beyond the word, as in `-pab!c`, so it is taken from the text.
             leading_value(&from_option["-p".len()..])
         } else if names::takes_login(option) {
             // `--user NAME:VALUE`.

@@ -1,7 +1,7 @@
 //! The lab has grouped a request (a *call*) into an earlier task. How sure is it that the two are one operation? The
 //! same order under the same key is a retry, but under a new key it may be a second order.
 //!
-//! The user can choose a *name field*, such as `order_id`, whose value says which operation a call belongs to
+//! The user can choose a *task field*, such as `order_id`, whose value says which operation a call belongs to
 //! (`TaskName::Field`). Without one, the lab's mock payment API groups calls by their customer (`TaskName::Customer`).
 
 use super::Task;
@@ -18,10 +18,10 @@ pub(in crate::evidence) enum TaskBond {
     SharesOnlyKey,
     /// The request is identical, but has a new idempotency key.
     SharesOnlyPayload,
-    /// The name field is the same, but the request has changed. If that field is `account`, charges of 20 and of 35 to
+    /// The task field is the same, but the request has changed. If that field is `account`, charges of 20 and of 35 to
     /// one account may be two orders.
     SharesOnlyTaskField,
-    /// The request has changed, and neither an idempotency key nor a name field ties it to the first call. This usually
+    /// The request has changed, and neither an idempotency key nor a task field ties it to the first call. This usually
     /// means that the calls share only their customer in the mock payment API.
     NeitherKeyNorTaskField,
 }
@@ -46,8 +46,8 @@ impl TaskBond {
 
         let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
         if is_identical {
-            // A new key suggests a second order, with two exceptions. A name shows that the calls belong together. And
-            // if the service rejected the earlier call, a new key is the right way to retry.
+            // A new key suggests a second order, with two exceptions. A task field or a customer shows that the calls
+            // belong together. And after a rejection, a new key is the right way to retry.
             let retries_rejection = task.client_saw_rejection() && task.awaits_retry();
             let may_be_second_order = key == KeyComparison::New && call.task_name.is_none() && !retries_rejection;
             return if may_be_second_order { Self::SharesOnlyPayload } else { Self::Firm };

@@ -1,8 +1,7 @@
 //! Suppose that the tool `pay` fails with "could not send the receipt". The payment has probably been made, so a retry
 //! is unsafe. These heuristics recognise a tool that did part of its work before it failed.
 //!
-//! [`PhraseMatches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
-//! [`PhraseList`], which is a section of `assets/phrases.txt`.
+//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 //! A *clause* is the words between two punctuation marks, and is identified by its number.
 
 use std::collections::HashSet;
@@ -26,7 +25,7 @@ pub(super) fn reports_finished_step(matches: &PhraseMatches) -> bool {
 pub(super) fn blames_later_step(matches: &PhraseMatches, tool: Option<&str>) -> bool {
     let Some(tool) = tool else { return false };
     // The error may say so itself: "connection refused after charging the card".
-    if matches.has(PhraseList::Sequence) {
+    if matches.has(PhraseList::AfterEarlierStep) {
         return true;
     }
 

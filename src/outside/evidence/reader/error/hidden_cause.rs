@@ -1,7 +1,7 @@
 //! A tool times out, but its SDK reports only "Error executing tool pay". That looks like a plain failure, although the
 //! payment may have been made. This file recognises such errors, from which an SDK or a proxy has removed the cause.
 //!
-//! [`PhraseMatches`] holds the words of a text, and the phrases from each [`PhraseList`] of `assets/phrases.txt` among them.
+//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
 use crate::evidence::reader::phrases::{self, PhraseList, PhraseMatches};
 use crate::evidence::reader::{lines, page};

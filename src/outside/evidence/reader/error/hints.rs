@@ -1,8 +1,8 @@
 //! Heuristics for an error that only hints at a timeout, a broken connection or a 5xx status, as "not responding" and
 //! "Error 502 from upstream" do. Such a failure is *ambiguous*: the call may have succeeded unseen.
 //!
-//! A [`Reason`] names the failure. Each [`PhraseList`] is a section of `assets/phrases.txt`. A *clause* is the words between
-//! two punctuation marks. A *refusal* is a message that objects to the request, such as "invalid amount".
+//! Each [`PhraseList`] is a section of `assets/phrases.txt`. A *clause* is the words between two punctuation marks.
+//! A *refusal* is a message that objects to the request, such as "invalid amount".
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -43,13 +43,12 @@ fn first_hint(message: &ErrorMessage<'_>) -> Option<Reason> {
 
 fn hints_at_timeout(message: &ErrorMessage<'_>) -> bool {
     let matches = message.phrases();
-    // `Wait` has phrases such as "gave up waiting".
-    matches.has(PhraseList::Wait) || (matches.has(PhraseList::TimeoutWord) && !is_timeout_only_a_name(message))
+    matches.has(PhraseList::GaveUpWaiting) || (matches.has(PhraseList::TimeoutWord) && !is_timeout_only_a_name(message))
 }
 
 /// Whether "timeout" is only the name of a parameter or a program, as in "Invalid parameter: timeout".
 fn is_timeout_only_a_name(message: &ErrorMessage<'_>) -> bool {
-    // A quoted word may be mere data, as "fields" is in `timeout on table "fields"`.
+    // In `timeout on table "fields"`, the quoted word is data, and must not count as a mention of a parameter.
     let unquoted = &message.unquoted_phrases;
 
     // A program that did not start cannot have timed out, as in "timeout: command not found".
@@ -58,7 +57,7 @@ fn is_timeout_only_a_name(message: &ErrorMessage<'_>) -> bool {
     }
     // There are three signs that "timeout" names a parameter. At least two must hold, because a single sign is weak: a
     // tool that has a `timeout` argument can still time out.
-    let mentions_parameter_or_field = unquoted.has(PhraseList::Input);
+    let mentions_parameter_or_field = unquoted.has(PhraseList::ParameterWord);
     let has_timeout_argument = message.arguments.contain_words_of("timeout");
     let signs = [message.is_refusal, mentions_parameter_or_field, has_timeout_argument];
     signs.into_iter().filter(|sign| *sign).count() >= 2

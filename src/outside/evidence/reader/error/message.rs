@@ -3,8 +3,7 @@
 //! A quoted word may be the cause, as in `failed with code 'ETIMEDOUT'`. It may also be mere data, as in
 //! `column "timeout" does not exist`.
 //!
-//! [`PhraseMatches`] holds the words of a text, and the known phrases that were found in that text. Each phrase belongs to a
-//! [`PhraseList`], which is a section of `assets/phrases.txt`.
+//! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
 use crate::evidence::reader::arguments::ArgumentIndex;
 use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, without_quotes};

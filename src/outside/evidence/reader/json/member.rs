@@ -3,11 +3,8 @@
 //! A member is recognised by its name. `assets/phrases.txt` has a [`PhraseList`] of names for each role: `error` is in
 //! [`PhraseList::ErrorMember`], and `ok` is in [`PhraseList::SuccessFlag`].
 //!
-//! The member's value gives a [`Classification`] of how the call ended, which is made from a [`Reason`] such as `Timeout`.
-//! Readings are ordered as success < still running < plain error < unknown outcome, so `max` keeps the worst.
-//! `is_error()` is true for the last two.
-//!
-//! A [`Context`] carries facts about the enclosing JSON, such as whether it is an error.
+//! The member's value gives a [`Classification`]. These sort as success < still running < plain error < unknown outcome
+//! < timeout, so `max` keeps the worst. `is_error()` is true for the last three.
 
 use serde_json::Value;
 
@@ -56,11 +53,11 @@ pub(super) struct StatedOutcome<'a> {
 impl<'a> StatedOutcome<'a> {
     pub(super) fn of(members: &'a [Member<'a>], context: Context<'_>) -> Self {
         let mut worst = Classification::from(Reason::NoSignOfError);
-        // `"ok": true` gives no reading in the loop below, but it does state a success.
+        // `"ok": true` gives no classification in the loop below, but it does state a success.
         let mut has_success_or_progress = members.iter().any(Member::is_true_success_flag);
         let mut members_without_failure = Vec::new();
         for member in members {
-            match read_stated_outcome(member, context) {
+            match classify_stated_outcome(member, context) {
                 Some(failure) if failure.kind.is_error() => worst = worst.max(failure),
                 Some(success_or_progress) => {
                     worst = worst.max(success_or_progress);
@@ -75,10 +72,10 @@ impl<'a> StatedOutcome<'a> {
 }
 
 /// The outcome that a member such as `"ok": false` or `"status": "queued"` states. `None` if it states none.
-fn read_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Classification> {
+fn classify_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Classification> {
     let value = member.value;
     if member.has_name_in(PhraseList::ErrorMember) && !means_no_error(value) {
-        Some(read_error_value(value, context))
+        Some(classify_error_value(value, context))
     } else if member.has_name_in(PhraseList::FailureFlag) && *value == true {
         // In `"timed_out": true`, the name is the error's message.
         Some(content::classify_text(member.name, context.flagged_as_error()))
@@ -87,22 +84,22 @@ fn read_stated_outcome(member: &Member<'_>, context: Context<'_>) -> Option<Clas
     } else if member.has_name_in(PhraseList::SuccessFlag) && (*value == false || *value == "false") {
         Some(Reason::OtherError.into())
     } else if member.has_name_in(PhraseList::ExitCodeMember) {
-        value.as_i64().and_then(read_exit_code).map(Classification::from)
+        value.as_i64().and_then(classify_exit_code).map(Classification::from)
     } else if member.has_name_in(PhraseList::StatusMember) {
-        http::read_status_in_json(value).map(Classification::from).or_else(|| read_status_word(value, context))
+        http::classify_status_in_json(value).map(Classification::from).or_else(|| classify_status_word(value, context))
     } else {
         None
     }
 }
 
 /// Reads a status such as "unknown", "declined", "queued" or "done".
-fn read_status_word(value: &Value, context: Context<'_>) -> Option<Classification> {
+fn classify_status_word(value: &Value, context: Context<'_>) -> Option<Classification> {
     let matches = find_phrases(value.as_str()?);
     if matches.has(PhraseList::UnknownState) {
-        // The status may also name a cause, such as a timeout. `max` then keeps that more specific reading.
-        Some(read_error_value(value, context).max(Reason::UnknownOutcome.into()))
+        // The status may also name a cause, such as a timeout. `max` then keeps that more specific classification.
+        Some(classify_error_value(value, context).max(Reason::UnknownOutcome.into()))
     } else if matches.has(PhraseList::FailedState) {
-        Some(read_error_value(value, context))
+        Some(classify_error_value(value, context))
     } else if matches.has(PhraseList::Running) {
         Some(Reason::StillRunning.into())
     } else if matches.has(PhraseList::Confirmation) {
@@ -114,44 +111,45 @@ fn read_status_word(value: &Value, context: Context<'_>) -> Option<Classificatio
 
 /// Reads the value of a member such as `error`. Every string in it describes the error, down to the limit on nesting
 /// that `descend` enforces.
-pub(super) fn read_error_value(value: &Value, context: Context<'_>) -> Classification {
+pub(super) fn classify_error_value(value: &Value, context: Context<'_>) -> Classification {
     let context = context.flagged_as_error();
     let unexplained_error = Classification::from(Reason::OtherError);
     match value {
-        Value::String(text) => content::read_string_in_json(text, context),
-        Value::Array(items) => context
-            .descend(|inner| items.iter().map(|item| read_error_value(item, inner)).max().unwrap_or(unexplained_error)),
+        Value::String(text) => content::classify_string_in_json(text, context),
+        Value::Array(items) => context.descend(|inner| {
+            items.iter().map(|item| classify_error_value(item, inner)).max().unwrap_or(unexplained_error)
+        }),
         Value::Object(object) => context.descend(|inner| {
             let members = object.iter().map(|(name, value)| Member::new(name, value));
-            members.filter_map(|member| read_error_detail(&member, inner)).max().unwrap_or(unexplained_error)
+            members.filter_map(|member| classify_error_detail(&member, inner)).max().unwrap_or(unexplained_error)
         }),
         _ => unexplained_error,
     }
 }
 
 /// Reads a member inside an error. `None` for a number that states no outcome, as in `{"error": {"line": 502}}`.
-fn read_error_detail(member: &Member<'_>, context: Context<'_>) -> Option<Classification> {
+fn classify_error_detail(member: &Member<'_>, context: Context<'_>) -> Option<Classification> {
     match member.value {
         // In `"timed_out": true`, the name is the message.
         Value::Bool(true) => Some(content::classify_text(member.name, context)),
         // `"code": 504`.
         Value::Number(_) if member.is_numeric_code() => {
-            http::read_status_in_json(member.value).map(Classification::from)
+            http::classify_status_in_json(member.value).map(Classification::from)
         }
         // `"status": 504` or `"exit_code": 124`.
-        Value::Number(_) => read_stated_outcome(member, context),
+        Value::Number(_) => classify_stated_outcome(member, context),
         Value::String(_) if member.has_name_in(PhraseList::StatusMember) => {
             // `{"error": {"status": "queued"}}` is still an error, so such a status is read as its message.
-            let failure = read_status_word(member.value, context).filter(|reading| reading.kind.is_error());
-            Some(failure.unwrap_or_else(|| read_error_value(member.value, context)))
+            let failure = classify_status_word(member.value, context).filter(|status| status.kind.is_error());
+            Some(failure.unwrap_or_else(|| classify_error_value(member.value, context)))
         }
-        value => Some(read_error_value(value, context)),
+        value => Some(classify_error_value(value, context)),
     }
 }
 
 /// A shell reports signal N as 128 + N, and Python as -N. `timeout(1)` exits with 124.
 /// The codes for signal 1 also mean ordinary errors: -1 in many programs, and 129 in Git. They do not count as killed.
-fn read_exit_code(code: i64) -> Option<Reason> {
+fn classify_exit_code(code: i64) -> Option<Reason> {
     match code {
         0 => None,
         124 => Some(Reason::Timeout),

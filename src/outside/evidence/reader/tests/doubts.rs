@@ -1,18 +1,21 @@
-//! If a response reports an error, any mention of a lost outcome makes it ambiguous. If it reports none, words such as
-//! "timed out" may be stored data, so the reading is only a guess.
+//! An outcome is *lost* if the result never came back, as after a timeout. In an error, any mention of a lost outcome
+//! makes the response ambiguous. Elsewhere, words such as "timed out" may be stored data, so that is only a guess.
 //!
-//! An outcome is *lost* if the result never came back, as after a timeout. `Flagged` means `"isError": true`.
+//! `Flagged` means `"isError": true`.
 
 use super::*;
 
 fn read_with_arguments(text: &str, flag: ErrorFlag, arguments: &Value) -> Classification {
-    classify(RawResponse::Rpc(&tool_result(text, flag)), CallInfo { arguments: Some(arguments), ..PAY })
+    classify(RawResponse::Rpc(&tool_result(text, flag)), CallInfo { arguments: Some(arguments), ..PAY_CALL })
 }
 
 #[track_caller]
 fn assert_reports_lost_outcome(text: &str, flag: ErrorFlag, arguments: &Value) {
-    let reading = read_with_arguments(text, flag, arguments);
-    assert!(reading.kind == ResponseKind::AmbiguousError && !reading.is_guess(), "{text}: {reading:?}");
+    let classification = read_with_arguments(text, flag, arguments);
+    assert!(
+        classification.kind == ResponseKind::AmbiguousError && !classification.is_guess(),
+        "{text}: {classification:?}"
+    );
 }
 
 #[test]
@@ -124,13 +127,13 @@ fn anything_else_that_reads_like_a_timeout_is_a_guess() {
         r#"{"job":{"status":"unknown"}}"#,
         r#"{"exit_code":0,"stdout":"Error: timed out"}"#,
     ] {
-        let reading = read_with_arguments(text, Unflagged, &Value::Null);
-        assert!(reading.is_guess(), "{text}: {reading:?}");
+        let classification = read_with_arguments(text, Unflagged, &Value::Null);
+        assert!(classification.is_guess(), "{text}: {classification:?}");
         // With the flag, the same text is no longer a guess.
         assert_reports_lost_outcome(text, Flagged, &Value::Null);
     }
 
     // Two blocks of JSON are taken for rows of stored data.
     let row = json!({ "type": "text", "text": r#"{"id":4,"error":"gateway timeout"}"# });
-    assert!(classify(RawResponse::Rpc(&json!({ "result": { "content": [row, row] } })), PAY).is_guess());
+    assert!(classify(RawResponse::Rpc(&json!({ "result": { "content": [row, row] } })), PAY_CALL).is_guess());
 }

@@ -37,8 +37,8 @@ fn a_timeout_is_ambiguous_at_every_depth_of_nested_strings() {
             text = wrapper.replace('$', &quote(&text));
             // A sample of the depths is read: 1, 2, 4 and so on.
             if depth.is_power_of_two() {
-                for rule in [read_unflagged(&text), read_logged(&text, Flagged), read_http(200, &text)] {
-                    assert_eq!(rule.kind(), ResponseKind::AmbiguousError, "{wrapper} at depth {depth}");
+                for reason in [read_unflagged(&text), read_logged(&text, Flagged), read_http(200, &text)] {
+                    assert_eq!(reason.kind(), ResponseKind::AmbiguousError, "{wrapper} at depth {depth}");
                 }
             }
         }

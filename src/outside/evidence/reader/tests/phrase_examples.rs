@@ -5,23 +5,13 @@
 //! timed out | The upstream request timed out after 30s
 //! ```
 //!
-//! The heading names a [`PhraseList`], and each line is `phrase | example`. This example must contain "timed out", and the
-//! reader must classify it as [`Reason::Timeout`]. In a phrase, `^` and `$` mark the start and the end of a clause.
+//! The heading names a [`PhraseList`], and each line is `phrase | example`. This example must contain "timed out", and
+//! the reader must classify it as [`Reason::Timeout`]. In a phrase, `^` and `$` mark the start and the end of a clause.
 //!
-//! Each rule belongs to a broader [`ResponseKind`]. Three kinds matter here:
+//! Each reason belongs to a broader [`ResponseKind`]. "Invalid amount" is an `OrdinaryError`: the call has failed.
+//! "Timed out" is an `AmbiguousError`: the call may have succeeded.
 //!
-//! | Kind | The call | Some of its rules |
-//! |---|---|---|
-//! | `Success` | Shows no sign of an error | `Confirmed` |
-//! | `OrdinaryError` | Failed, perhaps after an effect | `RefusalAfterPossibleEffect`, and the fallback `OtherError` |
-//! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect` |
-//!
-//! Four helpers classify an example, each in another setting:
-//!
-//! - `read_flagged`: a result of the tool `pay` that has the flag `"isError": true`.
-//! - `read_unflagged`: a result of that tool without the flag.
-//! - `read_logged`: a tool's result in a log.
-//! - `read_http`: the body of an HTTP response.
+//! Most examples are read as a result of the tool `pay`. A *flagged* result has `"isError": true`.
 
 use super::super::phrases::{self, PhraseList};
 use super::*;
@@ -32,7 +22,7 @@ fn every_phrase_occurs_in_its_example_which_is_read_as_its_list_promises() {
     for (phrase, example) in phrases::entries() {
         // Some phrases match only after paths and the like are simplified, as `HTTP/1.1 503` is to `HTTP 503`.
         let occurs = occurs_in(&phrase, example) || occurs_in(&phrase, &lines::mask_identifiers(example));
-        if !occurs || !has_expected_reading(phrase.list, example) {
+        if !occurs || !is_classified_as_expected(phrase.list, example) {
             wrong.push(format!(
                 "{:?}: {example}: {:?}, {:?}",
                 phrase.list,
@@ -52,10 +42,10 @@ fn occurs_in(phrase: &phrases::Phrase, text: &str) -> bool {
 }
 
 #[expect(clippy::match_same_arms, reason = "each arm has its own example")]
-fn has_expected_reading(list: PhraseList, example: &str) -> bool {
+fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
     let flagged = read_flagged(example);
     let unflagged = read_unflagged(example);
-    let both_are = |rule| flagged == rule && unflagged == rule;
+    let both_are = |reason| flagged == reason && unflagged == reason;
     // In the examples below, [brackets] mark the list's phrase within a longer text.
     match list {
         // --- Failures that are recognised even without the flag ---
@@ -66,14 +56,14 @@ fn has_expected_reading(list: PhraseList, example: &str) -> bool {
         PhraseList::GatewayTimeout => both_are(Reason::ServerError(504)),
         PhraseList::Killed => both_are(Reason::Killed),
         PhraseList::UnknownOutcome => both_are(Reason::UnknownOutcome),
-        // "HTTP 404". A rule is called `RelayedRequest` if the tool passes on an error from the service behind it.
+        // "HTTP 404".
         PhraseList::Status => matches!(unflagged, Reason::ToolReportsRefusalStatus(_) | Reason::ServerError(_)),
         // A text that opens by announcing an error: "[fatal]: bad revision".
         PhraseList::ErrorOpening => unflagged.kind() == ResponseKind::OrdinaryError,
 
         // --- Phrases that classify a flagged error ---
         // "[Gave up waiting] for the lock" and "statement [timeout]".
-        PhraseList::Wait | PhraseList::TimeoutWord => flagged == Reason::Timeout,
+        PhraseList::GaveUpWaiting | PhraseList::TimeoutWord => flagged == Reason::Timeout,
         PhraseList::Aborted => flagged == Reason::Aborted,
         // "EOF", or a channel ("socket") together with a break ("reset").
         PhraseList::Network | PhraseList::Channel | PhraseList::Break => flagged == Reason::Disconnect,
@@ -87,9 +77,9 @@ fn has_expected_reading(list: PhraseList, example: &str) -> bool {
         PhraseList::GenericError => flagged == Reason::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         PhraseList::HttpBodyPrefix => flagged == Reason::ErrorWithoutCause,
-        // "[Invalid] amount". `RefusalAfterPossibleEffect` says that something was refused, perhaps after the tool had an effect.
+        // "[Invalid] amount".
         PhraseList::Refusal => flagged == Reason::RefusalAfterPossibleEffect,
-        // Only a log can show that the harness did not run a call.
+        // "The user doesn't want to proceed". In a log, the harness wrote that. In a live result, the tool did.
         PhraseList::NotRun => {
             read_logged(example, Flagged) == Reason::NotRunByHarness && flagged.kind() == ResponseKind::OrdinaryError
         }
@@ -102,15 +92,15 @@ fn has_expected_reading(list: PhraseList, example: &str) -> bool {
         }
         // If the connection was for a later step, the payment may have been made: "[Could not] send the receipt:
         // connection refused", or "Connection refused [after charging] the card".
-        PhraseList::FailedTo | PhraseList::Sequence => flagged == Reason::RefusalAfterPossibleEffect,
+        PhraseList::FailedTo | PhraseList::AfterEarlierStep => flagged == Reason::RefusalAfterPossibleEffect,
 
         // --- Phrases that cancel another match ---
         // "[No error] found" and "[timeout set] to 30" are not failures.
-        PhraseList::Denial | PhraseList::Setting => unflagged.kind() == ResponseKind::Success,
+        PhraseList::NegatedError | PhraseList::Setting => unflagged.kind() == ResponseKind::Success,
         // "Missing required argument: timeout" is not a timeout, and "line 502" is not a status.
-        PhraseList::Input | PhraseList::Position => flagged.kind() == ResponseKind::OrdinaryError,
-        // A negated step has not finished. "Order placed, the address is wrong" is a `PartialFailure`, but "Order [not]
-        // placed, the address is wrong" is not.
+        PhraseList::ParameterWord | PhraseList::Position => flagged.kind() == ResponseKind::OrdinaryError,
+        // "Order placed, the address is wrong" reports a finished step before the error, which is a `PartialFailure`.
+        // "Order [not] placed, the address is wrong" reports no finished step.
         PhraseList::Negation => flagged != Reason::PartialFailure && !flagged.is_ambiguous(),
         // "Invalid" normally marks a refusal. But "invalid response" is a failure after the request was handled.
         PhraseList::LateFailure => flagged == Reason::OtherError,
@@ -136,8 +126,7 @@ fn has_expected_reading(list: PhraseList, example: &str) -> bool {
         PhraseList::ErrorDetail => unflagged == Reason::Timeout,
         // `{"status":"unknown"}`.
         PhraseList::UnknownState => unflagged.is_ambiguous(),
-        // The examples of these lists all report a failure, even under HTTP 200. The examples for `SuccessFlag` do so
-        // by setting the flag to false: `{"ok":false}`.
+        // These examples all report a failure, even under HTTP 200. For `SuccessFlag`, one is `{"ok":false}`.
         PhraseList::ErrorMember
         | PhraseList::FailureFlag
         | PhraseList::SuccessFlag

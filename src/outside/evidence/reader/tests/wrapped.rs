@@ -1,14 +1,9 @@
 //! Tests errors that an SDK or a proxy has wrapped in its own words, and errors that quote a gateway's HTML page.
 //!
-//! [`classify`] classifies the response to a call. Here the call is `PAY`, a call of the tool `pay`. The result has:
+//! After an `OrdinaryError` the call has failed, while after an `AmbiguousError` it may have succeeded unseen. A
+//! *guess* counts as ambiguous only as a precaution.
 //!
-//! - a [`Reason`], which says what was recognised, such as `ServerError(502)`;
-//! - a coarser [`ResponseKind`]. After an `OrdinaryError` the call has failed, while after an `AmbiguousError` it may have
-//!   succeeded unseen;
-//! - `is_guess()`, which is true if the error counts as ambiguous only as a precaution.
-//!
-//! The `read_*` helpers put a text into a response, and return only the rule. A *flagged* response has MCP's
-//! `"isError": true`.
+//! The `read_*` helpers put a text into a response of the tool `pay`. A *flagged* response has `"isError": true`.
 
 use super::*;
 
@@ -24,8 +19,8 @@ fn a_wrapper_that_states_no_cause_is_read_as_an_error_without_cause() {
         "Error executing tool billing.set_timeout",
         "Error: MCP error -32603: Error executing tool pay",
         "Error calling tool 'pay': Error executing tool pay",
-        // These HTTP errors have lost their status. A body alone does not count as a cause, because the status may have
-        // been a 5xx.
+        // These HTTP errors have lost their status. It may have been a 5xx, so a body counts as a cause only if it
+        // shows the status or an ambiguous failure.
         PROXY_PREFIX,
         "Streamable HTTP error: Error POSTing to endpoint: try again",
         "Error POSTing to endpoint: {\"message\":\"Invalid state\"}",
@@ -55,8 +50,8 @@ fn a_wrapper_with_a_cause_is_read_by_that_cause() {
         ("Error POSTing to endpoint (HTTP 502): ", ResponseKind::AmbiguousError),
         ("Error POSTing to endpoint: {\"status\":503}", ResponseKind::AmbiguousError),
     ] {
-        let reading = classify(RawResponse::Rpc(&tool_result(message, Flagged)), PAY);
-        assert!(reading.kind == expected && !reading.is_guess(), "{message}: {reading:?}");
+        let classification = classify(RawResponse::Rpc(&tool_result(message, Flagged)), PAY_CALL);
+        assert!(classification.kind == expected && !classification.is_guess(), "{message}: {classification:?}");
     }
 }
 
@@ -85,8 +80,11 @@ fn a_5xx_status_counts_in_the_title_or_the_first_heading_of_a_quoted_page() {
     ] {
         let from_proxy = json!({ "error": { "code": -32_001, "message": format!("{PROXY_PREFIX}{page}") } });
         for response in errors_quoting(page).iter().chain([&from_proxy]) {
-            let reading = classify(RawResponse::Rpc(response), PAY);
-            assert!(reading.reason == Reason::ServerError(status) && !reading.is_guess(), "{response}: {reading:?}");
+            let classification = classify(RawResponse::Rpc(response), PAY_CALL);
+            assert!(
+                classification.reason == Reason::ServerError(status) && !classification.is_guess(),
+                "{response}: {classification:?}"
+            );
         }
     }
 }
@@ -98,7 +96,7 @@ fn no_other_part_of_a_page_is_read_as_a_server_error() {
         "<html>\n<title>Top 500 songs</title>\n<p>502 Bad Gateway</p>\n</html>",
     ] {
         for response in errors_quoting(page) {
-            assert_eq!(classify(RawResponse::Rpc(&response), PAY).kind, ResponseKind::OrdinaryError, "{response}");
+            assert_eq!(classify(RawResponse::Rpc(&response), PAY_CALL).kind, ResponseKind::OrdinaryError, "{response}");
         }
     }
 }
@@ -110,7 +108,7 @@ fn an_error_page_is_no_server_error_if_it_is_stored_data_or_an_argument() {
     let arguments = json!({ "oldText": page });
     let echo = tool_result(&format!("Could not find exact match for edit:\n{page}"), Flagged);
     assert_eq!(
-        classify(RawResponse::Rpc(&echo), CallInfo { arguments: Some(&arguments), ..PAY }).kind,
+        classify(RawResponse::Rpc(&echo), CallInfo { arguments: Some(&arguments), ..PAY_CALL }).kind,
         ResponseKind::OrdinaryError
     );
 }

@@ -7,9 +7,9 @@ use crate::evidence::secrets::shapes::looks_like_password;
 /// The value that follows the name of a secret, given the text on each side of that name.
 pub(super) fn value_after_name<'a>(before_name: &str, after_name: &'a str) -> Option<&'a str> {
     // Skip what closes the name, as in `"password"` or `user[password]`. `%5D` is `]` in a URL.
-    let after_closing_marks = after_name.trim_start_matches("%5D").trim_start_matches(['\\', '"', '\'', ']']);
-    let is_enclosed_name = after_closing_marks.len() < after_name.len();
-    let from_separator = after_closing_marks.trim_start_matches(' ');
+    let after_enclosure = after_name.trim_start_matches("%5D").trim_start_matches(['\\', '"', '\'', ']']);
+    let is_enclosed_name = after_enclosure.len() < after_name.len();
+    let from_separator = after_enclosure.trim_start_matches(' ');
 
     // `name=VALUE`, `name: VALUE`, `name => VALUE`, or the error "Incorrect API key provided: VALUE".
     if let Some(after_separator) = from_separator.trim_start_matches("provided").strip_prefix([':', '=']) {
@@ -57,16 +57,16 @@ fn quoted_value(text: &str) -> Option<&str> {
     // The literals of Python and Bash may have a prefix, as in `f"abc"` and `$'abc'`.
     let inside = leading_quotation(text.strip_prefix(['f', 'b', 'r', '$']).unwrap_or(text))?;
 
-    // A shell joins what directly follows the closing mark, as in `"$USER":password`. The result is one slice, so it
-    // includes that mark: `$USER":password`.
+    // A shell joins what directly follows the closing quote, as in `"$USER":password`. The result is one slice, so it
+    // includes that quote: `$USER":password`.
     let start = offset(text, inside);
-    let closing_mark_end = start + inside.len() + "\"".len();
-    let after = text.get(closing_mark_end..).unwrap_or_default();
+    let closing_quote_end = start + inside.len() + "\"".len();
+    let after = text.get(closing_quote_end..).unwrap_or_default();
     if !after.starts_with(|character: char| character.is_alphanumeric() || character == ':') {
         return Some(inside);
     }
     let joined = take_until(after, char::is_whitespace).trim_end_matches(QUOTES);
-    Some(&text[start..closing_mark_end + joined.len()])
+    Some(&text[start..closing_quote_end + joined.len()])
 }
 
 /// The inside of `[a, b]` or `$(echo a)`. A mask such as `[secret-1]` does not count.
@@ -122,10 +122,10 @@ fn ends_word(text: &str, at: usize, character: char) -> bool {
 
 /// The inside of the quotation that a text starts with. If nothing closes it, it runs to the end of the text.
 pub(super) fn leading_quotation(text: &str) -> Option<&str> {
-    // In JSON that is itself quoted, the mark is `\"`. The closing mark has the same backslashes as the opening one.
+    // In JSON that is itself quoted, the quote is `\"`. The closing quote has the same backslashes as the opening one.
     let from_inside = text.trim_start_matches('\\').strip_prefix(QUOTES)?;
-    let mark = &text[..text.len() - from_inside.len()];
-    for (at, _) in from_inside.match_indices(mark) {
+    let quote = &text[..text.len() - from_inside.len()];
+    for (at, _) in from_inside.match_indices(quote) {
         let inside = &from_inside[..at];
         let backslashes = inside.len() - inside.trim_end_matches('\\').len();
         let is_escaped = backslashes % 2 == 1;
