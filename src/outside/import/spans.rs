@@ -30,7 +30,7 @@ use super::task::Task;
 
 /// Passes each task in a set of spans to `emit`, with its effects counted. Returns warnings about the whole set.
 ///
-/// It also collects two kinds of gap in the check:
+/// It also collects the calls that could not be fully checked:
 ///
 /// - `limit_hits` gets the calls that exceeded a size limit, and so were examined only in part.
 /// - `orphans` gets the writes at a server whose client span is missing.
@@ -67,7 +67,7 @@ fn limit_hits_that_matter(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> 
         .clone()
         .any(|(node, request)| request.is_shell_or_code && node.access.may_duplicate() && !node.call.succeeded());
 
-    let mut reached = Vec::new();
+    let mut limit_hits = Vec::new();
     for (node, request) in requests {
         for &limit in &request.limits_reached {
             let may_hide_duplicate = match limit {
@@ -80,9 +80,9 @@ fn limit_hits_that_matter(tree: &SpanTree, nodes: &[CallNode]) -> Vec<LimitHit> 
                 _ => true,
             };
             if may_hide_duplicate {
-                reached.push(tree.spans[node.span].limit_hit_here(limit));
+                limit_hits.push(tree.spans[node.span].limit_hit_here(limit));
             }
         }
     }
-    reached
+    limit_hits
 }

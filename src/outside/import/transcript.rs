@@ -4,9 +4,7 @@
 //! turns it into [`Entry`] values, and a [`Conversation`] turns those into tasks. For example, the record
 //! `{"role": "tool", "tool_call_id": "a", "content": "OK"}` becomes an `Entry::Result`, which ends the call `a`.
 //!
-//! A *conversation* is one agent's messages in one file. A *session* may have several, because each subagent has its
-//! own. A *container* is a JSON object or array that holds messages, such as one chat in a list of chats. Each
-//! container in a file has a number.
+//! A *conversation* is one agent's messages in one file. In a session with subagents, each has its own.
 //!
 //! The platforms Langfuse and `LangSmith` export each action of an agent as a *traced step*. An export may show one
 //! tool call twice: as a traced step, and in the model's messages. The import then ignores the messages.
@@ -75,7 +73,7 @@ impl Transcripts {
     pub(super) fn add_message(
         &mut self,
         record: Map<String, Value>,
-        place: RecordLocation<'_>,
+        location: RecordLocation<'_>,
         options: &TrackedOptions,
     ) -> MemoryUsage {
         let record = messages::unwrap_subagent_line(Value::Object(record));
@@ -93,7 +91,7 @@ impl Transcripts {
         }
 
         let is_new_line = self.insert_line(&record);
-        if is_new_line { self.add_to_conversation(parsed, &record, place, options) } else { MemoryUsage::default() }
+        if is_new_line { self.add_to_conversation(parsed, &record, location, options) } else { MemoryUsage::default() }
     }
 
     /// Reads a traced step. Returns the memory that it adds.
@@ -114,15 +112,16 @@ impl Transcripts {
         self.unread.add_non_record(member);
     }
 
-    /// Takes the session id of a container that has just ended, such as `{"messages": [...], "session_id": "s1"}`.
+    /// Takes the session id of a JSON container that has just ended, such as `{"messages": [...], "session_id": "s1"}`.
     /// If the latest conversation came from that container, the id becomes its name.
-    pub(super) fn name_conversation(&mut self, container: usize, session: &str) {
-        if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container_id == container) {
-            conversation.session_name = session.into();
+    pub(super) fn name_conversation(&mut self, container_id: usize, session_id: &str) {
+        if let Some(conversation) = self.conversations.last_mut().filter(|last| last.container_id == Some(container_id))
+        {
+            conversation.session_name = session_id.into();
         }
     }
 
-    /// Passes each task of the file with index `file` to `emit`, and returns the number of tool calls.
+    /// Passes each task of the file to `emit`, and returns the number of tool calls.
     ///
     /// If several conversations have a copy of a call, `owners` says which one reports it. If a call was too large or
     /// too deeply nested to read in full, the limit that it reached is appended to `limit_hits`.
@@ -145,11 +144,8 @@ impl Transcripts {
         for (position, conversation) in conversations.into_iter().enumerate() {
             // With `--trace ID`, the user can restrict the import to one session.
             if options.selects_trace(&conversation.session_name) {
-                limit_hits.extend(conversation.limits_reached.iter().map(|&(limit, line)| LimitHit {
-                    limit,
-                    file_index,
-                    line,
-                }));
+                let reached = conversation.limits_reached.iter();
+                limit_hits.extend(reached.map(|&(limit, line)| LimitHit { limit, file_index, line }));
                 tool_calls += conversation.analyze(ConversationId { file_index, position }, owners, emit);
             }
         }
@@ -177,24 +173,24 @@ impl Transcripts {
         &mut self,
         parsed: ParsedRecord,
         record: &Value,
-        place: RecordLocation<'_>,
+        location: RecordLocation<'_>,
         options: &TrackedOptions,
     ) -> MemoryUsage {
         /// The memory that one line takes in `seen_lines` and `conversation_by_line`.
         const LINE_INDEX_BYTES: usize = 64;
 
-        let stamp = self.stamp(record, place.line);
+        let origin = self.entry_origin(record, location.line);
         if parsed.entries.iter().any(|entry| matches!(entry, Entry::Call(_))) {
             self.follows_summary = false;
         }
 
         let known_conversations = self.conversations.len();
-        let position = self.find_or_add_conversation(record, place);
+        let position = self.find_or_add_conversation(record, location);
         let conversation = &mut self.conversations[position];
         // An empty conversation already takes memory. If this record created the conversation, that memory counts too.
         let before = if position >= known_conversations { MemoryUsage::default() } else { conversation.memory_usage };
         for entry in parsed.entries {
-            conversation.add(entry, stamp, parsed.format, options);
+            conversation.add(entry, origin, parsed.format, options);
         }
 
         let mut added = conversation.memory_usage.since(before);
@@ -206,12 +202,12 @@ impl Transcripts {
     }
 
     /// Returns the index of the record's conversation.
-    fn find_or_add_conversation(&mut self, record: &Value, place: RecordLocation<'_>) -> usize {
+    fn find_or_add_conversation(&mut self, record: &Value, location: RecordLocation<'_>) -> usize {
         let session = self.session_id(record);
         // A *sidechain* is Claude Code's name for a subagent's messages.
         let is_sidechain = record["isSidechain"] == true;
         let key = Fingerprint::of((
-            place.container_id,
+            location.container_id,
             session,
             &record["agentId"],
             &record["parent_tool_use_id"],
@@ -228,7 +224,8 @@ impl Transcripts {
         let position = if let Some(position) = resumed {
             position
         } else {
-            let conversation = Conversation::new(session.unwrap_or(place.container_path), place.container_id);
+            let conversation =
+                Conversation::new(session.unwrap_or(location.container_path), Some(location.container_id));
             self.conversations.push(conversation);
             self.conversations.len() - 1
         };
@@ -236,14 +233,13 @@ impl Transcripts {
         position
     }
 
-    /// Where and when a record was logged.
-    fn stamp(&self, record: &Value, line: usize) -> EntryOrigin {
+    fn entry_origin(&self, record: &Value, line: usize) -> EntryOrigin {
         let time_ns = time::parse_any_timestamp(&record["timestamp"]);
         EntryOrigin {
             line,
             time_ns,
-            // This id helps to recognise a copy of a call, even in another file. It includes the time, because
-            // unrelated lines can share a `uuid`.
+            // `seen_lines` finds copies only within this file. This id finds a copied call in any file. It includes the
+            // time, because unrelated lines can share a `uuid`.
             line_id: record["uuid"].as_str().map(|uuid| Fingerprint::of((uuid, time_ns))),
             has_session_id: self.session_id(record).is_some(),
             follows_summary: self.follows_summary,

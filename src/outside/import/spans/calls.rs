@@ -21,6 +21,7 @@ use super::roles::{self, SpanRole};
 use super::span::{Activity, Span};
 use super::tree::{NearestSpans, SpanIndex, SpanTree};
 use crate::evidence::Fingerprint;
+use crate::evidence::arguments::Arguments;
 use crate::import::access::Access;
 use crate::import::limit::{Limit, LimitHit, SPAN_DEPTH_MAX};
 use crate::import::task::{Call, Delivery, TimedOutcome};
@@ -39,7 +40,6 @@ pub(super) struct CallNode {
     pub grouping_route: Fingerprint,
     /// Whether it reads or writes.
     pub access: Access,
-    /// A hash of the value of `--task-field`.
     pub task_field_hash: Option<Fingerprint>,
     /// The span of its first delivery.
     pub server_span: Option<SpanIndex>,
@@ -188,7 +188,7 @@ impl<'a> CallsBuilder<'a> {
         for (index, span) in self.tree.spans.iter().enumerate() {
             if let Some(parent) = self.tree.parent(index)
                 && let Some(&node) = self.calls.node_by_span.get(&parent)
-                && self.calls.nodes[node].is_tool_or_inside_tool
+                && self.tree.spans[parent].is_tool()
                 && matches!(span.activity, Activity::Other)
             {
                 let last = last_steps.entry(node).or_insert(span);
@@ -208,4 +208,9 @@ impl<'a> CallsBuilder<'a> {
             }
         }
     }
+}
+
+/// Whether arguments come from a payload, and not from a span's attributes. Only a payload has fingerprints.
+fn is_logged_payload(arguments: Option<&Arguments>) -> bool {
+    arguments.is_some_and(|arguments| arguments.fingerprints.is_some())
 }

@@ -59,8 +59,8 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
     let mut unattributed = 0_usize;
     for (index, span) in tree.spans.iter().enumerate() {
         let (database, write_span) = match span.activity {
-            Activity::Effect { system: database } => (database, WriteSpan::Effect),
-            Activity::Database { system: database, statement: Statement::Write(kind) } => {
+            Activity::Effect { database } => (database, WriteSpan::Effect),
+            Activity::Database { database, statement: Statement::Write(kind) } => {
                 (Some(database), WriteSpan::Statement(kind))
             }
             Activity::Database { statement: Statement::Read, .. } => {
@@ -74,13 +74,13 @@ pub(super) fn attach(tree: &SpanTree, roles: &[SpanRole], calls: &mut Calls, opt
         // A service that is killed may have logged its `INSERT`, but not the server's span around it. The attributor
         // then has to guess the delivery, and `found_by` says which guess it made. That matters for durability,
         // because a killed service may never have committed the write.
-        let may_lack_server_span = work.may_lack_server_span(index);
-        if let Some(cause) = attributor.attribute(index, may_lack_server_span) {
+        let has_missing_ancestor = work.has_missing_ancestor(index);
+        if let Some(attribution) = attributor.attribute(index, has_missing_ancestor) {
             writes.push(AttributedWrite {
-                delivery: cause.delivery,
+                delivery: attribution.delivery,
                 span: write_span,
                 at: span.end_or_start(),
-                durability: work.durability(index, database, cause.found_by),
+                durability: work.durability(index, database, attribution.found_by),
                 handler: work.handler(index),
             });
         } else if !attributor.is_in_ignored_request(index) {
@@ -118,7 +118,8 @@ fn count_only_named_effects(calls: &mut Calls, options: &TrackedOptions) {
         }
 
         // Not every request is meant to have the named effect. `POST /cart` succeeds without a charge, and must not be
-        // reported for that. Unless `--match` says which requests ought to charge, only those that did are imported.
+        // reported for that. Unless `--match` says which requests ought to charge, those that did not count as reads.
+        // Reads are not imported.
         if !options.has_match_option() {
             node.presume_read_unless_it_had_effect();
         }

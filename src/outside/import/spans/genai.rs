@@ -75,7 +75,8 @@ impl SpanRecord {
         self.string_attribute(&CONVERSATION_ATTRIBUTES)
     }
 
-    /// Tries the endings in order. If several attribute names have the same ending, the shortest wins.
+    /// Tries the endings in order. If several attribute names have the same ending, the shortest wins, so that
+    /// their order in the file does not matter.
     fn attribute_ending_with(&self, endings: &[&str]) -> Option<&Value> {
         endings.iter().find_map(|ending| {
             let matching = self.attributes.iter().filter(|(name, _)| ends_with_ignoring_case(name, ending));

@@ -82,7 +82,7 @@ struct Traffic<'a> {
     last_arrival_in_trace: HashMap<(&'a str, Fingerprint), u64>,
     /// When the first write with an unknown outcome was sent, by trace.
     first_ambiguous_write_at: HashMap<&'a str, u64>,
-    /// How many requests arrived with each key, by route.
+    /// How many requests arrived, by idempotency key and route.
     key_uses: HashMap<(&'a str, Fingerprint), usize>,
 }
 

@@ -65,7 +65,6 @@ pub(in crate::import) struct SpanRecord {
     pub end: Option<u64>,
     pub attributes: Attributes,
     pub has_failed: bool,
-    /// The status message.
     pub status_message: String,
     /// The request body, if it was logged.
     pub body: Option<Map<String, Value>>,
@@ -118,13 +117,12 @@ impl SpanRecord {
             return SpanKind::Internal;
         }
         let has_route = self.string_attribute(&["http.route"]).is_some();
-        if has_route
-            || (self.url_without_scheme().is_none() && self.string_attribute(&["url.path", "http.target"]).is_some())
-        {
-            SpanKind::Server
-        } else {
-            SpanKind::Client
+        if has_route {
+            return SpanKind::Server;
         }
+        let has_path_but_no_url =
+            self.url_without_scheme().is_none() && self.string_attribute(&["url.path", "http.target"]).is_some();
+        if has_path_but_no_url { SpanKind::Server } else { SpanKind::Client }
     }
 
     fn url_without_scheme(&self) -> Option<&str> {

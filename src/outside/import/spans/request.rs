@@ -69,7 +69,6 @@ pub(super) struct Request {
     pub is_selected: bool,
     pub key: LoggedKey,
     pub arguments: Option<Arc<Arguments>>,
-    /// The value of `--task-field` in the payload.
     pub task_field_hash: Option<Fingerprint>,
     pub message_id: Option<Fingerprint>,
     /// How it ended for the client. For a server span, this is the status that the server sent.
@@ -81,7 +80,6 @@ pub(super) struct Request {
     pub is_replay: bool,
     /// Whether an HTTP library sent it again by itself.
     pub is_transport_retry: bool,
-    /// Whether it is a tool that runs a command or code.
     pub is_shell_or_code: bool,
     /// The importer's size limits that left a part of the span unread.
     pub limits_reached: Box<[Limit]>,
@@ -100,14 +98,8 @@ impl Request {
         } else {
             CallDetails::from_attributes_and_body(record, protocol, options)
         };
-        let CallDetails {
-            operation,
-            tool_kind,
-            access: guessed_access,
-            payload,
-            is_shell_or_code,
-            limits_reached: mut limits,
-        } = call;
+        let CallDetails { operation, tool_kind, access: guessed_access, payload, is_shell_or_code, mut limits_reached } =
+            call;
 
         // The query is parsed like a payload, so that the same rules find its key and hash its parameters.
         let query = Payload::new(&operation, query_parameters(record), options);
@@ -125,10 +117,11 @@ impl Request {
         // An unread result matters only if the call could cause a duplicate. Known limit: this is judged by the guess,
         // even if `--match` overrules that guess below.
         if guessed_access.may_duplicate() && ending.is_too_deep {
-            limits.push(Limit::ResultDepth);
+            limits_reached.push(Limit::ResultDepth);
         }
         // If no payload was logged, the application's own attributes, such as `order.id`, serve as the arguments.
-        let arguments = payload.arguments.or_else(|| attributes::as_arguments(record, &key, options, &mut limits));
+        let arguments =
+            payload.arguments.or_else(|| attributes::as_arguments(record, &key, options, &mut limits_reached));
         let access = if inclusion == Inclusion::Matched {
             matched_access(guessed_access, record, options)
         } else {
@@ -155,7 +148,7 @@ impl Request {
             is_replay: record.is_replay(),
             is_transport_retry: record.is_transport_retry(),
             is_shell_or_code,
-            limits_reached: limits.into(),
+            limits_reached: limits_reached.into(),
         }
     }
 
@@ -196,18 +189,18 @@ impl CallDetails {
         let input = record.tool_arguments();
         // A tool's key is one of its arguments, so a span that omits them may have had a key. With `--key-attribute`,
         // the user has said where the key is logged, so a span without it had none.
-        let is_key_hidden = input.is_none() && !options.has_key_option();
+        let may_have_unlogged_key = input.is_none() && !options.has_key_option();
         let ToolUses { mut uses, limits_reached } =
             ToolUses::of_call(&record.operation(), input.unwrap_or_default(), options);
 
-        // `uses` has one item for each write in a shell command, or else a single item. A span is one call, so only the
-        // first is judged.
+        // `uses` has one item for each write in a shell command, or else a single item. The importer can keep only one
+        // call for each span, so it judges the first item.
         let mut limits_reached = Vec::from_iter(limits_reached);
         if uses.len() > 1 {
             limits_reached.push(Limit::WritesInSpan);
         }
         let mut first_use = uses.swap_remove(0);
-        if is_key_hidden {
+        if may_have_unlogged_key {
             first_use.payload.key = LoggedKey::Unknown;
         }
 
@@ -305,9 +298,9 @@ fn matched_access(guess: Access, record: &SpanRecord, options: &TrackedOptions) 
 
     // A pattern such as `*orders*` also matches `GET /orders`, which must stay a read. So a `GET` may write only if
     // a pattern names it with its method, as in `GET /send`.
-    let patterns = &options.given.selection.calls;
+    let match_patterns = &options.given.selection.calls;
     let is_named_with_method =
-        patterns.iter().any(|pattern| matches!(pattern, Pattern::Http(..)) && pattern.matches_span(record));
+        match_patterns.iter().any(|pattern| matches!(pattern, Pattern::Http(..)) && pattern.matches_span(record));
     if is_named_with_method { Access::MayWrite } else { Access::Read }
 }
 

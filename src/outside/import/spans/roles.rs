@@ -2,14 +2,14 @@
 //! them.
 //!
 //! A *handler* is the span in which a server handles a request, or a consumer handles a message. A call through a
-//! gateway has these spans, each the parent of the next:
+//! proxy has these spans, each the parent of the next:
 //!
 //! | Span | Role | Why |
 //! |---|---|---|
 //! | The agent's tool | `Wrapper` | It contains another call. |
 //! | Its `POST /charges` | `Call` | It is the agent's innermost span that may write. |
-//! | The gateway's handler | `Proxy` | It is below a call, and only forwards. |
-//! | The gateway's own `POST /charges` | `Other` | It is below a proxy. |
+//! | The proxy's handler | `Proxy` | It is below a call, and only forwards. |
+//! | The proxy's own `POST /charges` | `Other` | It is below a proxy. |
 //! | The service's handler | `Delivery` | It does the work. |
 //!
 //! All three client spans start as a `Call`. One pass from the top then corrects them, and classifies the handlers.
@@ -57,14 +57,14 @@ enum CallPathPosition {
 /// Returns the role of each span, by its index.
 pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     let mut roles = candidate_calls(tree, options);
-    // A *hop* is a span like those in the table: any candidate call, or any handler.
-    let hops = tree.nearest_by_span(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
-    let only_forwards = proxies::find_proxies(tree, &roles, &hops);
+    let nearest_call_or_handler =
+        tree.nearest_by_span(|index| roles[index] == SpanRole::Call || is_handler(&tree.spans[index]));
+    let only_forwards = proxies::find_proxies(tree, &roles, &nearest_call_or_handler);
 
     let mut position_of_children = vec![CallPathPosition::OutsideCall; tree.spans.len()];
     for &index in &tree.top_down {
         let position = tree.parent(index).map_or(CallPathPosition::OutsideCall, |parent| position_of_children[parent]);
-        let caller = hops.above(index);
+        let caller = nearest_call_or_handler.above(index);
 
         match &tree.spans[index].activity {
             Activity::Handler(request) => {
@@ -94,7 +94,7 @@ pub(super) fn assign(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole>
     roles
 }
 
-/// For each span, the nearest span around it that is a call, a wrapper, a delivery or an unrelated request.
+/// For each span, the nearest span around it that is a call, a wrapper, a delivery or an ignored request.
 pub(super) fn enclosing_requests<'a>(tree: &'a SpanTree, roles: &[SpanRole]) -> NearestSpans<'a> {
     tree.nearest_by_span(|index| !matches!(roles[index], SpanRole::Other | SpanRole::Proxy))
 }
@@ -124,12 +124,13 @@ fn handler_role(request: &Request, position: CallPathPosition, caller_is_tool: b
     if request.has_read_only_method() {
         return SpanRole::IgnoredRequest;
     }
+    // No imported call is above the handler, as when the client is not in the log.
     if position == CallPathPosition::OutsideCall {
         return if request.is_selected { SpanRole::Delivery } else { SpanRole::IgnoredRequest };
     }
 
     // The handler is below a selected call, so it is normally imported with that call. It need not be selected itself,
-    // because a gateway may have rewritten `/charges` as `/v2/payments`.
+    // because a proxy may have rewritten `/charges` as `/v2/payments`.
     //
     // A tool is different, because it can send several requests, such as `POST /charges` and `POST /metrics`. A handler
     // directly below the tool could be serving either request, so it is imported only if it is selected itself.
@@ -141,9 +142,8 @@ fn handler_role(request: &Request, position: CallPathPosition, caller_is_tool: b
 
 /// Marks the client spans that may write, except those that talk to a model.
 fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
-    // A span's *purpose* is the nearest model request, tool run or handler around it. For example, a `POST` directly
-    // inside a model request only talks to the model.
-    let purposes = tree.nearest_by_span(|index| match &tree.spans[index].activity {
+    // A `POST` inside a model request only talks to the model, unless a tool or a handler lies between the two.
+    let nearest_model_tool_or_handler = tree.nearest_by_span(|index| match &tree.spans[index].activity {
         Activity::ModelRequest | Activity::Handler(_) => true,
         Activity::Client(request) => request.protocol == Protocol::Tool,
         _ => false,
@@ -155,9 +155,9 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     for (index, span) in tree.spans.iter().enumerate() {
         let Activity::Client(request) = &span.activity else { continue };
         let is_for_model = !has_match_option
-            && purposes
+            && nearest_model_tool_or_handler
                 .at_or_above(index)
-                .is_some_and(|purpose| matches!(tree.spans[purpose].activity, Activity::ModelRequest));
+                .is_some_and(|nearest| matches!(tree.spans[nearest].activity, Activity::ModelRequest));
         if request.is_selected && !request.has_read_only_method() && !is_for_model {
             roles[index] = SpanRole::Call;
         }
@@ -165,7 +165,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     if !has_match_option {
         // A span has an *unknown protocol* if it is not recognisably HTTP, RPC, a message or a tool.
         unmark_unknown_spans_around_reads(tree, &mut roles);
-        unmark_unknown_spans_inside_tools(tree, &purposes, &mut roles);
+        unmark_unknown_spans_inside_tools(tree, &nearest_model_tool_or_handler, &mut roles);
     }
     roles
 }
@@ -184,7 +184,11 @@ fn unmark_unknown_spans_around_reads(tree: &SpanTree, roles: &mut [SpanRole]) {
 }
 
 /// Inside a tool, a span of unknown protocol is only part of the tool's work, unless a server answered that span.
-fn unmark_unknown_spans_inside_tools(tree: &SpanTree, purposes: &NearestSpans<'_>, roles: &mut [SpanRole]) {
+fn unmark_unknown_spans_inside_tools(
+    tree: &SpanTree,
+    nearest_model_tool_or_handler: &NearestSpans<'_>,
+    roles: &mut [SpanRole],
+) {
     let servers = (0..tree.spans.len()).filter(|index| tree.spans[*index].kind.is_server_or_consumer());
     let answered_by_server: HashSet<SpanIndex> = servers
         .filter_map(|server| tree.parent(server))
@@ -193,7 +197,7 @@ fn unmark_unknown_spans_inside_tools(tree: &SpanTree, purposes: &NearestSpans<'_
 
     for (index, span) in tree.spans.iter().enumerate() {
         if has_unknown_protocol(span)
-            && purposes.above(index).is_some_and(|purpose| tree.spans[purpose].is_tool())
+            && nearest_model_tool_or_handler.above(index).is_some_and(|nearest| tree.spans[nearest].is_tool())
             && !answered_by_server.contains(&index)
         {
             roles[index] = SpanRole::Other;

@@ -55,14 +55,14 @@ pub(super) enum Activity {
     Client(Box<Request>),
     /// The server's side of a request, or the processing of a message.
     Handler(Box<Request>),
-    /// `system` identifies the kind of database, such as `postgresql`.
+    /// `database` is a hash of its kind, such as `postgresql`.
     Database {
-        system: Fingerprint,
+        database: Fingerprint,
         statement: Statement,
     },
-    /// A span that `--effect` names, or an effect in a run that retryscope exported. `system` is its database, if any.
+    /// A span that `--effect` names, or an effect in a run that retryscope exported.
     Effect {
-        system: Option<Fingerprint>,
+        database: Option<Fingerprint>,
     },
 }
 
@@ -204,7 +204,7 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
 
 fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Activity {
     let matches = |pattern: &Pattern| pattern.matches_span(record);
-    let system = record.database().map(Fingerprint::of);
+    let database = record.database().map(Fingerprint::of);
 
     let is_effect = if options.has_effect_option() {
         options.matched.matches_any_and_record(OptionValue::Effect, &options.given.selection.effects, matches)
@@ -213,19 +213,20 @@ fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interne
         record.name.starts_with("commit") && record.attribute(&["retryscope.charge"]).is_some()
     };
     if is_effect {
-        return if record.has_failed { Activity::Other } else { Activity::Effect { system } };
+        return if record.has_failed { Activity::Other } else { Activity::Effect { database } };
     }
 
     // A span that `--match` names is a request, whatever it looks like.
     if options.any_match_pattern(matches) {
         return as_request(record, Inclusion::Matched, options, strings);
     }
-    if let Some(system) = system {
+    if let Some(database) = database {
         return statement(record, options)
-            .map_or(Activity::Other, |statement| Activity::Database { system, statement });
+            .map_or(Activity::Other, |statement| Activity::Database { database, statement });
     }
 
-    // If the user gave `--match`, it did not name this span.
+    // If the user gave `--match`, it did not name this span. The span is still kept as a request, because it may be a
+    // lookup, or the server's side of an imported call.
     let inclusion = if options.has_match_option() { Inclusion::Excluded } else { Inclusion::ByDefault };
     if record.runs_tool() {
         return as_request(record, inclusion, options, strings);

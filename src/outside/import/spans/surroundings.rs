@@ -25,8 +25,7 @@ const READS_MAX: usize = 200;
 
 pub(super) struct Surroundings<'a> {
     tree: &'a SpanTree,
-    // A span inherits some attributes (`Annotations`) from its ancestors, such as its task's name. These three find the
-    // nearest span that has each annotation.
+    // A span inherits its `Annotations`, such as its task's name, from the nearest ancestor that has them.
     nearest_with_task: NearestSpans<'a>,
     nearest_with_conversation: NearestSpans<'a>,
     /// This annotation marks a run that retryscope exported with all its effects.
@@ -121,8 +120,8 @@ impl<'a> Surroundings<'a> {
         let status = if let Some(annotations) = span.annotations.as_deref()
             && (annotations.report.is_some() || annotations.shows_every_effect)
         {
-            // Only a run that retryscope exported has either annotation. Such a run states its report. If it states
-            // none, the agent made none.
+            // Either annotation shows that retryscope exported this trace from one of its own runs. Such a trace
+            // states the agent's report, if the agent made one.
             annotations.report?
         } else if span.failure.is_some() {
             Report::Failed
@@ -233,8 +232,8 @@ pub(super) fn warning_about_unsent_tasks(tree: &SpanTree, nodes: &[CallNode]) ->
         return None;
     }
 
-    let tasks = nearest_annotated(tree, |annotations| annotations.task.is_some());
-    for span in nodes.iter().filter_map(|node| tasks.at_or_above(node.span)) {
+    let nearest_with_task = nearest_annotated(tree, |annotations| annotations.task.is_some());
+    for span in nodes.iter().filter_map(|node| nearest_with_task.at_or_above(node.span)) {
         if let Some(task) = tree.spans[span].annotations.as_ref().and_then(|annotations| annotations.task) {
             without_calls.remove(&task);
         }

@@ -7,8 +7,7 @@
 //! depth 1    └ POST /charges            └ POST /charges            the shop's task
 //! ```
 //!
-//! A *delivery* is one arrival of a call at a service. The shop sends `POST /charges` while it handles a delivery of
-//! `POST /orders`, which is called the charge's `enclosing_delivery`.
+//! The shop sends the charge while it handles a delivery of the order, which is the charge's `enclosing_delivery`.
 //!
 //! Calls are grouped from the top down, because a retry above explains a repeat below. Effects are counted from the
 //! bottom up, because an effect below is also an effect of the call above.
@@ -134,8 +133,8 @@ fn into_levels(tree: &SpanTree, nodes: Vec<CallNode>) -> Vec<Level> {
         let depth = depths[old_index];
         levels.resize_with(depth + 1, Level::default);
         index_in_level[old_index] = levels[depth].nodes.len();
-        if let Some(outer) = &mut node.enclosing_delivery {
-            outer.node = index_in_level[outer.node];
+        if let Some(enclosing) = &mut node.enclosing_delivery {
+            enclosing.node = index_in_level[enclosing.node];
         }
         levels[depth].nodes.push(node);
     }
@@ -154,7 +153,7 @@ fn nesting_depths(tree: &SpanTree, nodes: &[CallNode]) -> Vec<usize> {
 
     let mut depths = vec![0; nodes.len()];
     for node in ancestors_first {
-        depths[node] = nodes[node].enclosing_delivery.map_or(0, |outer| depths[outer.node] + 1);
+        depths[node] = nodes[node].enclosing_delivery.map_or(0, |enclosing| depths[enclosing.node] + 1);
     }
     depths
 }
@@ -196,7 +195,7 @@ impl TaskBuilder<'_> {
             is_sampled_as_whole: nodes.iter().all(|node| self.tree.spans[node.span].trace_id == span.trace_id),
         };
 
-        let outer_deliveries: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.enclosing_delivery).collect();
+        let enclosing_deliveries: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.enclosing_delivery).collect();
         task.calls = self.calls_for_counting(nodes, span.format);
         let may_write = count::count_effects_unless_read_only(&mut task, coverage);
         if !may_write {
@@ -205,8 +204,8 @@ impl TaskBuilder<'_> {
 
         // Pass each call's result up: a charge that took effect counts as an effect of its order.
         if let Some(above) = above {
-            for (outer, contribution) in outer_deliveries.into_iter().zip(downstream::contributions(&task)) {
-                if let Some(DeliveryRef { node, delivery }) = outer {
+            for (enclosing, contribution) in enclosing_deliveries.into_iter().zip(downstream::contributions(&task)) {
+                if let Some(DeliveryRef { node, delivery }) = enclosing {
                     contribution.add_to(&mut above.nodes[node].call.deliveries[delivery]);
                 }
             }

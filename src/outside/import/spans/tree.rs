@@ -156,6 +156,7 @@ fn adopt_requests_of_tools(spans: &[Span], parents: &mut [Option<SpanIndex>]) {
 
     // Every run of the tool must have sent a request on the route.
     for ((tool, _), adoptions) in candidates {
+        // The adoptions are in time order, so each chunk is taken for one run.
         let runs_with_request = adoptions.chunk_by(|first, second| first.tool_run == second.tool_run).count();
         if runs_with_request == run_counts[&tool] {
             for adoption in adoptions {
@@ -172,8 +173,8 @@ fn likely_sender(request: &Span, earlier_tools: &VecDeque<SpanIndex>, spans: &[S
     let tool = running.next()?;
     let is_only_tool = running.next().is_none();
     // A tool may recover from a failed request, but a successful request does not explain a failed tool.
-    let results_match = spans[tool].failure.is_none() || request.failure.is_some();
-    (is_only_tool && results_match).then_some(tool)
+    let outcomes_are_compatible = spans[tool].failure.is_none() || request.failure.is_some();
+    (is_only_tool && outcomes_are_compatible).then_some(tool)
 }
 
 /// Equal for all runs of one tool in one trace.

@@ -60,6 +60,7 @@ impl ToolResult {
             .or_else(|| exit_code_in(&result.text));
         result.exit_code = exit_code;
         result.is_error |= exit_code.is_some_and(|code| code != 0);
+        // The call's outcome is later read from its text, so the text must mention the timeout.
         if exit_code == Some(TIMED_OUT) && !result.text.contains("timed out") {
             result.text.insert_str(0, "timed out: ");
         }
@@ -67,9 +68,9 @@ impl ToolResult {
     }
 
     /// Sets `text` from the innermost value, and returns that value. Also reads each wrapper's metadata.
-    fn remove_wrappers(&mut self, output: &Value, wrappers_left: usize) -> Value {
-        let parsed = output.as_str().and_then(parse_embedded);
-        let value = parsed.as_ref().unwrap_or(output);
+    fn remove_wrappers(&mut self, raw: &Value, wrappers_left: usize) -> Value {
+        let parsed = raw.as_str().and_then(parse_embedded);
+        let value = parsed.as_ref().unwrap_or(raw);
 
         if let Some(inner) = wrapper_content(value) {
             if wrappers_left > 0 {
@@ -79,9 +80,9 @@ impl ToolResult {
             self.is_too_deep = true;
         }
 
-        // The text comes from `output` and not from the parsed `value`, so that it keeps its original spelling.
-        self.text = text_of_innermost(output);
-        parsed.unwrap_or_else(|| output.clone())
+        // The text comes from `raw` and not from the parsed `value`, so that it keeps its original spelling.
+        self.text = text_of_innermost(raw);
+        parsed.unwrap_or_else(|| raw.clone())
     }
 
     /// Takes a wrapper's error flag, exit code and duration. The values of an outer wrapper take precedence.

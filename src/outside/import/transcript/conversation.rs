@@ -51,8 +51,8 @@ use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Lookup, excerpt};
 use crate::import::tool_kind::ToolKind;
 
-/// Without timestamps, steps serve as nanoseconds. The gap leaves room for the trace to show a call's arrival at the
-/// service, between the call and its result.
+/// Without timestamps, steps serve as nanoseconds. The gap leaves room for a call's inferred arrival at the service,
+/// between the call at 20 and its result at 30.
 const STEPS_PER_ENTRY: u64 = 10;
 
 /// A tool call's position in its conversation: 0 for the first call, 1 for the second, and so on.
@@ -65,9 +65,8 @@ type WriteIndices = Range<usize>;
 pub(super) struct Conversation {
     /// The session id, or else the JSON path of the messages, such as `[3]` for the fourth chat in a list.
     pub session_name: Arc<str>,
-    /// Identifies the JSON object or array around the messages. In `{"messages": [...], "session_id": "s1"}`, the
-    /// session id is read after the messages, and this number shows which conversation it belongs to.
-    pub container_id: usize,
+    /// Identifies the JSON object or array that holds the messages, if the log has messages.
+    pub container_id: Option<usize>,
     pub has_session_id: bool,
     /// The memory that counts towards the limit of an import. This never decreases.
     pub memory_usage: MemoryUsage,
@@ -75,8 +74,8 @@ pub(super) struct Conversation {
     turn: usize,
 
     // What the agent did and said.
-    /// A resumed session may copy earlier tool calls. This list has a hash for each tool call, by which its copies are
-    /// recognised. An item is `None` if the log has too little to tell a copy from a new call.
+    /// One hash for each tool call, by which a copy in a resumed session is recognised. An item is `None` if the log
+    /// has too little to tell a copy from a new call.
     pub call_identities: Vec<Option<Fingerprint>>,
     writes: Vec<Write>,
     reads: Vec<Read>,
@@ -97,9 +96,7 @@ pub(super) struct Conversation {
     tool_names: HashSet<Fingerprint>,
     /// The commands that were left running in the background. The map's key is a handle such as `bash_1`.
     running_commands: HashMap<String, WriteIndices>,
-    /// An agent may run `curl` again while its first `curl` is still in the background. The first result then comes too
-    /// late to explain the retry, and is ignored. To detect this case, the map has the latest call that wrote under
-    /// each name, such as `Bash: curl`.
+    /// The latest call that wrote under each name, such as `Bash: curl`.
     latest_call_by_tool_name: HashMap<Arc<str>, ToolCallIndex>,
 
     // For deciding whether anything changed between a write and its repeat.
@@ -141,18 +138,16 @@ struct Write {
     task_field_hash: Option<Fingerprint>,
     format: LogFormat,
     turn: usize,
-    /// How often other tools had undone something before this write. In "charge, refund, charge", the charges have the
-    /// counts 0 and 1, so the second charge is not taken for a duplicate.
+    /// How often other tools had undone something. In "charge, refund, charge", the charges have the counts 0 and 1.
     earlier_undo_count: usize,
     start_timestamp: Option<u64>,
     end_timestamp: Option<u64>,
 
-    // A *script* is a Codex command that calls other tools, such as `exec "tools.pay(...)"`. The import *guesses* a
-    // write from that source code. If Codex also logs the call of `pay`, the same payment gives a second write. These
-    // fields mark the two writes, so that the payment is not reported twice.
-    /// True for a guessed write, if Codex also logged a write that the script made.
+    // In Codex, a script such as `exec "tools.pay(...)"` can show one payment twice. The import guesses the payment
+    // from the script's source code, and Codex may also log the real call of `pay`.
+    /// Set on the guess, once the log shows any real write of its script.
     is_superseded_guess: bool,
-    /// For the logged call of `pay`, the script that made it. `None` for a write that no script made.
+    /// Set on the real write. It names the script that made the write.
     parent_script: Option<ToolCallIndex>,
 }
 
@@ -188,7 +183,7 @@ enum WaitingCall {
 }
 
 impl Conversation {
-    pub(super) fn new(session_name: &str, container_id: usize) -> Self {
+    pub(super) fn new(session_name: &str, container_id: Option<usize>) -> Self {
         Self {
             session_name: session_name.into(),
             container_id,
@@ -205,17 +200,17 @@ impl Conversation {
     pub(super) fn add(
         &mut self,
         entry: Entry,
-        stamp: EntryOrigin,
+        origin: EntryOrigin,
         format: Option<LogFormat>,
         options: &TrackedOptions,
     ) {
         self.current_step += STEPS_PER_ENTRY;
-        self.has_session_id |= stamp.has_session_id;
+        self.has_session_id |= origin.has_session_id;
         match entry {
             Entry::UserMessage => self.turn += 1,
             Entry::AssistantMessage(text) => self.set_last_message(&text),
-            Entry::Call(call) => self.add_call(call, stamp, format.unwrap_or(LogFormat::OpenAiChat), options),
-            Entry::Result(result) => self.add_result(&result, stamp),
+            Entry::Call(call) => self.add_call(call, origin, format.unwrap_or(LogFormat::OpenAiChat), options),
+            Entry::Result(result) => self.add_result(&result, origin),
         }
     }
 

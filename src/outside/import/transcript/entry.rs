@@ -34,7 +34,7 @@ pub(super) struct ToolCall {
 }
 
 /// The kind of record that logs a call. It decides whether a second record with the same id is a new call. For example,
-/// a `Request` and then a `HarnessEvent` are one call. The *harness* is the program that runs the model's tools.
+/// a `Request` and then a `HarnessEvent` are one call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LoggedAs {
     /// The model's request.
@@ -56,7 +56,6 @@ pub(super) struct ToolResult {
     pub exit_code: Option<i64>,
     /// Whether it has no id, and answers the call just before it.
     pub is_for_latest_call: bool,
-    /// How long the tool ran, in nanoseconds.
     pub duration_ns: Option<u64>,
     /// Whether it has too many nested wrappers, such as `{"content": ...}`, to remove them all from `text`.
     pub is_too_deep: bool,
@@ -65,14 +64,14 @@ pub(super) struct ToolResult {
 impl ToolCall {
     /// A hash by which the call is recognised if a resumed session logs it again.
     /// `None` if another call could look the same.
-    pub(super) fn identity(&self, stamp: EntryOrigin) -> Option<Fingerprint> {
+    pub(super) fn identity(&self, origin: EntryOrigin) -> Option<Fingerprint> {
         // An id is unique only if it is long and the log names a session. (Logs of agent benchmarks name no session,
         // and reuse even long ids.) Any other id is combined with the id of its line.
-        let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && stamp.has_session_id;
-        if !is_id_unique && stamp.line_id.is_none() {
+        let is_id_unique = self.id.len() >= RANDOM_ID_BYTES_MIN && origin.has_session_id;
+        if !is_id_unique && origin.line_id.is_none() {
             return None;
         }
-        let line_id = if is_id_unique { None } else { stamp.line_id };
+        let line_id = if is_id_unique { None } else { origin.line_id };
         Some(Fingerprint::of((line_id, &self.id, &self.name, &self.input)))
     }
 }
@@ -116,12 +115,10 @@ pub(super) struct ParsedRecord {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct EntryOrigin {
     pub line: usize,
-    /// In nanoseconds.
     pub time_ns: Option<u64>,
     /// A hash of the line's `uuid` field and its time.
     pub line_id: Option<Fingerprint>,
-    /// Whether the log names a session. Logs of agent benchmarks do not, and they reuse call ids.
     pub has_session_id: bool,
-    /// Whether a summary has replaced earlier messages, with no call since. That explains a result without a call.
+    /// Whether a summary has replaced earlier messages, and no call has been logged since.
     pub follows_summary: bool,
 }

@@ -10,16 +10,16 @@ use crate::import::options::TrackedOptions;
 impl Transcripts {
     /// How many calls the file mentions without the import being able to read them.
     pub(in crate::import) fn unread_call_count(&self) -> usize {
-        // In a Langfuse export, the model asks for `pay`, but no traced step ran that tool.
+        // For example, the model asks for `pay`, but no traced step ran that tool.
         let untraced_calls = self.traced_steps.untraced_call_count();
         let messages_are_copy_of_steps = self.traced_steps.has_tools();
         if messages_are_copy_of_steps {
             return untraced_calls;
         }
 
-        // A message has `{"type": "tool_use", "id": "a"}`, which names no tool.
+        // For example, a message has `{"type": "tool_use", "id": "a"}`, which names no tool.
         let nameless_calls = self.conversations.iter().map(|conversation| conversation.nameless_call_count).sum();
-        // A message has `{"tool": "pay", "args": {}}`, which looks like a call.
+        // For example, a message has `{"tool": "pay", "args": {}}`, which looks like a call.
         let calls_in_unknown_format = self.unread.count();
         // The three counts may include the same calls, so they are not added up.
         untraced_calls.max(nameless_calls).max(calls_in_unknown_format)
@@ -45,7 +45,7 @@ impl Transcripts {
     }
 
     /// How many results lack their call in the conversations that have no session id. No other file can continue such
-    /// a conversation, so the call cannot be elsewhere.
+    /// a conversation, so the call cannot be elsewhere. [`Self::orphan_result_lines`] may list the same results.
     pub(in crate::import) fn sessionless_results_without_call(&self) -> usize {
         let sessionless = self.conversations.iter().filter(|conversation| !conversation.has_session_id);
         sessionless.map(|conversation| conversation.orphans_to_report().count()).sum()

@@ -28,6 +28,10 @@ enum Speaker {
 }
 
 /// Claude Code may log a subagent's lines inside `progress` lines. Returns the inner line, or else the record itself.
+///
+/// ```text
+/// {"type": "progress", "data": {"agentId": "a1", "message": {"type": "assistant", "message": {...}}}}
+/// ```
 pub(super) fn unwrap_subagent_line(mut record: Value) -> Value {
     if record["type"] != "progress" || !record["data"]["message"]["message"].is_object() {
         return record;
@@ -36,6 +40,7 @@ pub(super) fn unwrap_subagent_line(mut record: Value) -> Value {
     let agent = record["data"].get("agentId").unwrap_or(&record["parentToolUseID"]);
     line["agentId"] = agent.clone();
     line["sessionId"] = record["sessionId"].clone();
+    // This is how Claude Code marks a subagent's line elsewhere.
     line["isSidechain"] = true.into();
     line
 }
@@ -96,7 +101,8 @@ fn parse_message(message: &Value) -> Option<ParsedRecord> {
             // In a benchmark, a model plays the user, and may call tools too.
             add_openai_calls(message, &mut parsed);
             // Anthropic and Gemini send tool results in the user's name. Such a message starts no new turn.
-            if parsed.entries.is_empty() {
+            let has_tool_entries = !parsed.entries.is_empty();
+            if !has_tool_entries {
                 parsed.entries.push(result_in_text(&text).unwrap_or(Entry::UserMessage));
             }
         }

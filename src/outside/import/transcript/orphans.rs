@@ -3,8 +3,8 @@
 //! A *conversation* is one agent's messages in one file. A *session* can have several conversations, for example if it
 //! is resumed in a new file. One file may then end with a call, and the next file start with the result.
 //!
-//! [`OrphanCallCounts`] looks for the call in the other conversations. If the call is not found, the import warns, because it
-//! cannot check whether the agent repeated that call.
+//! [`OrphanCallCounts`] looks for the call in the other conversations. If the call is not found, the import warns,
+//! because it cannot check whether the agent repeated that call.
 
 use std::collections::HashMap;
 
@@ -53,7 +53,8 @@ impl OrphanCallCounts {
             return Self(counts);
         }
 
-        // An orphan may look for its call in one session or in all sessions, so each call counts under both ids.
+        // A short id such as `call_1` is sought only in its own session, but a random id may be sought in all sessions.
+        // So each call counts under both scoped ids.
         for conversation in conversations {
             let scoped_ids = conversation
                 .call_ids()

@@ -179,14 +179,13 @@ impl TracedSteps {
     fn conversation(&self, trace: &str, mut slots: Vec<EntrySlot>, options: &TrackedOptions) -> Conversation {
         // Exports list the newest step first, so the order in the file cannot be used.
         slots.sort_by_key(|slot| (slot.time, slot.step_start));
-        // Only a conversation of chat messages needs the id of the JSON container around it.
-        let unused_container = 0;
-        let mut conversation = Conversation::new(trace, unused_container);
+        let container_id = None;
+        let mut conversation = Conversation::new(trace, container_id);
         for slot in slots {
             let step = &self.all[slot.step_index];
             let time_ns = if slot.kind == EntryKind::Call { step.start } else { step.end };
-            let stamp = EntryOrigin { line: step.line, time_ns, ..EntryOrigin::default() };
-            conversation.add(step.entry(&slot), stamp, Some(step.format), options);
+            let origin = EntryOrigin { line: step.line, time_ns, ..EntryOrigin::default() };
+            conversation.add(step.entry(&slot), origin, Some(step.format), options);
         }
         conversation
     }

@@ -42,9 +42,7 @@ pub(in crate::import) fn join_retries(tasks: Vec<Task>) -> Vec<Task> {
 /// that the caller made up, and inessential fields such as a note.
 fn request_hash(task: &Task, call: &Call) -> Fingerprint {
     let essential_arguments = call.payload_ignoring_caller_ids().map(|payload| payload.essential);
-    let session = &task.trace_or_session_id;
-    let tool = &task.operation;
-    Fingerprint::of((session, tool, essential_arguments))
+    Fingerprint::of((&task.trace_or_session_id, &task.operation, essential_arguments))
 }
 
 /// Whether `later` starts in another conversation, soon enough after the end of `earlier` to be its retry.
@@ -55,18 +53,15 @@ fn may_precede(earlier: &Task, later: &Task) -> bool {
 }
 
 fn join(mut earlier: Task, mut later: Task) -> Task {
-    // Record why the retry belongs to the task: it has the same arguments.
     later.calls[0].grouping_reason = Some(LinkReason::SamePayloadAfterFailure);
     earlier.calls.append(&mut later.calls);
     earlier.lookups.append(&mut later.lookups);
 
-    // A *part* of a task is a group of calls that are certainly one operation. The same payload after a failure counts
-    // as a certain retry, so all calls go into one part.
-    let part = earlier.calls[0].certain_group;
+    // The same payload after a failure counts as a certain retry, so all the calls are certainly one operation.
+    let certain_group = earlier.calls[0].certain_group;
     for call in &mut earlier.calls {
-        call.certain_group = part;
-        // A transcript's deliveries (arrivals at the service) are only inferred from its responses.
-        // `count_effects_unless_read_only` infers them again for the joined task.
+        call.certain_group = certain_group;
+        // Deliveries were only inferred from the responses, and the new count infers them again.
         call.deliveries.clear();
     }
 

@@ -6,8 +6,8 @@
 //! An object looks like a call in one of two ways:
 //!
 //! - It is *declared* as one, by a type such as `"type": "tool_use"` or by a parent key such as `tool_calls`.
-//! - It is a *lookalike*, which only has a tool and arguments, such as `{"tool": "pay", "args": {}}`. This is weaker
-//!   evidence, because a benchmark lists its expected calls in the same way.
+//! - It is a *lookalike*, which only has a tool and arguments, such as `{"tool": "pay", "args": {}}`. It need not be
+//!   a call, because a benchmark lists its expected calls in the same way.
 
 use std::collections::HashSet;
 
@@ -213,7 +213,8 @@ fn is_lookalike(members: &Map<String, Value>) -> bool {
     let is_string = |key: &str| members.get(key).is_some_and(Value::is_string);
     // If `arguments` is a list, the object is the definition of an MCP prompt, and not a call.
     let is_function = is_string("name") && members.get("arguments").is_some_and(|arguments| !arguments.is_array());
-    is_function || (has_tool_and_argument_keys(members.keys()) && TOOL_KEYS.into_iter().any(is_string))
+    let has_tool_name = || TOOL_KEYS.into_iter().any(is_string);
+    is_function || (has_tool_and_argument_keys(members.keys()) && has_tool_name())
 }
 
 fn has_call_type(object: &Value) -> bool {

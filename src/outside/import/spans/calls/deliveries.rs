@@ -6,12 +6,10 @@
 //! 2. It has the same *content*: the same idempotency key, or else exactly the same payload. This is needed if the
 //!    client passed on no trace context, or if a span in between is missing.
 //! 3. It is not in the log, so a call is made from the server span alone.
-//!
-//! Each call is stored in a *node*. The `caller` of a server span is the index of that node.
 
 use std::collections::HashMap;
 
-use super::{CallNode, CallsBuilder, NodeIndex};
+use super::{CallNode, CallsBuilder, NodeIndex, is_logged_payload};
 use crate::evidence::Fingerprint;
 use crate::import::access::Access;
 use crate::import::limit::{CALLERS_MAX, Limit};
@@ -25,15 +23,15 @@ impl CallsBuilder<'_> {
     pub(super) fn add_deliveries(&mut self) {
         // A proxy's span is not a delivery, but it may be the only span that recorded the key.
         for (index, _, request) in self.spans_with_role(SpanRole::Proxy) {
-            if let Some(caller) = self.caller_by_ancestry(index) {
-                self.calls.nodes[caller].call.key.fill_if_missing(&request.key);
+            if let Some(call_node) = self.call_by_ancestry(index) {
+                self.calls.nodes[call_node].call.key.fill_if_missing(&request.key);
             }
         }
 
         let mut unmatched = Vec::new();
         for (index, span, request) in self.spans_with_role(SpanRole::Delivery) {
-            match self.caller_by_ancestry(index) {
-                Some(caller) => self.add_server_span(caller, index, span, request),
+            match self.call_by_ancestry(index) {
+                Some(call_node) => self.add_server_span(call_node, index, span, request),
                 None => unmatched.push((index, span, request)),
             }
         }
@@ -45,22 +43,22 @@ impl CallsBuilder<'_> {
         for (index, span, request) in unmatched {
             let same_content = content_hash(&request.key, request).and_then(|content| calls_by_content.get(&content));
             let candidates = same_content.map(Vec::as_slice).unwrap_or_default();
-            if let Some(caller) = self.choose_caller(candidates, span) {
-                self.add_server_span(caller, index, span, request);
+            if let Some(call_node) = self.choose_call(candidates, span) {
+                self.add_server_span(call_node, index, span, request);
                 continue;
             }
 
-            let has_untried_callers = candidates.len() > CALLERS_MAX;
-            if has_untried_callers && request.access.may_duplicate() {
+            let has_untried_calls = candidates.len() > CALLERS_MAX;
+            if has_untried_calls && request.access.may_duplicate() {
                 self.calls.limit_hits.push(span.limit_hit_here(Limit::Callers));
             }
-            let caller = self.add_call_without_client(index, span, request);
-            self.add_server_span(caller, index, span, request);
+            let call_node = self.add_call_without_client(index, span, request);
+            self.add_server_span(call_node, index, span, request);
         }
     }
 
     /// The call above a server's or proxy's span.
-    fn caller_by_ancestry(&self, server: SpanIndex) -> Option<NodeIndex> {
+    fn call_by_ancestry(&self, server: SpanIndex) -> Option<NodeIndex> {
         let enclosing = self.enclosing_requests.above(server)?;
         if let Some(&node) = self.calls.node_by_span.get(&enclosing) {
             return Some(node);
@@ -91,22 +89,23 @@ impl CallsBuilder<'_> {
     }
 
     /// Chooses among the calls with the content of a server span. The first that has no delivery yet is preferred.
-    fn choose_caller(&self, candidates: &[NodeIndex], server: &Span) -> Option<NodeIndex> {
+    fn choose_call(&self, candidates: &[NodeIndex], server: &Span) -> Option<NodeIndex> {
         let nodes = &self.calls.nodes;
         let sent_count = candidates.partition_point(|node| nodes[*node].call.sent_at <= server.start);
 
-        // To bound the time, only a window of `CALLERS_MAX` calls around the request's arrival is tried.
+        // To bound the time, only a window of `CALLERS_MAX` calls is tried. It is centred on the request's arrival,
+        // but moved back if it would reach past the last candidate.
         let centred_start = sent_count.saturating_sub(CALLERS_MAX / 2);
         let latest_start = candidates.len().saturating_sub(CALLERS_MAX);
         let window = candidates.iter().skip(centred_start.min(latest_start)).take(CALLERS_MAX).copied();
         let mut undelivered = window.filter(|node| nodes[*node].call.deliveries.is_empty());
 
-        // If the span names no parent, the client passed on no trace context. The caller may then be in any trace.
+        // If the span names no parent, the client passed on no trace context. The call may then be in any trace.
         if server.is_root() {
             // If all calls have been delivered, the last one that was sent has arrived again.
             return undelivered.next().or(candidates[..sent_count].last().copied());
         }
-        // The span names a parent, so its caller is in the same trace. If no call there fits, the client was killed
+        // The span names a parent, so its call is in the same trace. If no call there fits, the client was killed
         // before it exported its span.
         undelivered.find(|node| self.tree.spans[nodes[*node].span].trace_id == server.trace_id)
     }
@@ -124,16 +123,16 @@ impl CallsBuilder<'_> {
     }
 
     /// Adds the server span at `index` to a call as a delivery, and fills in the facts that only the server logged.
-    fn add_server_span(&mut self, caller: NodeIndex, index: SpanIndex, span: &Span, request: &Request) {
-        let node = &mut self.calls.nodes[caller];
+    fn add_server_span(&mut self, call_node: NodeIndex, index: SpanIndex, span: &Span, request: &Request) {
+        let node = &mut self.calls.nodes[call_node];
         let is_message = request.protocol == Protocol::Message;
         node.server_span.get_or_insert(index);
         node.task_field_hash = node.task_field_hash.or(request.task_field_hash);
         node.call.key.fill_if_missing(&request.key);
-        if node.call.arguments.is_none() {
-            // The server's arguments are either the real payload, which has `fingerprints`, or only attributes of its
-            // span. Attributes are not taken, because they may differ between duplicates, as a new order's ID does.
-            node.call.arguments = request.arguments.clone().filter(|arguments| arguments.fingerprints.is_some());
+        // If the server logged no payload, its arguments are only attributes of its span. Those are not taken, because
+        // they may differ between duplicates, as a new order's ID does.
+        if node.call.arguments.is_none() && is_logged_payload(request.arguments.as_deref()) {
+            node.call.arguments.clone_from(&request.arguments);
         }
         // The server's span may show that a `POST` only reads, as for a GraphQL query.
         if request.access == Access::Read && !is_message {
@@ -152,7 +151,7 @@ impl CallsBuilder<'_> {
             consumer: is_message.then(|| Fingerprint::of((&span.service_name, span.name_hash, request.message_id))),
             ..Delivery::default()
         };
-        let reference = self.calls.add_delivery(caller, delivery);
+        let reference = self.calls.add_delivery(call_node, delivery);
         self.calls.delivery_by_span.insert(index, reference);
     }
 }

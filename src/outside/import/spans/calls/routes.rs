@@ -1,11 +1,8 @@
-//! Adjusts the route of each call that is inside a *wrapper*: a tool or SDK span, such as `execute_tool pay`.
+//! Decides which requests inside a *wrapper* can be attempts at one task. A wrapper is a tool's or an SDK's span.
 //!
-//! A *route* identifies what was called: `POST /charges` for an HTTP request, or `pay` for a tool. Only calls with the
-//! same route can be attempts at one task. A first pass keeps calls apart by giving them different routes. A second
-//! pass joins some calls by giving them the same route.
-//!
-//! Both passes change only the route in a call's *node*, its entry in the list of calls. A span always keeps the route
-//! that was logged.
+//! A span's *logged route* says what was called: `POST /charges`, or the tool `pay`. That is too coarse, because the
+//! tools `pay` and `tip` may both send `POST /charges`. So each call also has a *grouping route*, which starts as the
+//! logged route and is adjusted here. Only calls with the same grouping route can be attempts at one task.
 
 use std::collections::HashMap;
 
@@ -14,33 +11,39 @@ use crate::evidence::Fingerprint;
 use crate::import::spans::span::Span;
 use crate::import::spans::tree::SpanIndex;
 
-/// A span's trace and logged route. All spans of `pay` in one trace have the same value.
-type RouteInTrace = Fingerprint;
+/// Equal for all spans with one logged route in one trace, such as all runs of `pay`.
+#[derive(PartialEq, Eq, Hash)]
+struct NameInTrace(Fingerprint);
 
-/// Maps a wrapper's logged route, such as `pay`, to the new route of the first request inside any `pay` of that trace.
-type FirstInnerRoutes = HashMap<RouteInTrace, Fingerprint>;
+impl NameInTrace {
+    fn of(span: &Span) -> Self {
+        Self(Fingerprint::of((&span.trace_id, span.logged_route())))
+    }
+}
 
 impl CallsBuilder<'_> {
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
-        let first_inner_routes = self.separate_requests_of_different_tasks();
-        self.join_calls_named_like_wrappers(&first_inner_routes);
+        let first_route_by_wrapper = self.separate_requests_of_different_tasks();
+        self.join_calls_named_like_wrappers(&first_route_by_wrapper);
     }
 
     /// Equal requests are different tasks if different tools sent them. And if a tool sends its request again after a
-    /// success, it is assumed to want a second charge. So a request's new route includes its wrapper, and the number
-    /// of earlier successes:
+    /// success, it is assumed to want a second charge. So the grouping route includes the wrapper, and the number of
+    /// earlier successes:
     ///
     /// ```text
-    /// pay                     the new route
+    /// pay                     the grouping route
     /// ├ POST /charges  500    (pay, POST /charges, 0)
     /// ├ POST /charges  201    (pay, POST /charges, 0)    a retry
     /// └ POST /charges  201    (pay, POST /charges, 1)    another task
     /// ```
-    fn separate_requests_of_different_tasks(&mut self) -> FirstInnerRoutes {
+    ///
+    /// Returns the grouping route of the first request under each wrapper's name: here `(pay, POST /charges, 0)`.
+    fn separate_requests_of_different_tasks(&mut self) -> HashMap<NameInTrace, Fingerprint> {
         let spans = &self.tree.spans;
         // The number of successful requests so far, by wrapper and logged route.
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
-        let mut first_inner_routes = FirstInnerRoutes::new();
+        let mut first_route_by_wrapper = HashMap::new();
 
         for node_index in 0..self.calls.nodes.len() {
             let call_span = self.calls.nodes[node_index].span;
@@ -58,45 +61,39 @@ impl CallsBuilder<'_> {
             if node.call.succeeded() {
                 *earlier_successes += 1;
             }
-            first_inner_routes.entry(route_in_trace(&spans[wrapper])).or_insert(node.grouping_route);
+            first_route_by_wrapper.entry(NameInTrace::of(&spans[wrapper])).or_insert(node.grouping_route);
         }
-        first_inner_routes
+        first_route_by_wrapper
     }
 
-    /// Handles a call that was logged with the same route as a wrapper. The call is taken for another attempt at that
-    /// wrapper's work, so it gets the route of the wrapper's first request. This happens in two situations.
+    /// If a call has the name of a wrapper, it is taken for another attempt at that wrapper's first request.
     ///
-    /// A tool times out with no request in the log, and the agent runs the tool again:
-    ///
-    /// ```text
-    /// 1  pay  timed out            a call named like wrapper 2, so it gets the route of 3
-    /// 2  pay                       a wrapper
-    /// 3  └ POST /charges  201
-    /// ```
-    ///
-    /// Or a tool asks an SDK for one charge, and the SDK makes two. The first pass has separated those requests,
-    /// because one follows a success. They must be joined again, because the second charge is a duplicate:
+    /// For example, a tool times out with no request in the log, and the agent runs the tool again:
     ///
     /// ```text
-    /// 4  pay
-    /// 5  └ POST /charges           the SDK's span, a wrapper
-    /// 6    ├ POST /charges  201
-    /// 7    └ POST /charges  201    a call named like wrapper 5, so it gets the route of 6
+    /// pay  timed out             is named like the wrapper `pay`, so it joins A
+    /// pay
+    /// └ POST /charges  201       A
     /// ```
     ///
-    /// The rule applies only to tools and their requests. Without the tool in line 4, calls 6 and 7 stay separate.
-    fn join_calls_named_like_wrappers(&mut self, first_inner_routes: &FirstInnerRoutes) {
+    /// The rule also tells an SDK from a tool. A tool may charge twice on purpose, but an SDK that was asked for one
+    /// charge must not. If the SDK's span is named after its request, the second charge is joined as a duplicate:
+    ///
+    /// ```text
+    /// pay
+    /// └ POST /charges            the SDK's span
+    ///   ├ POST /charges  201     B
+    ///   └ POST /charges  201     is named like the SDK's span, so it joins B
+    /// ```
+    fn join_calls_named_like_wrappers(&mut self, first_route_by_wrapper: &HashMap<NameInTrace, Fingerprint>) {
         let spans = &self.tree.spans;
         for node in &mut self.calls.nodes {
+            // Known limit: if an SDK charges twice outside any tool, its requests stay separate tasks.
             if node.is_tool_or_inside_tool
-                && let Some(&route) = first_inner_routes.get(&route_in_trace(&spans[node.span]))
+                && let Some(&route) = first_route_by_wrapper.get(&NameInTrace::of(&spans[node.span]))
             {
                 node.grouping_route = route;
             }
         }
     }
-}
-
-fn route_in_trace(span: &Span) -> RouteInTrace {
-    Fingerprint::of((&span.trace_id, span.logged_route()))
 }

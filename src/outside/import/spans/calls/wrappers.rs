@@ -3,27 +3,34 @@
 //! Such a span is a *wrapper*. For example, `execute_tool pay` has the arguments that the `POST /charges` inside it
 //! lacks. If the tool timed out, the call counts as timed out too, because its response never reached the agent.
 //!
-//! A call may have several wrappers, which are applied from the inside out. For example, one tool may be logged twice:
+//! A call may have several wrappers, which are applied from the inside out:
 //!
 //! ```text
-//! shop_pay             the tool, under a longer name
-//! └ pay                the same tool
-//!   └ POST /charges    the call
+//! billing_agent            a sub-agent, which is logged as a tool
+//! └ shop_pay               the tool `pay`, logged a second time under a longer name
+//!   └ pay                  the tool
+//!     └ charges.create     an SDK's span
+//!       └ POST /charges    the call
 //! ```
 
 mod ending;
 
-use std::mem;
-
-use super::{CallNode, CallsBuilder};
+use super::{CallNode, CallsBuilder, is_logged_payload};
 use crate::import::access::Access;
 use crate::import::limit::SPAN_DEPTH_MAX;
 use crate::import::spans::request::{Protocol, Request};
 use crate::import::spans::tree::{SpanIndex, SpanTree};
 use crate::import::task::{Call, LoggedKey};
 
+/// The span directly inside a wrapper, on the way to the call.
+#[derive(Clone, Copy)]
+enum InnerSpan<'a> {
+    Tool { name: &'a str },
+    Sdk,
+    Call,
+}
+
 impl CallsBuilder<'_> {
-    /// Updates the calls that the builder has collected from the spans. Each call is stored in a `CallNode`.
     pub(super) fn inherit_from_wrappers(&mut self) {
         for node_index in 0..self.calls.nodes.len() {
             let wrappers: Vec<_> = self.wrappers(self.calls.nodes[node_index].span).take(SPAN_DEPTH_MAX).collect();
@@ -41,25 +48,27 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     let Some(wrapper) = tree.spans[wrapper_index].request() else { return };
 
     // `outermost_span` starts at the call's own span, and moves outwards with each wrapper.
-    let enclosed_span = mem::replace(&mut node.outermost_span, wrapper_index);
-    let enclosed_tool = tree.spans[enclosed_span].tool_request();
+    let inner = match tree.spans[node.outermost_span].tool_request() {
+        Some(tool) => InnerSpan::Tool { name: &tool.operation },
+        None if node.outermost_span == node.span => InnerSpan::Call,
+        None => InnerSpan::Sdk,
+    };
+    node.outermost_span = wrapper_index;
     node.is_tool_or_inside_tool |= wrapper.protocol == Protocol::Tool;
 
-    // A call inherits nothing from an agent that called its tool, because the agent's arguments are not the call's.
-    // Only the name tells such an agent from a tool that is logged twice: `shop_pay` ends with `pay`, and
-    // `billing_agent` does not.
-    let wrapper_is_agent = enclosed_tool.is_some_and(|tool| !wrapper.operation.ends_with(&*tool.operation));
+    // A call inherits nothing from a sub-agent, whose arguments are not the call's. Only the name tells a sub-agent
+    // from a tool that is logged twice: `shop_pay` ends with the name of the tool inside, and `billing_agent` does not.
+    let wrapper_is_agent = matches!(inner, InnerSpan::Tool { name } if !wrapper.operation.ends_with(name));
     if wrapper_is_agent {
         return;
     }
 
-    inherit_arguments_and_key(&mut node.call, wrapper, enclosed_tool);
+    inherit_arguments_and_key(&mut node.call, wrapper, inner);
     node.task_field_hash = node.task_field_hash.or(wrapper.task_field_hash);
 
     // A tool's name helps to decide the call's `access`: whether it reads or writes.
-    // Known limit: the name is ignored if an SDK's span lies directly inside the tool, between `pay` and the POST.
-    let encloses_sdk_span = enclosed_span != node.span && enclosed_tool.is_none();
-    if wrapper.protocol == Protocol::Tool && !encloses_sdk_span {
+    // Known limit: the name is ignored if an SDK's span lies directly inside the tool.
+    if wrapper.protocol == Protocol::Tool && !matches!(inner, InnerSpan::Sdk) {
         node.access = access_inside_tool(node.access, wrapper.access);
     }
 
@@ -69,35 +78,35 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     }
 }
 
-fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, enclosed_tool: Option<&Request>) {
-    // If a call's payload was logged, its arguments have `fingerprints`, which are hashes of that payload. Otherwise
-    // they are only attributes of its span, such as `order.id`, and the wrapper's arguments replace them.
-    let call_logged_payload = call.arguments.as_ref().is_some_and(|arguments| arguments.fingerprints.is_some());
-    let takes_arguments = wrapper.arguments.is_some() && !call_logged_payload;
+fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpan<'_>) {
+    // Without a payload, a call has at most its span's attributes, such as `order.id`. The wrapper's arguments win.
+    let call_has_payload = is_logged_payload(call.arguments.as_deref());
+    let takes_arguments = wrapper.arguments.is_some() && !call_has_payload;
     if takes_arguments {
         call.arguments.clone_from(&wrapper.arguments);
     }
 
-    // - `Known`: the span shows a key.
-    // - `Absent`: the span shows no key.
-    // - `Unknown`: the span may hide a key. The key was redacted, or the span is a tool that logged no arguments.
-    match (&call.key, &wrapper.key) {
-        // `pay` logged a key, and the POST did not.
-        (LoggedKey::Absent | LoggedKey::Unknown, LoggedKey::Known(_)) => call.key.clone_from(&wrapper.key),
-        // `pay` may have had a key, which the POST may have sent in a header that was not logged.
-        (LoggedKey::Absent, LoggedKey::Unknown) => {
-            // If only the POST logged what it sent, its span is the better evidence, and the key stays absent.
-            let only_call_logged_payload = call_logged_payload && wrapper.arguments.is_none();
-            if !only_call_logged_payload {
+    // A key that the call already shows is never replaced.
+    if matches!(call.key, LoggedKey::Known(_)) {
+        return;
+    }
+    match wrapper.key {
+        LoggedKey::Known(_) => call.key.clone_from(&wrapper.key),
+        // The wrapper may hide a key: the key was redacted, or the tool logged no arguments. The POST may have sent
+        // that key in an unlogged header. But if only the POST logged what it sent, its span is the better evidence.
+        LoggedKey::Unknown => {
+            let call_is_better_evidence = call_has_payload && wrapper.arguments.is_none();
+            if !call_is_better_evidence {
                 call.key = LoggedKey::Unknown;
             }
         }
-        // A tool's second span can settle a doubt that its first span raised. `pay` logged no arguments, which made the
-        // POST's key unknown. Now `shop_pay` supplies the arguments, and they contain no key.
-        (LoggedKey::Unknown, LoggedKey::Absent) if takes_arguments && enclosed_tool.is_some() => {
-            call.key = LoggedKey::Absent;
+        // The wrapper shows no key. That removes a doubt if a tool is logged twice: the inner `pay` lacks its
+        // arguments, but the outer `shop_pay` has them, and they contain no key.
+        LoggedKey::Absent => {
+            if takes_arguments && matches!(inner, InnerSpan::Tool { .. }) {
+                call.key = LoggedKey::Absent;
+            }
         }
-        _ => {}
     }
 }
 

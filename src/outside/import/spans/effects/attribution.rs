@@ -1,7 +1,6 @@
 //! Finds the request that caused a database write in an OpenTelemetry trace.
 //!
-//! A client's request is a *call*, and each arrival of it at the service is a *delivery*. Normally, the write lies
-//! below the server's span, which is that delivery. But the log may lack the server's span:
+//! Normally, the write lies below the server's span, which is one delivery of the call. But the log may lack that span:
 //!
 //! ```text
 //! Normal                     Below the client           Parent missing
@@ -55,11 +54,9 @@ impl<'a> Attributor<'a> {
     }
 
     /// Finds the delivery that made a write, and adds an implied one if necessary.
-    ///
-    /// `may_lack_server_span` is true in the third picture.
-    pub(super) fn attribute(&mut self, write: SpanIndex, may_lack_server_span: bool) -> Option<Attribution> {
+    pub(super) fn attribute(&mut self, write: SpanIndex, has_missing_ancestor: bool) -> Option<Attribution> {
         let Some(request) = self.enclosing_requests.at_or_above(write) else {
-            return self.attribute_by_trace(write, may_lack_server_span);
+            return self.attribute_by_trace(write, has_missing_ancestor);
         };
         let delivery = match self.roles[request] {
             SpanRole::Delivery => *self.calls.delivery_by_span.get(&request)?,
@@ -71,7 +68,7 @@ impl<'a> Attributor<'a> {
     }
 
     /// The write has no request above it, so this guesses among the calls with the same trace id.
-    fn attribute_by_trace(&mut self, write: SpanIndex, may_lack_server_span: bool) -> Option<Attribution> {
+    fn attribute_by_trace(&mut self, write: SpanIndex, has_missing_ancestor: bool) -> Option<Attribution> {
         let span = &self.tree.spans[write];
         let nodes = &self.calls.nodes;
         let by_trace = self.nodes_by_trace.get_or_insert_with(|| nodes_by_trace(self.tree, nodes));
@@ -81,7 +78,7 @@ impl<'a> Attributor<'a> {
         // A span is exported when it ends. If a service is killed during a request, it may have exported the write's
         // span, but not the server's. So the write goes to the latest earlier call that has no server span.
         let mut latest_calls = in_trace[..earlier_count].iter().rev().take(CALLERS_MAX);
-        if may_lack_server_span && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
+        if has_missing_ancestor && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
             return Some(Attribution {
                 delivery: self.implied_delivery(node, write),
                 found_by: FoundBy::MissingServerSpan,
@@ -99,7 +96,7 @@ impl<'a> Attributor<'a> {
         }
 
         // `latest_calls` left out some of the earlier calls, so the user is warned.
-        if may_lack_server_span && earlier_count > CALLERS_MAX {
+        if has_missing_ancestor && earlier_count > CALLERS_MAX {
             self.calls.limit_hits.push(span.limit_hit_here(Limit::Callers));
         }
         None

@@ -1,4 +1,4 @@
-//! Counts the effects in the writes of one delivery, which is one arrival of a call at the service.
+//! Counts the effects in the writes of one delivery.
 //!
 //! The user can name the spans that are effects, as in `--effect "INSERT orders"`. Each such span counts as one effect.
 //!
@@ -72,7 +72,7 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[AttributedWrite], delivery:
             }
             WriteSpan::Statement(kind) if Some(kind) == counted_kind => {
                 delivery.write_count += 1;
-                // The same handler with the same input is the same job.
+                // Two spans execute the same job if they have the same service, endpoint and input.
                 let job_id = write.handler.map(|handler| tree.spans[handler].handler_and_input_id());
                 jobs.entry(job_id).or_default().add_write(write);
             }

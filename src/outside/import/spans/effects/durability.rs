@@ -53,7 +53,7 @@ impl Durability {
             match timed.boundary {
                 // The end of the write's own transaction was not logged.
                 TransactionBoundary::Begin if is_in_transaction => break,
-                // A write outside a transaction has committed itself by the next `BEGIN`.
+                // `COMMIT` commits the write. Outside a transaction, a write has committed itself by the next `BEGIN`.
                 TransactionBoundary::Begin | TransactionBoundary::Commit => return Self::Committed,
                 TransactionBoundary::Rollback => return Self::RolledBack,
                 TransactionBoundary::RollbackTo(name) => {

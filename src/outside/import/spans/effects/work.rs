@@ -37,8 +37,7 @@ impl<'a> UnitsOfWork<'a> {
             .nearest_by_span(|index| tree.spans[index].kind.is_server_or_consumer() || tree.parent(index).is_none());
         let mut units = Self { tree, tops, boundaries: HashMap::new() };
         for (index, span) in tree.spans.iter().enumerate() {
-            if let Activity::Database { system: database, statement: Statement::Transaction(boundary) } = span.activity
-            {
+            if let Activity::Database { database, statement: Statement::Transaction(boundary) } = span.activity {
                 let timed = TimedBoundary { at: span.end_or_start(), boundary };
                 units.boundaries.entry((units.unit_id(index), database)).or_default().push(timed);
             }
@@ -89,9 +88,9 @@ impl<'a> UnitsOfWork<'a> {
         self.tops.at_or_above(span).filter(|top| self.tree.spans[*top].kind.is_server_or_consumer())
     }
 
-    /// Whether the log may have lost the handler of a write that has none above it. That is so if the write's highest
-    /// logged ancestor still names a parent.
-    pub(super) fn may_lack_server_span(&self, span: SpanIndex) -> bool {
+    /// Whether the span's highest logged ancestor still names a parent. The answer holds only if the span has no
+    /// handler above it, which this does not check.
+    pub(super) fn has_missing_ancestor(&self, span: SpanIndex) -> bool {
         self.top(span).parent.is_some()
     }
 

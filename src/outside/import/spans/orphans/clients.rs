@@ -19,7 +19,7 @@ pub(super) struct Clients<'a> {
     traces_starting_at_client: HashSet<&'a str>,
     /// The trace and route (service and endpoint) of each server span whose parent is in the log.
     routes_with_logged_parent: HashSet<(&'a str, Fingerprint)>,
-    /// How many successful calls have no server span, by trace and last path segment.
+    /// How many successful calls have no server span, by trace and last path segment. A proxy may rewrite the rest.
     unpaired_successes: HashMap<(&'a str, &'a str), usize>,
 }
 

@@ -33,10 +33,12 @@ pub(super) fn idempotency_key(record: &SpanRecord, options: &TrackedOptions) -> 
 fn is_usual_key_name(name: &str) -> bool {
     // A key's name ends in "key", "token" or "id". Testing the last two letters first spares most attributes the slower
     // `fields::is_key`.
-    ["ey", "EY", "en", "EN", "id", "Id", "ID"].iter().any(|ending| name.ends_with(ending))
-        // `http.response.header.idempotency-key` is not part of the request.
-        && !name.contains("response")
-        && (fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last)))
+    let ends_like_key = ["ey", "EY", "en", "EN", "id", "Id", "ID"].iter().any(|ending| name.ends_with(ending));
+    // `http.response.header.idempotency-key` is not part of the request.
+    if !ends_like_key || name.contains("response") {
+        return false;
+    }
+    fields::is_key(name) || name.rsplit_once('.').is_some_and(|(_, last)| fields::is_key(last))
 }
 
 /// Whether an attribute is the one that `--key-attribute` names. Without that option, whether the attribute has a

@@ -1,13 +1,13 @@
 //! Recognises the server spans that write nothing, and only pass their request on.
 //!
 //! ```text
-//! POST /api/charges       `incoming`: the gateway's *handler*, or server span, which only forwards
-//! └ POST /charges         `outgoing`: the gateway's call
-//!   └ POST /charges       `backend`: the handler of the service behind the gateway
+//! POST /api/charges       `incoming`: the proxy's *handler*, or server span, which only forwards
+//! └ POST /charges         `outgoing`: the proxy's call
+//!   └ POST /charges       `backend`: the handler of the service behind the proxy
 //! ```
 //!
-//! If the gateway also ran an `INSERT` or sent `POST /emails`, it would be a service in its own right. The importer
-//! checks a service's outgoing calls for duplicates too, but skips the calls of a gateway that only forwards.
+//! If the proxy also ran an `INSERT` or sent `POST /emails`, it would be a service in its own right. The importer
+//! checks a service's outgoing calls for duplicates too, but skips the calls of a proxy that only forwards.
 
 use super::{SpanRole, is_handler};
 use crate::import::spans::request::Protocol;
@@ -28,18 +28,22 @@ impl Work {
         if self.does_more_than_forward {
             return false;
         }
-        // The backend's own spans show every attempt, so the importer loses nothing by skipping the gateway.
+        // The backend's own spans show every attempt, so the importer loses nothing by skipping the proxy.
         if self.has_traced_backend {
             return true;
         }
-        // The backend is not traced. If the gateway retried, its outgoing calls are the only evidence of that. Skipping
-        // the gateway would hide them, so it is skipped only if it made a single call.
+        // The backend is not traced. If the proxy retried, its outgoing calls are the only evidence of that. Skipping
+        // the proxy would hide them, so it is skipped only if it made a single call.
         self.outgoing_calls == 1
     }
 }
 
 /// Returns, for each span index, whether that span is a handler that only forwards.
-pub(super) fn find_proxies(tree: &SpanTree, roles: &[SpanRole], calls_and_handlers: &NearestSpans<'_>) -> Vec<bool> {
+pub(super) fn find_proxies(
+    tree: &SpanTree,
+    roles: &[SpanRole],
+    nearest_call_or_handler: &NearestSpans<'_>,
+) -> Vec<bool> {
     let handlers = tree.nearest_by_span(|index| is_handler(&tree.spans[index]));
     let mut work_by_handler = vec![Work::default(); tree.spans.len()];
     let mut call_reached_backend = vec![false; tree.spans.len()];
@@ -59,8 +63,8 @@ pub(super) fn find_proxies(tree: &SpanTree, roles: &[SpanRole], calls_and_handle
             }
             // The span is a second handler, as in the last line of the diagram.
             Activity::Handler(backend) if !backend.has_read_only_method() => {
-                // The gateway's call between the two handlers, if it was logged.
-                let call_between = calls_and_handlers.above(index).filter(|above| *above != enclosing_handler);
+                // The proxy's call between the two handlers, if it was logged.
+                let call_between = nearest_call_or_handler.above(index).filter(|above| *above != enclosing_handler);
                 // Forwarding may change a path's prefix, as from `/api/charges` to `/charges`.
                 if !incoming.may_be_forwarded_as(backend) {
                     work.does_more_than_forward = true;
@@ -76,9 +80,9 @@ pub(super) fn find_proxies(tree: &SpanTree, roles: &[SpanRole], calls_and_handle
             // The span is an outgoing call. A request that only reads, such as a `GET`, does not have the role `Call`.
             Activity::Client(outgoing) if roles[index] == SpanRole::Call => {
                 work.outgoing_calls = work.outgoing_calls.saturating_add(1);
-                // A gateway passes the client's key on. Another key shows another operation.
+                // A proxy passes the client's key on. Another key shows another operation.
                 let has_own_key = outgoing.key.text().is_some() && outgoing.key != incoming.key;
-                // Some gateways log an outgoing call without a method or a path. If that call failed, there may be no
+                // Some proxies log an outgoing call without a method or a path. If that call failed, there may be no
                 // backend span to compare either. The call is then assumed to have forwarded the request.
                 let failed_without_path = outgoing.protocol == Protocol::Unknown && span.failure.is_some();
                 let may_be_same_request =

@@ -7,29 +7,20 @@
 //! the level below    └ POST /charges            └ POST /charges
 //! ```
 //!
-//! Calls with the same key or task name are one task. An equal call can also join an earlier call in three ways:
+//! The two orders are one task, because the second follows a failure. The two charges are another task, because the
+//! shop handled the same order twice.
 //!
-//! | Way | The later call | Example | Is normally sought in |
-//! |---|---|---|---|
-//! | *Retry* | Follows a failure | The second order | The same scope |
-//! | *Rerun* | Comes from work that ran twice | The second charge | The other run of that work |
-//! | *Repeat* | Follows a success | An e-mail that is sent twice | The same turn |
-//!
-//! A *scope* is the agent's conversation, or else the trace. A *turn* is a stretch of a trace in which the client
-//! cancelled or deleted nothing. "Order, cancel, order" has two turns, so its second order is not a repeat.
-//!
-//! [`history::group`] applies those rules. This file collects the facts for it from the tree of OpenTelemetry spans.
-//! The [`TaskBuilder`] of tasks holds that `tree`, and an index of what the spans around a call say, its `surroundings`.
+//! [`history::group_into_tasks`] has the rules. This file collects the facts for those rules from the tree of spans.
 
-use super::{Level, TaskBuilder};
+use super::{Level, TaskBuilder, TopTaskId};
 use crate::evidence::Fingerprint;
-use crate::evidence::history::{self, LoggedCall, RetryLocation};
+use crate::evidence::history::{self, LoggedCall, RetryLocation, TaskMembership};
 use crate::import::access::Access;
 use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
 use crate::import::spans::calls::CallNode;
 
-/// How long after a success an equal call in a HAR file still counts as a repeat. A HAR file is a browser's network
+/// How long after a success an equal call in a HAR file still joins its task. A HAR file is a browser's network
 /// log, and needs this limit because it may cover a whole session.
 const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
 const UNLIMITED_WINDOW_NS: u64 = u64::MAX;
@@ -46,15 +37,9 @@ impl TaskBuilder<'_> {
         }
         level.memberships = history::group_into_tasks(&calls);
 
-        // Note which task of the top level each call serves. A charge serves the task of its order. The charge's
-        // `enclosing_delivery` points to that order.
-        let top_task_ids = level.nodes.iter().zip(&level.memberships).map(|(node, membership)| {
-            match (node.enclosing_delivery, above) {
-                (Some(outer), Some(above)) => above.top_task_ids[outer.node],
-                _ => membership.task,
-            }
-        });
-        level.top_task_ids = top_task_ids.collect();
+        // A duplicate charge also shows as a duplicate order. To report it once, each call needs its top-level task.
+        let members = level.nodes.iter().zip(&level.memberships);
+        level.top_task_ids = members.map(|(node, membership)| top_task_of(node, membership, above)).collect();
     }
 
     /// The facts by which a call is grouped: its own, and those that its place in the tree adds.
@@ -75,11 +60,11 @@ impl TaskBuilder<'_> {
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service_name)),
             task_name: node.task_field_hash.or_else(|| self.task_name_from_attributes(node)),
             rerun_fingerprint: None, // Set afterwards, by `group`.
+            // The retry of a failed call is normally in the same scope.
             scope: conversation.unwrap_or(trace),
-            // A repeat must be in the same turn, so `None` rules it out. Each deletion starts a new turn.
-            turn: may_count_as_repeat(node).then(|| Fingerprint::of((trace, self.surroundings.deletions_before(node)))),
+            turn: self.turn(node, trace),
             repeat_window: if span.format == LogFormat::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
-            retry_location: self.origin(node, conversation),
+            retry_location: self.retry_location(node, conversation),
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
             ended_at: node.tool_failed_at.map_or(call_facts.ended_at, |failed_at| failed_at.min(call_facts.ended_at)),
             succeeded: call_facts.succeeded && node.tool_failed_at.is_none(),
@@ -87,13 +72,27 @@ impl TaskBuilder<'_> {
         }
     }
 
+    /// After a success, an equal call joins the same task only if both calls are in one *turn*: a stretch of a trace in
+    /// which the client deleted nothing. "Order, cancel, order" has two turns, and therefore two tasks.
+    ///
+    /// `None` if an equal call after a success is always a new task.
+    fn turn(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
+        // Agents repeat harmless tools on purpose. A tool is suspect if its name suggests harm, as `create_order` does,
+        // or if the server's span is there to show its effect.
+        let is_suspect = node.access == Access::Create || node.server_span.is_some();
+        if node.is_tool_or_inside_tool && !is_suspect {
+            return None;
+        }
+        Some(Fingerprint::of((trace, self.surroundings.deletions_before(node))))
+    }
+
     fn task_name_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
         // The server's span may be the only one with the attribute.
         self.surroundings.task_name_hash(node.span).or_else(|| self.surroundings.task_name_hash(node.server_span?))
     }
 
-    /// Says whether a retry of this call may appear outside the call's scope. That depends on what made the call.
-    fn origin(&self, node: &CallNode, conversation: Option<Fingerprint>) -> RetryLocation {
+    /// Says whether a retry of this call may appear outside the call's scope: its conversation, or else its trace.
+    fn retry_location(&self, node: &CallNode, conversation: Option<Fingerprint>) -> RetryLocation {
         let span = &self.tree.spans[node.outermost_span];
         // An agent retries within its conversation, and a browser within its HAR file.
         if conversation.is_some() || span.format == LogFormat::Har {
@@ -122,11 +121,11 @@ impl TaskBuilder<'_> {
     }
 }
 
-fn may_count_as_repeat(node: &CallNode) -> bool {
-    if !node.is_tool_or_inside_tool {
-        return true;
+fn top_task_of(node: &CallNode, membership: &TaskMembership, above: Option<&Level>) -> TopTaskId {
+    match (node.enclosing_delivery, above) {
+        // A charge serves the same top task as the order that the shop was handling.
+        (Some(delivery), Some(above)) => above.top_task_ids[delivery.node],
+        // The call is at the top level itself.
+        _ => membership.task,
     }
-    // Agents repeat harmless tools on purpose. So a tool call counts only if its name suggests harm, as `create_order`
-    // does, or if the server's span is there to show its effect.
-    node.access == Access::Create || node.server_span.is_some()
 }

@@ -9,7 +9,7 @@
 //! ```
 //!
 //! All four charges look alike, and none failed. Only their places in the trace show that C repeats A, and D repeats B.
-//! This file gives each pair an equal `rerun_fingerprint` value, which later puts the pair in one task.
+//! This file gives each pair an equal `rerun_fingerprint`, which later puts the pair in one task.
 //!
 //! `nodes` and `calls` are parallel lists of the calls at one depth, here A to D. A node says where its call is in the
 //! trace. `incoming` lists the level above, here the two orders, and a node's `enclosing_delivery` points into it.
@@ -75,7 +75,7 @@ impl TaskBuilder<'_> {
     pub(super) fn mark_redelivered_messages(&self, nodes: &[CallNode], calls: &mut [LoggedCall<'_>]) {
         for (node, call) in nodes.iter().zip(calls) {
             let span = &self.tree.spans[node.span];
-            // `consumer_and_message` identifies a message by its id, or else by the parent span that sent it.
+            // Only the message's id, or else the parent span that sent it, can show that two spans got one message.
             let has_message_id = span.request().is_some_and(|request| request.message_id.is_some());
             let is_identifiable = has_message_id || span.parent.is_some();
             if is_identifiable && !node.call.is_logged_by_client {
@@ -89,8 +89,8 @@ impl TaskBuilder<'_> {
 /// equal for incoming calls that are certainly repeats, such as the two orders.
 fn incoming_call_group(outgoing: &CallNode, incoming: &[TaskMembership]) -> Option<usize> {
     let incoming_index = outgoing.enclosing_delivery?.node;
-    // A task may also include a reworded order, which could be a second purchase with its own charges. So a task is
-    // divided into parts, and only the calls within one part are known to be repeats.
+    // A task may also include a reworded order, which could be a second purchase with its own charges. So this is
+    // not the whole task, but only the part of it whose calls are certainly repeats.
     Some(incoming[incoming_index].certain_part)
 }
 

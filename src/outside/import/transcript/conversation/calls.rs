@@ -22,25 +22,30 @@ use crate::import::transcript::{EntryOrigin, LoggedAs, ToolCall};
 const NOTE_WORDS: &str = "todo todos plan intent memory";
 
 impl Conversation {
-    pub(super) fn add_call(&mut self, call: ToolCall, stamp: EntryOrigin, format: LogFormat, options: &TrackedOptions) {
+    pub(super) fn add_call(
+        &mut self,
+        call: ToolCall,
+        origin: EntryOrigin,
+        format: LogFormat,
+        options: &TrackedOptions,
+    ) {
         // Some formats log a call twice: for example, when the model asks for it, and again when the tool runs.
         if self.is_already_logged(&call) {
             return;
         }
         // A resumed session may start with copies of earlier calls. A call and its copy have the same *identity*, which
         // is a hash. The identity is `None` if neither the call nor its log line has a unique id.
-        let identity = call.identity(stamp);
+        let identity = call.identity(origin);
         let is_copy_in_resumed_session = identity.is_some_and(|identity| !self.seen_identities.insert(identity));
         if is_copy_in_resumed_session {
             return;
         }
 
         self.remember_as_logged(&call);
-        // Even `None` is stored, because a call's position in this list serves as its index.
+        // Even `None` is stored, so that the list can be indexed by call number.
         self.call_identities.push(identity);
 
         let ToolCall { id, mut name, input, logged_as } = call;
-        // An import has a memory limit.
         self.memory_usage.count_tool_call(&id);
 
         // Some results have no call id. They simply follow their call, or name only its tool. So remember the latest
@@ -53,9 +58,9 @@ impl Conversation {
             self.nameless_call_count += 1;
         }
 
-        let waiting = self.classify_and_store(&name, parse_named_arguments(input), stamp, format, options);
-        // An agent can run a script that calls tools. The harness logs each such call as an event. So the writes of an
-        // event may belong to a script that is still running.
+        let waiting = self.classify_and_store(&name, parse_named_arguments(input), origin, format, options);
+        // If a script such as `exec "tools.pay(...)"` calls a tool, the harness logs that call as an event. Without a
+        // link, the payment would be reported twice: once for the script, and once for the event.
         if logged_as == LoggedAs::HarnessEvent
             && let WaitingCall::Writes(writes) = &waiting
         {
@@ -68,7 +73,7 @@ impl Conversation {
         &mut self,
         name: &str,
         input: Map<String, Value>,
-        stamp: EntryOrigin,
+        origin: EntryOrigin,
         format: LogFormat,
         options: &TrackedOptions,
     ) -> WaitingCall {
@@ -77,31 +82,33 @@ impl Conversation {
         }
 
         // With `--match PATTERN`, the user chooses which calls are checked for duplicates.
-        let selection = MatchResult::of(name, &input, options);
-        let ToolUses { uses, limits_reached: reached_parser_limits } = ToolUses::of_call(name, input, options);
+        let match_result = MatchResult::of(name, &input, options);
+        let ToolUses { uses, limits_reached } = ToolUses::of_call(name, input, options);
         // A command that is too large to parse in full may hide a write, so the user is warned.
-        if selection != MatchResult::Excluded {
-            self.limits_reached.extend(reached_parser_limits.into_iter().map(|limit| (limit, stamp.line)));
+        if match_result != MatchResult::Excluded {
+            self.limits_reached.extend(limits_reached.into_iter().map(|limit| (limit, origin.line)));
         }
 
         // `uses` lists what the call does, and is never empty. If it has several items, they are all writes. So the
         // first item shows whether the call writes.
         let first_use = &uses[0];
-        if first_use.access == Access::Read && first_use.is_shell_or_code() {
-            // A command such as `gh auth login` is not a write, but may explain why a failed write later succeeds.
-            // So its `current_step`, which is its position in the conversation, is kept.
+
+        // For a command, `Read` means only that no write was recognised. It may still change something: `gh auth login`
+        // can explain why a failed write later succeeds. So its position in the conversation is kept.
+        let is_unrecognised_command = first_use.access == Access::Read && first_use.is_shell_or_code();
+        if is_unrecognised_command {
             self.changes.command_start_steps.push(self.current_step);
         }
 
-        let is_checked_for_duplicates = match selection {
+        let is_checked_for_duplicates = match match_result {
             MatchResult::NoMatchOption => matches!(first_use.access, Access::MayWrite | Access::Create),
             MatchResult::Matched => true,
             MatchResult::Excluded => false,
         };
         if is_checked_for_duplicates {
-            WaitingCall::Writes(self.add_writes(uses, stamp, format))
+            WaitingCall::Writes(self.add_writes(uses, origin, format))
         } else if first_use.access == Access::Read {
-            WaitingCall::Read(self.add_read(name, first_use, stamp))
+            WaitingCall::Read(self.add_read(name, first_use, origin))
         } else if words::list_contains_any(NOTE_WORDS, &words::split(name)) {
             WaitingCall::NoteTaking
         } else {

@@ -26,6 +26,7 @@ pub(super) struct HarnessEvents {
     ids_first_seen_in_event: HashSet<Fingerprint>,
     /// An event is *recent* until the model requests a new call, or the user speaks and so starts a new turn.
     recent: HashMap<IdAndTurnHash, ToolNameHash>,
+    /// If this request is a script that is still running, new events are taken for that script's calls.
     pub latest_request_id: String,
 }
 
@@ -59,7 +60,7 @@ impl Conversation {
             // `event a, request a` is one call if the event is recent and names the same tool.
             LoggedAs::Request => tool_of_recent_event == Some(&Fingerprint::of(&call.name)),
             LoggedAs::HarnessEvent => {
-                // `request a, event a` is always one call.
+                // `request a, event a` is assumed to be one call, because the harness runs what the model requested.
                 let began_with_request = !self.events.ids_first_seen_in_event.contains(&Fingerprint::of(&call.id));
                 if began_with_request {
                     return true;

@@ -1,7 +1,7 @@
-//! Reads how a write ended, from its result and from what was asked.
+//! Reads how a write ended, from its result and its arguments.
 //!
-//! Two outcomes mean that a write was refused. `CallOutcome::DEFINITE_REJECTION` is certain, like a status of 400.
-//! `CallOutcome::ApparentRejection` is inferred from an error message, and may be revised if the same call then succeeds.
+//! A *definite* rejection is certain, like a status of 400. An *apparent* rejection is inferred from an error message,
+//! and may be revised if the same call then succeeds.
 
 use serde_json::Value;
 
@@ -45,7 +45,6 @@ impl Write {
         let arguments = self.call.arguments.as_ref().map(|arguments| Value::from(arguments.to_shown_map()));
         let reading = classify(&result.text, arguments.as_ref());
         let first_sentence = result.text.split(". ").next().unwrap_or_default();
-        // The `reason` is the finer reason for a reading's `kind`.
         match reading.reason {
             // An SQL statement fails as a whole, whatever words its error quotes from the data.
             Reason::OtherError | Reason::PartialFailure if self.tool_kind == ToolKind::Sql => {

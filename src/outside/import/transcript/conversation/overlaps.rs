@@ -38,7 +38,7 @@ impl Conversation {
         // While a script runs, the model's latest request is either the script itself (`Writes`), or a request for more
         // of its output (`Poll`). Both variants hold the script's guesses.
         let (WaitingCall::Writes(writes) | WaitingCall::Poll(writes)) = latest_request else { return None };
-        // A command is a shell line or a piece of code, unlike a direct call of `pay`.
+        // Any code counts as a script here, even a shell line. A direct call of `pay` does not.
         let is_script = self.writes[writes.start].is_shell_or_code();
         if is_script { Some(writes.clone()) } else { None }
     }
@@ -63,26 +63,29 @@ impl TaskOrigin {
     }
 }
 
+/// Passes the tasks to `emit`, except those that overlap with another.
 pub(super) fn emit_distinct(tasks: impl Iterator<Item = (Task, TaskOrigin)>, emit: &mut dyn FnMut(Task)) {
+    // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and a task for `b`. Both tasks have the
+    // same tool calls, so only the first task is kept. But a harmless `a` must not hide a finding for `b`, so
+    // `has_finding` is compared too.
     let mut seen = HashSet::new();
+    let distinct = tasks.filter(|(task, origin)| seen.insert((origin.tool_calls.clone(), has_finding(task))));
+    emit_preferring_real_writes(distinct, emit);
+}
+
+/// Holds back the tasks of superseded guesses, and emits them only if they add a finding.
+fn emit_preferring_real_writes(tasks: impl Iterator<Item = (Task, TaskOrigin)>, emit: &mut dyn FnMut(Task)) {
     let mut scripts_with_real_finding = HashSet::new();
     let mut guesses_with_finding = Vec::new();
     for (task, origin) in tasks {
-        // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and a task for `b`. Both tasks have the
-        // same tool calls, so only the first task is kept. But a harmless `a` must not hide a finding for `b`, so
-        // `has_finding` is compared too.
-        let has_finding = FindingKind::of(&task).is_some();
-        let is_first = seen.insert((origin.tool_calls.clone(), has_finding));
-        if !is_first {
-            continue;
-        }
-
-        if has_finding {
+        let has_real_writes = !origin.parent_scripts.is_empty();
+        if has_real_writes && has_finding(&task) {
             scripts_with_real_finding.extend(origin.parent_scripts);
         }
+
         if !origin.has_only_superseded_guesses {
             emit(task);
-        } else if has_finding {
+        } else if has_finding(&task) {
             // The tool call of a guess is the script itself.
             let scripts = origin.tool_calls;
             guesses_with_finding.push((task, scripts));
@@ -98,4 +101,8 @@ pub(super) fn emit_distinct(tasks: impl Iterator<Item = (Task, TaskOrigin)>, emi
             emit(task);
         }
     }
+}
+
+fn has_finding(task: &Task) -> bool {
+    FindingKind::of(task).is_some()
 }

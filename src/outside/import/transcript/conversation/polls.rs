@@ -29,13 +29,13 @@ impl Conversation {
         HANDLE_FIELDS.iter().find_map(|name| self.running_commands.get(&unquoted_text(input.get(*name)?))).cloned()
     }
 
-    /// Applies a poll's result to the command's writes. `stamp` says where and when the result was logged.
-    pub(super) fn end_poll(&mut self, writes: WriteIndices, result: &ToolResult, stamp: EntryOrigin) {
+    /// Applies a poll's result to the command's writes.
+    pub(super) fn end_poll(&mut self, writes: WriteIndices, result: &ToolResult, origin: EntryOrigin) {
         let has_exited = result.exit_code.is_some();
         // If the agent has already repeated the command, it did so without knowing this result. The provisional outcome
         // then stays, because that is what the agent acted on.
         if has_exited && !self.was_called_again(writes.start) {
-            self.end_writes(writes, result, stamp);
+            self.end_writes(writes, result, origin);
         }
     }
 

@@ -4,8 +4,7 @@
 //! of that possible duplicate should say that the agent checked first. [`Conversation::reads_between`] finds the check.
 //!
 //! A shell line or a piece of code in which the import recognises no write, such as `make`, is kept as a read too. That
-//! is only a guess, so this file also tracks how each such *unrecognised command* ended. A timeout may hide a write,
-//! and a success may explain why the agent repeats another call.
+//! is only a guess, so this file also tracks how each such *unrecognised command* ended.
 //!
 //! Many transcripts have no timestamps. So `at`, `sent_at` and `ended_at` hold a *step*: a position in the transcript.
 
@@ -21,8 +20,7 @@ const LOOKUPS_MAX: usize = 100;
 
 impl Conversation {
     /// Stores a read when it is called. Returns the index to pass to [`Self::end_read`] with its result.
-    pub(super) fn add_read(&mut self, name_with_server: &str, tool: &ToolUse, stamp: EntryOrigin) -> usize {
-        // Stored text counts towards the import's memory limit.
+    pub(super) fn add_read(&mut self, name_with_server: &str, tool: &ToolUse, origin: EntryOrigin) -> usize {
         self.memory_usage.text_bytes += memory::bytes_for_long_names([tool.tool_name.as_str()]);
 
         // If `make` timed out and now runs again, any write hidden in it may happen twice. The user is told how often
@@ -35,7 +33,7 @@ impl Conversation {
             }
         }
 
-        // Any read may be a *lookup*: a check on an earlier write. It is not taken for a search by idempotency key.
+        // Any read may be a lookup that checks on an earlier write.
         let lookup = Lookup {
             at: self.current_step,
             operation: tool.tool_name.as_str().into(),
@@ -43,7 +41,7 @@ impl Conversation {
             found: Found::Unknown,
         };
         let server = Fingerprint::of(access::server_name(name_with_server));
-        self.reads.push(Read { lookup, unrecognised_command, server, start_timestamp: stamp.time_ns });
+        self.reads.push(Read { lookup, unrecognised_command, server, start_timestamp: origin.time_ns });
         self.reads.len() - 1
     }
 

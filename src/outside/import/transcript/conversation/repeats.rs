@@ -1,10 +1,10 @@
 //! Revises the outcome of a write if the agent sent the same call again, which casts doubt on the first result.
 //!
-//! | First result | Outcome at first | It may be doubted if the same call |
+//! | First result | Outcome at first | Reason for doubt |
 //! |---|---|---|
-//! | An unexplained error: "something went wrong" | `UnexplainedError`: no effect | is sent again |
-//! | A refusal: "template not found" | `ApparentRejection`: no effect | later succeeds |
-//! | A reply that says nothing: `{}` | A success | later returns a real result, such as `{"id": 7}` |
+//! | An unexplained error: "something went wrong" | `UnexplainedError`: no effect | The call is sent again |
+//! | A refusal: "template not found" | `ApparentRejection`: no effect | The same call later succeeds |
+//! | A reply that says nothing: `{}` | A success | The same call later returns a real result, such as `{"id": 7}` |
 //!
 //! A doubted call may or may not have taken effect, so its repeat is a possible duplicate. These rules are heuristics.
 

@@ -10,11 +10,10 @@ use crate::import::transcript::orphans::OrphanResult;
 use crate::import::transcript::{EntryOrigin, ToolResult};
 
 impl Conversation {
-    /// `stamp` says where and when the result was logged.
-    pub(super) fn add_result(&mut self, result: &ToolResult, stamp: EntryOrigin) {
+    pub(super) fn add_result(&mut self, result: &ToolResult, origin: EntryOrigin) {
         // A result that `is_for_latest_call` has no id, and answers the call just before it.
         if !result.is_for_latest_call && self.is_orphan(&result.id) {
-            return self.add_orphan(result, stamp);
+            return self.add_orphan(result, origin);
         }
 
         let id = if result.is_for_latest_call { &self.latest_call_id } else { &result.id };
@@ -24,13 +23,12 @@ impl Conversation {
             // A call such as `create_issue`, or a shell line, which may hold several writes.
             WaitingCall::Writes(writes) => {
                 self.remember_if_still_running(writes.clone(), result);
-                self.end_writes(writes, result, stamp);
+                self.end_writes(writes, result, origin);
             }
             // A call that asks about a shell line that was still running. It may correct the outcome of those writes.
-            WaitingCall::Poll(writes) => self.end_poll(writes, result, stamp),
+            WaitingCall::Poll(writes) => self.end_poll(writes, result, origin),
             WaitingCall::Read(index) => self.end_read(index, result),
-            // A call that is not checked for duplicates, such as an edit to a file. Only its position (`current_step`) is kept,
-            // because in "deploy, edit, deploy", the edit explains the second deploy.
+            // In "deploy, edit a file, deploy", the edit explains the second deploy, so its position is kept.
             WaitingCall::UncheckedChange => {
                 if result.outcome().is_success() {
                     self.changes.success_steps.push(self.current_step);
@@ -43,26 +41,31 @@ impl Conversation {
 
     fn is_orphan(&self, id: &str) -> bool {
         let Some(waiting) = self.waiting_calls_by_id.get(id) else { return true };
-        // An answered id keeps its entry, which is then empty. A second result for `call_7` is only a repeated line. A
-        // second result for a tool's name, such as `charge`, belongs to another call, which the log lacks.
-        waiting.is_empty() && self.is_empty_or_tool_name(id)
+        let is_already_answered = waiting.is_empty();
+        // A second result for `call_7` is only a repeated line. A second result for a tool's name, such as `charge`,
+        // belongs to another call, which the log lacks.
+        is_already_answered && self.is_empty_or_tool_name(id)
     }
 
     fn is_empty_or_tool_name(&self, id: &str) -> bool {
         id.is_empty() || self.tool_names.contains(&Fingerprint::of(id))
     }
 
-    fn add_orphan(&mut self, result: &ToolResult, stamp: EntryOrigin) {
+    fn add_orphan(&mut self, result: &ToolResult, origin: EntryOrigin) {
         let is_ambiguous = result.outcome().is_ambiguous();
         // When its context is full, an agent replaces its earlier messages with a summary, which explains the missing
         // call. But a result such as a timeout is still kept, because the agent may repeat its call.
-        if stamp.follows_summary && !is_ambiguous {
+        if origin.follows_summary && !is_ambiguous {
             return;
         }
-        // Orphans count towards the import's memory limit.
         self.memory_usage.text_bytes += size_of::<OrphanResult>() + memory::bytes_for_long_names([result.id.as_str()]);
-        let has_time = stamp.time_ns.is_some();
-        self.orphan_results.push(OrphanResult { call_id: result.id.clone(), line: stamp.line, is_ambiguous, has_time });
+        let has_time = origin.time_ns.is_some();
+        self.orphan_results.push(OrphanResult {
+            call_id: result.id.clone(),
+            line: origin.line,
+            is_ambiguous,
+            has_time,
+        });
     }
 
     /// The orphans to warn about.

@@ -1,7 +1,11 @@
 //! Groups the writes of a finished conversation into tasks: a write and its retries.
 //!
 //! A resumed session copies earlier tool calls, so one call may be in several conversations. The longest such
-//! conversation *owns* the call, so that the call is counted and reported only once.
+//! conversation *owns* the call. Three steps keep anything from being reported twice:
+//!
+//! 1. A task is dropped if another conversation owns all its calls.
+//! 2. In the remaining tasks, a tool call adds to the import's totals only once, and only in its owner.
+//! 3. Repeating a shell line with two writes gives two tasks, but is one mistake. [`overlaps`] drops the second task.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -28,8 +32,6 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        // An error such as "something went wrong" normally counts as no effect. But if the agent repeated the call
-        // without changing anything first, the outcome is revised to "may have taken effect".
         repeats::revise_outcomes(&mut writes, &self.changes);
         let mut writes_by_task = group_by_task(writes);
 
@@ -38,8 +40,6 @@ impl Conversation {
         writes_by_task.retain(|writes| !is_copied_task(writes, other_owner));
         mark_calls_counted_elsewhere(&mut writes_by_task, other_owner);
 
-        // Repeating a shell line with two writes gives two tasks, but is only one mistake. `emit_distinct` recognises
-        // such tasks by their *origin*: the tool calls that they came from.
         let tasks = writes_by_task.into_iter().map(|writes| {
             let origin = TaskOrigin::of(&writes);
             (self.build_task(writes, conversation_id), origin)
@@ -79,6 +79,7 @@ impl Conversation {
         }
 
         task.calls = writes.into_iter().map(|write| write.call).collect();
+        // A transcript has only the client's side, so the effects are inferred from the responses.
         count::count_effects_unless_read_only(&mut task, LogCoverage::TRANSCRIPT);
         task
     }
@@ -124,8 +125,7 @@ fn is_copied_task(writes: &[Write], other_owner: impl Fn(ToolCallIndex) -> Optio
     writes.iter().all(|write| other_owner(write.tool_call_index) == Some(first_owner))
 }
 
-/// The import's totals must include each tool call once. So only its owner counts a call, and a shell line with several
-/// writes is counted at only one of those writes.
+/// A shell line with several writes is one tool call, so it is counted at only one of those writes.
 fn mark_calls_counted_elsewhere(
     writes_by_task: &mut [Vec<Write>],
     other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>,
@@ -138,10 +138,12 @@ fn mark_calls_counted_elsewhere(
     }
 }
 
-/// Whether the timestamps give each call a duration and keep the calls in order.
+/// Whether the timestamps give each finished call a duration and keep the calls in order.
 fn has_usable_timestamps(writes: &[Write]) -> bool {
-    let has_duration = |write: &Write| {
-        write.start_timestamp.is_some() && (write.call.end.is_none() || write.end_timestamp > write.start_timestamp)
+    let is_timed = |write: &Write| {
+        let Some(start) = write.start_timestamp else { return false };
+        let has_no_result = write.call.end.is_none();
+        has_no_result || write.end_timestamp.is_some_and(|end| end > start)
     };
-    writes.iter().all(has_duration) && writes.is_sorted_by_key(|write| write.start_timestamp)
+    writes.iter().all(is_timed) && writes.is_sorted_by_key(|write| write.start_timestamp)
 }

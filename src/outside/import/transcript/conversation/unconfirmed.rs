@@ -6,7 +6,7 @@
 //!
 //! The rules are heuristics. They look at each result's [`ResultConfirmation`]:
 //!
-//! | Receipt | Example | Can be doubted |
+//! | Confirmation | Example | Can be doubted |
 //! |---|---|---|
 //! | `Confirmed` | `Done`, or `{"id": 7}` | No |
 //! | `Content` | A long text, such as a web page | No |
@@ -74,7 +74,7 @@ fn success_looks_different(first: &Write, repeat: &Write, changes: &Changes) -> 
     }
 
     // Neither result is a confirmation. That leaves a weaker sign: the same call got different results in one turn. For
-    // example, `send_email` first returns `{}`, and then a short message. Two `Unclear` receipts differ if their
+    // example, `send_email` first returns `{}`, and then a short message. Two `Unclear` results differ if their
     // wording differs.
     is_same_turn(first, repeat) && first.confirmation != repeat.confirmation && expects_equal_results(first, repeat)
 }

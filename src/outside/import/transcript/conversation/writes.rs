@@ -21,30 +21,29 @@ impl Conversation {
     pub(super) fn add_writes(
         &mut self,
         parsed_writes: Vec<ToolUse>,
-        stamp: EntryOrigin,
+        origin: EntryOrigin,
         format: LogFormat,
     ) -> WriteIndices {
         // The import shows the agent's last message as its report on the work. A message from before these writes says
         // nothing about how they ended, so that message is dropped.
         self.last_messages.remove(&self.turn);
-        // Everything that is stored counts towards the memory limit of the import.
         self.memory_usage.count_writes(&parsed_writes);
 
         let first = self.writes.len();
         for parsed in parsed_writes {
-            self.add_write(parsed, stamp, format);
+            self.add_write(parsed, origin, format);
         }
         first..self.writes.len()
     }
 
-    fn add_write(&mut self, parsed: ToolUse, stamp: EntryOrigin, format: LogFormat) {
+    fn add_write(&mut self, parsed: ToolUse, origin: EntryOrigin, format: LogFormat) {
         let tool_call_index = self.tool_call_count() - 1;
         let tool_name: Arc<str> = parsed.tool_name.into();
         // When a background command finishes, this map shows whether the agent has already run the command again.
         self.latest_call_by_tool_name.insert(Arc::clone(&tool_name), tool_call_index);
 
-        // In "charge, refund, charge", the refund is an *undo*, so the second charge is intended. "Refund, refund" is
-        // still a duplicate, so undos by this write's own tool are not counted.
+        // If two equal writes get different counts, something was undone between them, as in "charge, refund, charge".
+        // The repeat is then intended. A tool's own undos are left out, because "refund, refund" is still a duplicate.
         let earlier_undo_count = self.undos.count_except(&tool_name);
         self.writes.push(Write {
             call: Call {
@@ -52,34 +51,32 @@ impl Conversation {
                 is_logged_by_client: true,
                 key: parsed.payload.key,
                 arguments: parsed.payload.arguments,
-                line: stamp.line,
+                line: origin.line,
                 ..Call::default()
             },
             tool_call_index,
             tool_name,
-            // With `--match`, the user can name a call as a write although it looks harmless. So `Read` and
-            // `Idempotent` are raised to `MayWrite`.
+            // Only writes get here, and the calls that the user named with `--match`. A named call counts as `MayWrite`
+            // even if it looks like a `Read` or is `Idempotent`.
             access: parsed.access.max(Access::MayWrite),
             tool_kind: parsed.kind,
             place_in_command: parsed.place_in_command,
             confirmation: None,
-            // For a script such as `exec "tools.pay(...)"`, the import *guesses* a write from the source code. If the
-            // log later shows the real call of `pay`, that call gets a `parent_script`, and the guess is *superseded*.
             parent_script: None,
             is_superseded_guess: false,
             task_field_hash: parsed.payload.task_field_hash,
             format,
             turn: self.turn,
             earlier_undo_count,
-            start_timestamp: stamp.time_ns,
+            start_timestamp: origin.time_ns,
             end_timestamp: None,
         });
     }
 
-    pub(super) fn end_writes(&mut self, writes: WriteIndices, result: &ToolResult, stamp: EntryOrigin) {
+    pub(super) fn end_writes(&mut self, writes: WriteIndices, result: &ToolResult, origin: EntryOrigin) {
         // The user is warned about a result that is nested too deeply to read in full.
         if result.is_too_deep {
-            self.limits_reached.push((Limit::ResultDepth, stamp.line));
+            self.limits_reached.push((Limit::ResultDepth, origin.line));
         }
 
         let is_only_write = writes.len() == 1;
@@ -88,24 +85,24 @@ impl Conversation {
             write.call.end = Some(TimedOutcome { at: self.current_step, outcome });
             write.call.result_excerpt = excerpt(&result.text);
             self.memory_usage.text_bytes += write.call.result_excerpt.as_deref().map_or(0, str::len);
-            write.set_timestamps(stamp.time_ns, result.duration_ns);
+            write.set_timestamps(origin.time_ns, result.duration_ns);
             if !outcome.is_success() {
                 continue;
             }
 
-            // The harness puts a header before a command's output. `text_without_header` leaves that header out.
+            // The harness puts a header before a command's output.
             let text =
                 if write.is_shell_or_code() { result.as_command_output().text_without_header() } else { &result.text };
             let response = response_with_object_id(&result.text);
             let has_object_id = response.is_some();
-            // The receipt says how clearly the result confirms the work. `{"id": 7}` confirms it, and `{}` does not.
+            // A result such as `{"id": 7}` confirms the work, and `{}` does not.
             write.confirmation = Some(ResultConfirmation::of(text, has_object_id));
             // If a command has several writes, an id in its output could come from any of them.
             write.call.response = if is_only_write { response } else { None };
 
+            // For a script such as `exec "tools.pay(...)"`, a write is guessed from the source code. If the log also
+            // has the script's real calls, only those show what changed. A script can succeed although its calls fail.
             if write.is_superseded_guess {
-                // This write was only guessed from a script, and the log also has the script's real calls. A script can
-                // succeed although its calls fail, so its success does not show that anything changed.
                 continue;
             }
             // Remember that the write changed something. If the agent now repeats an earlier call, this change may be
@@ -117,11 +114,11 @@ impl Conversation {
 }
 
 impl Write {
-    fn set_timestamps(&mut self, ended_at: Option<u64>, duration: Option<u64>) {
+    fn set_timestamps(&mut self, ended_at: Option<u64>, duration_ns: Option<u64>) {
         self.end_timestamp = ended_at;
         // Some logs record a call only when it ends, so the call has the same timestamp as its result. The duration
         // then gives the real start.
-        if let Some(duration) = duration
+        if let Some(duration) = duration_ns
             && self.start_timestamp == ended_at
         {
             self.start_timestamp = ended_at.and_then(|end| end.checked_sub(duration));

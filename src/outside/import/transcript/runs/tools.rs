@@ -39,8 +39,8 @@ impl StepKind {
     }
 }
 
-/// Whether a general span looks like a tool that writes. A framework's own spans, such as `ChannelWrite<...>` or
-/// `agent.update-13`, have no arguments or get the whole conversation, and are not named like a function.
+/// Whether a general span looks like a tool that writes, and not like one of the framework's own steps, such as
+/// `ChannelWrite<...>` or `agent.update-13`.
 fn is_write_span(span: &Value) -> bool {
     let full_name = span["name"].as_str().unwrap_or_default();
     let name = full_name.rsplit(['.', ':']).next().unwrap_or_default();

@@ -41,8 +41,8 @@ pub(super) fn inherit(node: &mut CallNode, request: &Request, wrapper: &Request,
         match failure {
             // A refusal or an unsent request would deny the effect, so the call keeps its success.
             CallOutcome::Status(..500) | CallOutcome::ApparentRejection | CallOutcome::NotSent => return,
-            // The import assumes that `UnexplainedError`, an error such as "something went wrong", had no effect, because agents
-            // meet such errors all the time. `AmbiguousError` allows for an effect.
+            // An unexplained error, such as "something went wrong", is assumed to have had no effect. An ambiguous
+            // error allows for one.
             CallOutcome::UnexplainedError => CallOutcome::AmbiguousError,
             other => other,
         }
