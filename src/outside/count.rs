@@ -74,7 +74,7 @@ impl fmt::Debug for Counter {
 }
 
 impl Counter {
-    /// Counts with a request, whose path is appended to the path of the client's URL.
+    /// Counts with a request, whose path is appended to the path of `client.url()`.
     pub fn http(client: Client, query: Count) -> Self {
         Self(Method::Http { client, query: Box::new(query) })
     }
@@ -93,7 +93,6 @@ impl Counter {
         Self(Method::Custom(Arc::new(move || Box::pin(count()))))
     }
 
-    /// Whether counting must wait until the client under test has sent its first write.
     pub(crate) const fn must_wait_for_first_write(&self) -> bool {
         matches!(self.0, Method::Custom(_))
     }
@@ -120,7 +119,7 @@ impl Counter {
     }
 }
 
-/// How long to wait in all for a count to stay unchanged for `quiet`.
+/// The longest total wait for a count to stay unchanged for `quiet`.
 pub(crate) fn settle_limit(quiet: Duration) -> Duration {
     (quiet * 5).max(Duration::from_secs(15))
 }

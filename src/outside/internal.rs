@@ -33,7 +33,7 @@ pub fn summary_json(
 pub struct CheckOptions {
     /// Whether warnings are failures.
     pub strict: bool,
-    /// Whether the file spells out `horizon` (how long late messages can still arrive), even with the default value.
+    /// Whether the file spells out `horizon`, even with the default value.
     pub has_explicit_horizon: bool,
 }
 
@@ -76,7 +76,7 @@ pub fn odds_json(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
     odds::json_with_setup(odds, setup)
 }
 
-/// A run's key and lookup, for a row of `retryscope odds`.
+/// Describes a run's kind of key and its lookup, for a row of `retryscope odds`.
 pub fn describe_policy_for_odds(spec: &RunSpec) -> String {
     odds::policy_of(spec)
 }

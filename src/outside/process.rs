@@ -26,7 +26,6 @@ impl fmt::Display for StartError {
         match self {
             Self::NoCommand => f.write_str("there is no command"),
             Self::Spawn { program, source } => {
-                // The reason reads "there is no such program" or "permission denied: cannot run it", for example.
                 write!(f, "{program} cannot be started: {}", reason(source, "program", "run it"))
             }
             Self::Pipes(error) => write!(f, "cannot read the command's output: {}", cause(error)),

@@ -81,8 +81,8 @@ impl CountTool {
             return Err(ToolError::Failed(problem));
         }
 
-        // An MCP result has a list of blocks in `content`, and may also have JSON in `structuredContent`. `output()`
-        // extracts the tool's return value from those. If it finds no single value, it returns the list of blocks.
+        // An MCP result has a list of blocks in `content`, and may also have JSON in `structuredContent`. If those hold
+        // no single value, `tool_return_value` falls back to the list of blocks, and so equals `blocks`.
         let return_value = response.tool_return_value();
         let blocks = &result["content"];
         let has_several_blocks = blocks.as_array().is_some_and(|blocks| blocks.len() > 1);

@@ -1,8 +1,8 @@
 //! Responses that break off in their body: the client gets the status, the headers and a part of the body, and then the
 //! connection ends.
 //!
-//! That happens in two ways. The lab injects it as a fault by tripping a [`ResponseBreaker`], or an upstream service's response
-//! really breaks off, and the proxy reproduces that for its client with [`reproduce_break`].
+//! That happens in two ways. The lab injects it as a fault by tripping a [`ResponseBreaker`], or an upstream service's
+//! response really breaks off, and the proxy reproduces that for its client with [`reproduce_break`].
 
 use std::error::Error;
 use std::pin::Pin;

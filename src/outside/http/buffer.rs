@@ -47,6 +47,7 @@ impl RequestBuffer {
             return Err(too_large());
         }
 
+        // The first KiB provides a permit into which the later ones are merged.
         let mut space = self.reserve_kib(1).await?;
         let mut bytes = Vec::new();
         while let Some(frame) = timeout(BODY_TIMEOUT, body.frame()).await.map_err(stalled)? {

@@ -74,8 +74,8 @@ pub fn parse_url(text: &str) -> Result<Uri, &'static str> {
     let url: Uri = text.parse().map_err(|_| EXPECTED)?;
     let authority = url.authority().ok_or(EXPECTED)?;
     let has_valid_port = authority.port_u16().is_some() || authority.as_str() == authority.host();
-    let has_host = !authority.host().is_empty() && !authority.as_str().contains('@');
-    if matches!(url.scheme_str(), Some("http" | "https")) && has_host && has_valid_port {
+    let has_host_without_user = !authority.host().is_empty() && !authority.as_str().contains('@');
+    if matches!(url.scheme_str(), Some("http" | "https")) && has_host_without_user && has_valid_port {
         Ok(url)
     } else {
         Err(EXPECTED)
@@ -89,7 +89,7 @@ pub struct Client {
     tls: Option<Arc<ClientConfig>>,
 }
 
-/// A private copy of `http::BoxError`, so that the documented signature of `send_on` stays as it was released.
+/// Rustdoc expands a private alias. The public `http::BoxError` would change the documented signature of `send_on`.
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 impl Client {

@@ -1,4 +1,4 @@
-//! A client's connection, with three things that hyper's server lacks: interim responses, waiting for a [`FlushNumber`], and
+//! A client's connection, with three things that hyper's server lacks: interim responses, waiting for a flush, and
 //! telling a half-close from a disconnect.
 //!
 //! An *interim* response has a 1xx status. In a *half-close*, a client shuts down its sending side after the request,
@@ -33,7 +33,6 @@ const HALF_CLOSE_WINDOW: Duration = Duration::from_millis(100);
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(120);
 const RESET_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const UNSENT_BYTES_MAX: usize = 64 * 1024;
-/// The first byte of every response.
 const RESPONSE_FIRST_BYTE: &[u8] = b"H";
 
 /// Clones share the socket. hyper must be set to `half_close(true)`, because [`Self::drive`] detects disconnects.
@@ -59,8 +58,6 @@ struct Socket {
     unsent: Vec<u8>,
 }
 
-/// The number of a flush to wait for.
-///
 /// The lab can break off a response body halfway. The first half must reach the client, but hyper discards its buffer
 /// as soon as a body returns an error. So the body waits for the next flush before it returns its error.
 #[derive(Clone, Copy, Debug)]

@@ -61,13 +61,15 @@ fn insert(fields: &mut Map<String, Value>, path: &[&str], value: String) {
     // An empty name, as in `list[]=a&list[]=b`, means the next index.
     let name = if first.is_empty() { next_free_index(fields) } else { (*first).to_owned() };
 
-    // If a name has both a value and nested fields, as in `a=1&a[b]=2`, the nested fields go under `a[]`.
+    // If a name `a` has both a value and nested fields, the nested fields go under `a[]`.
     if rest.is_empty() {
+        // In `a[b]=2&a=1`, the nested fields came first, and must be moved.
         if let Some(nested @ Value::Object(_)) = fields.insert(name.clone(), Value::from(value)) {
             fields.insert(format!("{name}[]"), nested);
         }
         return;
     }
+    // In `a=1&a[b]=2`, the value came first.
     let name = if fields.get(&name).is_some_and(Value::is_string) { format!("{name}[]") } else { name };
     if let Value::Object(inner) = fields.entry(name).or_insert_with(|| Value::Object(Map::new())) {
         insert(inner, rest, value);

@@ -70,7 +70,9 @@ pub async fn accept<S: Future<Output = ()> + Send + 'static>(
 
         match accepted {
             // Still at the limit, because there was no idle connection to close.
-            Ok((stream, _)) if open.len() >= CONNECTIONS_MAX => _ = stream.try_write(TOO_MANY_CONNECTIONS),
+            Ok((stream, _)) if open.len() >= CONNECTIONS_MAX => {
+                _ = stream.try_write(TOO_MANY_CONNECTIONS);
+            }
             Ok((stream, peer)) => {
                 let has_request = Arc::<AtomicBool>::default();
                 let task = tokio::spawn(serve(stream, peer, Arc::clone(&has_request)));

@@ -29,7 +29,7 @@ pub(crate) fn is_event_stream(headers: &HeaderMap) -> bool {
     media_type.is_some_and(|media_type| media_type.trim().eq_ignore_ascii_case(MEDIA_TYPE))
 }
 
-/// An event, or a comment between events.
+/// An event, a comment between events, or an event's final LF that arrived in a later chunk.
 #[derive(Debug, Default)]
 pub(crate) struct Event {
     pub(crate) raw: Vec<u8>,

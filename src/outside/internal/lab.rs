@@ -17,7 +17,7 @@ pub struct CommandOptions {
     pub at_most_once: bool,
     /// The body of injected errors (`--error-body`).
     pub error_body: Option<String>,
-    /// Whether the user gave `--match`. `None` if the lab is used as a library, which has no command line.
+    /// `None` if the lab is used as a library, which has no command line.
     pub has_match_option: Option<bool>,
     pub contract: ContractChoice,
 }

@@ -9,14 +9,14 @@ use crate::http::sse;
 pub fn read_response(text: &str) {
     let body = body_of(text);
     let tool_result = tool_result(text, false);
-    let inputs = [
+    let responses = [
         RawResponse::Http { status: 200, body: Some(&body) },
         RawResponse::Rpc(&body),
         RawResponse::Rpc(&tool_result),
         RawResponse::Logged { text, is_error: false },
     ];
-    for input in inputs {
-        std::hint::black_box(kind_of(input, &body));
+    for response in responses {
+        std::hint::black_box(kind_of(response, &body));
     }
 }
 
@@ -24,9 +24,9 @@ pub fn read_response(text: &str) {
 pub fn reads_flagged_error_as_success(text: &str) -> bool {
     let body = body_of(text);
     let tool_result = tool_result(text, true);
-    let inputs =
+    let responses =
         [RawResponse::Rpc(&tool_result), RawResponse::Logged { text, is_error: true }, RawResponse::ClientError(text)];
-    inputs.into_iter().any(|input| kind_of(input, &body) == ResponseKind::Success)
+    responses.into_iter().any(|response| kind_of(response, &body) == ResponseKind::Success)
 }
 
 fn body_of(text: &str) -> Value {
@@ -37,11 +37,11 @@ fn tool_result(text: &str, is_error: bool) -> Value {
     json!({"id": 1, "result": {"isError": is_error, "content": [{"type": "text", "text": text}]}})
 }
 
-fn kind_of(input: RawResponse<'_>, body: &Value) -> ResponseKind {
+fn kind_of(response: RawResponse<'_>, body: &Value) -> ResponseKind {
     // Some rules compare the response with the call's own arguments, so give the call a title that sounds like an
     // error.
     let arguments = json!({"title": "Login timed out", "body": body});
-    reader::classify(input, CallInfo { tool: Some("create_issue"), arguments: Some(&arguments) }).kind
+    reader::classify(response, CallInfo { tool: Some("create_issue"), arguments: Some(&arguments) }).kind
 }
 
 /// The programs of a shell command that have side effects.

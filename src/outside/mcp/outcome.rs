@@ -13,11 +13,11 @@ impl Message {
     /// Classifies the response to a tool call, without knowing the call's tool or arguments.
     pub(crate) fn classify_tool_response(&self) -> evidence::Response {
         let result = &self.json["result"];
-        let outcome =
-            match Outcome::from_classification(reader::classify(RawResponse::Rpc(&self.json), CallInfo::default())) {
-                Outcome::Success if result["_meta"]["idempotentReplayed"] == true => Outcome::Replay,
-                outcome => outcome,
-            };
+        let classification = reader::classify(RawResponse::Rpc(&self.json), CallInfo::default());
+        let outcome = match Outcome::from_classification(classification) {
+            Outcome::Success if result["_meta"]["idempotentReplayed"] == true => Outcome::Replay,
+            outcome => outcome,
+        };
         let body = match reader::background_task_id(result) {
             // The server has started a background task instead of returning the tool's output.
             Some(task_id) => json!({ "id": task_id }),

@@ -83,12 +83,12 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<ValidatedMessage, Value> {
     };
 
     let id = fields.remove("id");
-    let valid_id = id.clone().filter(is_valid_id_or_token).unwrap_or(Value::Null);
-    let invalid = |message: &str| Err(error(ErrorCode::InvalidRequest, &valid_id, message));
+    let id_for_errors = id.clone().filter(is_valid_id_or_token).unwrap_or(Value::Null);
+    let invalid = |message: &str| Err(error(ErrorCode::InvalidRequest, &id_for_errors, message));
     if fields.get("jsonrpc").and_then(Value::as_str) != Some("2.0") {
         return invalid("jsonrpc must be \"2.0\"");
     }
-    if id.is_some() && valid_id.is_null() {
+    if id.as_ref().is_some_and(|id| !is_valid_id_or_token(id)) {
         return invalid(&format!("id {TOKEN_RULE}"));
     }
 

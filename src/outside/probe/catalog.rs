@@ -1,7 +1,7 @@
 //! The list of checks, with the requests that each may send.
 //!
 //! A *copy* is a request that overlaps an identical one. To *hang up* is to abandon a request without reading its
-//! response. The *count* is the service's number of effects, read through an option such as `--count`.
+//! response.
 
 use clap::ValueEnum;
 use strum::{Display, VariantArray};
@@ -11,12 +11,9 @@ use super::history::{OPERATION_COUNT, Percent, STEPS_PER_OPERATION_MAX};
 
 /// Simultaneous copies in one round of the `concurrent` check.
 pub(super) const COPIES_PER_ROUND: usize = 8;
-/// The rounds of `concurrent`. In half of them the copies wait for each other before sending their first byte, and in
-/// the others before their last.
 pub(super) const CONCURRENT_ROUNDS: usize = 10;
 /// The rounds of `second-instance`, in which the copies are split between two instances of the service.
 pub(super) const SECOND_INSTANCE_ROUNDS: usize = 4;
-/// How often `replay` asks for the stored response.
 pub(super) const REPLAY_RETRIES: usize = 3;
 
 /// An immediate retry may be told to wait by `Retry-After`. After this many waits, `disconnect` skips such retries.
@@ -33,7 +30,7 @@ pub(super) const HANG_UP_PERCENTS_RETRIED_LATER: [Percent; 8] = [0, 20, 40, 55, 
 /// All hang-ups of `disconnect`: the two lists above, and one in the middle of the request body.
 const DISCONNECTS: usize = HANG_UP_PERCENTS_RETRIED_AT_ONCE.len() + HANG_UP_PERCENTS_RETRIED_LATER.len() + 1;
 
-/// The bursts of copies, and the retries after them, that tell the causes of a duplicate apart.
+/// The bursts of copies, and the retries after them, that tell an ignored key from a key store for each worker.
 pub(super) const DIAGNOSIS_BURSTS: usize = 2;
 pub(super) const DIAGNOSIS_RETRIES: usize = 6;
 /// The moments at which a request and two copies are sent, in percent of the response time. This tests whether

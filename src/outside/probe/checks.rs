@@ -1,7 +1,6 @@
 //! Runs the checks in order. The submodules hold their requests, and `judge` interprets the results.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
-//! effects, read through an option such as `--count`.
+//! A *trial* is one experiment of a check, such as a request and its retry.
 //!
 //! If a check finds a duplicate, a *diagnosis* follows. It repeats a request in further patterns, such as in bursts and
 //! one retry at a time, to tell the possible causes apart.
@@ -30,7 +29,7 @@ use crate::evidence::fields;
 
 /// How long some checks, such as `changed-body`, pause before they reuse a key. A service may store its response only
 /// just after sending it.
-const STORE_WAIT: Duration = Duration::from_millis(100);
+const TIME_TO_STORE_RESPONSE: Duration = Duration::from_millis(100);
 /// How often a check is rerun to confirm its failure. Once is not enough, because a race does not happen on every try.
 const CONFIRMATIONS_MAX: usize = 2;
 const UNCONFIRMED: &str = "the count was off once, but not on another try, so it may include a late effect of an earlier \
@@ -80,10 +79,8 @@ async fn with_declared_key(target: &Target, transport: &mut Transport) -> Result
     let Some(tools) = transport.list_tools(&target.template.new_request()).await else { return Ok(None) };
     let Some(tool) = tools.iter().find(|tool| tool["name"] == name.as_str()) else {
         let names = tools.iter().filter_map(|tool| tool["name"].as_str()).collect::<Vec<_>>().join(", ");
-        return Err(Error::invalid(
-            "--tool",
-            target.redactor.redact_text(&format!("no such tool; the server has: {names}")),
-        ));
+        let problem = target.redactor.redact_text(&format!("no such tool; the server has: {names}"));
+        return Err(Error::invalid("--tool", problem));
     };
     let properties = tool.pointer("/inputSchema/properties").and_then(Value::as_object);
     match properties.and_then(|properties| properties.keys().find(|name| fields::is_key(name))) {
@@ -126,15 +123,13 @@ impl Runner<'_> {
             return Ok(());
         }
 
-        // If the count changes while nothing is being sent, the runner stops using the count.
         self.verify_count_stays_still().await;
         if !self.has_reliable_count() {
-            // The count is unreliable, so a rerun could confirm nothing.
+            // A rerun could confirm nothing, for example because the count has just changed while nothing was sent.
             return Ok(());
         }
 
         // `judge` decides a check's result from `observations.trials`, so that map must hold only one run of the check.
-        // The trials of its other runs are moved to `observations.unjudged_trials`.
         let mut original_trials = self.observations.trials.remove(&check).unwrap_or_default();
         for _ in 0..CONFIRMATIONS_MAX {
             if !self.has_request_budget_for(check.requests_max()) {
@@ -180,7 +175,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Stores the trial and starts an empty one. It first waits for one effect, provided that a request has succeeded.
+    /// Waits for one effect if a request has succeeded. Then stores the trial, and starts an empty one.
     async fn finish_single_operation_trial(&mut self, check: Check) {
         let succeeded = self.current_trial.successes().next().is_some();
         let expected_effects = u64::from(succeeded);

@@ -161,8 +161,8 @@ impl ResponseComparison {
 
     /// Whether two responses describe the same order.
     pub(super) fn compare_results(&self, one: &Reply, other: &Reply) -> ResultRelation {
-        // `{"id": 7}` and `{"id": 8}` are two orders. The exception is a service that nests the order, as in
-        // `{"id": "msg_2", "order": {"id": 7}}`, because its top-level `id` may name only the message.
+        // A changed top-level `id` outweighs the other clues: `{"id": 7}` and `{"id": 8}` are two orders. But if the
+        // order is nested, as in `{"id": "msg_2", "order": {"id": 7}}`, the top-level `id` may name only the message.
         if one.fields.differs_at(&other.fields, ID_PATH) && !self.has_nested_order_id() {
             return ResultRelation::Different;
         }
@@ -174,7 +174,7 @@ impl ResponseComparison {
             // Both responses have order 7 and invoice 70.
             (true, false) => ResultRelation::ProbablySame,
             // Order 7 with invoice 70, and order 8 with invoice 80. Only a shared object id outweighs that difference.
-            (false, true) => match self.relation_by_object_id(one, other) {
+            (false, true) => match self.compare_object_ids(one, other) {
                 ResultRelation::ProbablySame => ResultRelation::ProbablySame,
                 ResultRelation::Different | ResultRelation::Unclear => ResultRelation::Different,
             },
@@ -183,11 +183,11 @@ impl ResponseComparison {
                 if self.object_id_is_per_response {
                     ResultRelation::Unclear
                 } else {
-                    self.relation_by_object_id(one, other)
+                    self.compare_object_ids(one, other)
                 }
             }
             // There is no distinguishing field to compare, so the object id is the only clue.
-            (false, false) => self.relation_by_object_id(one, other),
+            (false, false) => self.compare_object_ids(one, other),
         }
     }
 
@@ -195,7 +195,7 @@ impl ResponseComparison {
         self.distinguishing.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH)
     }
 
-    fn relation_by_object_id(&self, one: &Reply, other: &Reply) -> ResultRelation {
+    fn compare_object_ids(&self, one: &Reply, other: &Reply) -> ResultRelation {
         // Equal ids show one order, provided that separate orders get different ids.
         if one.has_same_object_id(other) && self.has_unique_object_ids {
             return ResultRelation::ProbablySame;

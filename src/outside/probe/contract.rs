@@ -29,7 +29,7 @@ impl Report {
         Scenario { contract, ..record::scenario("probed service", very_first_request) }
     }
 
-    /// Deduplication and locking count only if they were shown, so that `explore` cannot certify a policy on a guess.
+    /// Assumes no deduplication unless the probe saw it, so that `explore` cannot certify a policy on a guess.
     fn contract(&self) -> Contract {
         let processing = SimDuration::ms(record::millis(self.observations.shortest_response_time).max(1));
         let mut contract = Contract { processing, ..Contract::default() };
@@ -65,12 +65,10 @@ impl Report {
             contract.retention = Retention::For(self.retention.unwrap_or_default());
         }
 
-        let mut copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
-        // A retry right after a hang-up can overlap the first request, so a duplicate there may also mean that both
-        // ran.
+        // A retry right after a hang-up can overlap the first request, so its duplicate may also mean that both ran.
         if !self.showed_deduplication(Check::Concurrent) || self.found_defect(Check::Disconnect, Defect::Duplicate) {
             contract.in_progress = InProgress::BothRun;
-        } else if copies.all(|copy| copy.success().is_some()) {
+        } else if self.all_concurrent_requests_succeeded() {
             // Simultaneous copies all succeeded without a duplicate, so the service made them wait for the result.
             contract.in_progress = InProgress::Wait;
         }
@@ -87,6 +85,11 @@ impl Report {
             contract.recorded = KeyRecording::Before;
         }
         contract
+    }
+
+    fn all_concurrent_requests_succeeded(&self) -> bool {
+        let mut requests = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
+        requests.all(|request| request.success().is_some())
     }
 
     fn first_trial(&self, check: Check) -> Option<&Trial> {
@@ -145,6 +148,7 @@ fn assumption(check: Check, finding: &Finding, contract: &Contract) -> Option<&'
         return Some("failed; approximated as a service crash, which explore injects by default");
     }
 
+    // These are the defects for which `Report::contract` sets a field.
     let is_in_contract = match defect {
         Defect::Duplicate => {
             contract.keys == Keys::Ignored

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn reductions_lead_to_a_minimal_failure() {
+    fn shorter_plans_lead_to_a_minimal_failure() {
         // Fails if a changed body follows a request of its operation.
         let fails = |steps: &[Step]| {
             let follows = |index: usize| steps[..index].iter().any(|step| step.operation == steps[index].operation);

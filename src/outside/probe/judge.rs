@@ -1,8 +1,7 @@
 //! Turns observations into a status per check. No clock and no I/O.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
-//! effects, read through an option such as `--count`. Some checks reuse a key for a changed request, such as another
-//! payload. A *control* sends that request under a fresh key, to show that the service accepts it at all.
+//! A *trial* is one experiment of a check, such as a request and its retry. Some checks reuse a key for a changed
+//! request. A *control* sends that request under a fresh key, to show that the service accepts it at all.
 //!
 //! A check *fails* if the service did harm, such as a duplicate. It *warns* about a harmless deviation from the IETF
 //! `Idempotency-Key` draft, and is *unknown* if the evidence is ambiguous. Each trial is judged separately, and the
@@ -63,7 +62,7 @@ pub(super) struct Finding {
     pub(super) status: Status,
     pub(super) summary: String,
     pub(super) defect: Option<Defect>,
-    /// The cause of the defect, if the trial itself shows one. Otherwise [`Cause::usual`] applies.
+    /// The cause of the defect, if the trial itself shows one. Otherwise [`Cause::usual_for`] applies.
     pub(super) cause: Option<Cause>,
     /// Which of the check's trials led to this finding.
     pub(super) trial_index: usize,
@@ -238,8 +237,8 @@ impl Judge<'_> {
 
     /// Whether `reply` provably describes the same operation as `original`.
     ///
-    /// `ResultRelation::ProbablySame` is only a good guess. It can hold for "order 7, payment 1" and "order 7, payment 2", although
-    /// the new number could belong to a second effect. Proof also takes equal ids, or equal content.
+    /// "Order 7, payment 1" and "Order 7, payment 2" can be `ProbablySame`, although the new number could belong to a
+    /// second effect. So proof also takes equal ids, or equal content.
     fn proves_same_operation(&self, reply: &Reply, original: &Reply) -> bool {
         self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame
             && (reply.has_same_ids(original) || reply.has_same_content(original))

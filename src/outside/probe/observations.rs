@@ -1,8 +1,7 @@
 //! Everything that the probe has observed, and what follows from it about the service's usual behaviour.
 //!
-//! A *trial* is one experiment of a check, such as a request and its retry. The *count* is the service's number of
-//! effects, read through an option such as `--count`. The *calibration checks*, `replay` and `new-key`, run first and
-//! show how the service usually responds.
+//! A *trial* is one experiment of a check, such as a request and its retry. The *calibration checks*, `replay` and
+//! `new-key`, run first and show how the service usually responds.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -40,7 +39,7 @@ pub(super) struct Observations {
     /// it refuses a copy.
     pub(super) staggered_trials: Vec<Trial>,
     pub(super) count_reliability: CountReliability,
-    /// The shortest response time of a new operation.
+    /// Measured on new operations only.
     pub(super) shortest_response_time: Duration,
     /// Whether each operation has a path of its own, as in `PUT /orders/{{uuid}}`.
     pub(super) has_unique_paths: bool,
@@ -101,14 +100,14 @@ impl Observations {
         self.calibration_successes().len() > 1
     }
 
-    /// Learns which fields of a response identify its result: those that differ between separate operations, but not
+    /// Learns which fields of a response identify its operation: those that differ between separate operations, but not
     /// between repeats of one.
     pub(super) fn learn_comparison(&self) -> ResponseComparison {
         let repeated: Vec<_> =
             self.trials_of(Check::Replay).iter().flat_map(|trial| self.final_successes(trial)).collect();
 
         // The calibration checks normally supply enough separate operations. But the `new-key` check sends one payload
-        // twice, and a service may refuse the second request. Results of later checks then fill the gap.
+        // twice, and a service may refuse the second request. Responses from later checks then fill the gap.
         let later =
             [Check::Concurrent, Check::VolatileHeaders, Check::ReorderedJson].map(|check| self.trials_of(check));
         let later_results = later.into_iter().flatten().filter_map(|trial| self.final_successes(trial).next());
@@ -135,7 +134,7 @@ impl Observations {
         // The `replay` check retried a completed request. If its last retry was refused for good, that response is how
         // this service says "already done".
         let Some(usual_retry_response) = replay_trial.last().reply() else { return false };
-        is_lasting_refusal(usual_retry_response, usual_success) && matches_usual_refusal(reply, usual_retry_response)
+        is_final_refusal(usual_retry_response, usual_success) && matches_usual_refusal(reply, usual_retry_response)
     }
 }
 
@@ -161,7 +160,7 @@ pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
 }
 
 /// Whether `reply` refuses a repeat of `original` for good, and not because the key is still locked.
-pub(super) fn is_lasting_refusal(reply: &Reply, original: &Reply) -> bool {
+pub(super) fn is_final_refusal(reply: &Reply, original: &Reply) -> bool {
     if !reply.is_refusal() {
         return false;
     }
@@ -170,7 +169,7 @@ pub(super) fn is_lasting_refusal(reply: &Reply, original: &Reply) -> bool {
     }
 
     // A word such as "processing" makes an error look temporary. But a 409 may contain the stored order, and the word
-    // may only be that order's status. Such a refusal is lasting, unless it has a `Retry-After` header.
+    // may only be that order's status. Such a refusal is final, unless it has a `Retry-After` header.
     let has_result = reply.has_same_content(original) || reply.has_same_object_id(original);
     has_result && reply.retry_after.is_none()
 }

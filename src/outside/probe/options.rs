@@ -1,7 +1,7 @@
 //! The probe's settings. Field comments are the command's help.
 //!
 //! The probe runs a series of named *checks*, such as `changed-body`, `restart` and `history`. In the help, "for
-//! history" means that the option is used by the `history` check.
+//! restart" means that the option is used by the `restart` check.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -110,8 +110,6 @@ pub struct Options {
     /// It must stop the old process before it exits. The probe then waits for the service to accept connections.
     #[arg(long, value_name = "COMMAND", help_heading = CHECKS)]
     pub restart_command: Option<String>,
-    // The probe retries a locked key for `--lock-wait` plus three response times. The longest `Retry-After` that it
-    // obeys is that sum or `--timeout`, whichever is longer.
     /// How long a key may stay locked [default: 2s]
     ///
     /// Three times the service's response time is added. A Retry-After is honoured up to this or --timeout.

@@ -67,9 +67,10 @@ impl<'a> ProgressTracker<'a> {
         let estimate = pace.map(|pace| {
             let later_checks: Duration =
                 target.checks().skip(number).map(|check| estimated_time(check, target, pace)).sum();
+            let final_verification = FINAL_IDLE_TIME + pace.response_time;
             Estimate {
                 check_ends_at: Instant::now() + estimated_time(check, target, pace),
-                time_after_check: later_checks + pace.response_time + FINAL_IDLE_TIME,
+                time_after_check: later_checks + final_verification,
             }
         });
         // `report` fills in `remaining`, which changes as time passes.

@@ -4,7 +4,7 @@
 //! and which of several overlapping requests wrote, are estimates.
 //!
 //! A *trial* is one experiment of a check, such as a request and its retry. An *exchange* is one request and how it
-//! ended. A *task* is an intended operation, and a trace calls every effect a *charge*.
+//! ended.
 //!
 //! Each exchange becomes five phases. For a request that took 100 ms, they are:
 //!
@@ -96,7 +96,7 @@ enum Phase {
 
 fn build_trace(check: Check, finding: &Finding, trial: &Trial, observations: &Observations) -> Trace {
     let mut scenario = scenario("", trial.first());
-    // The run screen's title is "source × fault", so this makes it "probe × replay", for example.
+    // The run screen's title is "source × fault". Name the fault after the check, to get "probe × replay".
     scenario.fault.name = Text::new(&check.to_string());
     let mut builder = Builder {
         trace: Trace::new(Arc::new(scenario)),

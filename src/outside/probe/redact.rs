@@ -49,7 +49,7 @@ impl Redactor {
         excerpt(&text)
     }
 
-    /// Like [`text`](Self::text), for JSON or a form.
+    /// Like [`Self::redact_text`], for JSON or a form.
     pub(super) fn redact_body(&self, body: &str) -> String {
         let Some(mut json) = read_json(body) else {
             let mut form = body.to_owned();
@@ -64,7 +64,7 @@ impl Redactor {
         excerpt(&text)
     }
 
-    /// The masker may go over a text several times. It calls `visit` for each such `MaskingPass`, to be given the text.
+    /// The masker may go over a text several times. `visit` applies each pass to the text.
     fn mask(&self, visit: impl FnMut(&mut MaskingPass<'_>)) {
         // Masking needs a mutable masker. Each text is masked independently, so a throwaway copy will do.
         self.masker.clone().mask(visit);
@@ -91,6 +91,7 @@ fn excerpt(text: &str) -> String {
     if let Some((end, _)) = line.char_indices().nth(EXCERPT_CHARS) {
         line.replace_range(end.., "...");
     }
+    // `Text` makes control characters harmless.
     Text::new(&line).to_string()
 }
 

@@ -30,7 +30,7 @@ pub(super) struct Reply {
     pub(super) evidence: evidence::Response,
     /// Why the request failed, such as a timeout or a refusal. `None` for a success.
     pub(super) failure: Option<FailureReason>,
-    /// Fingerprints of the single fields.
+    /// Fingerprints of the individual fields.
     pub(super) fields: FieldFingerprints,
     /// Whether it answers an MCP tool call, with a 2xx status or over stdio. Only the body then shows a failure.
     pub(super) is_tool_result: bool,
@@ -93,23 +93,23 @@ impl Reply {
         let is_tool_result = request.framing != McpFraming::NotMcp && response.status().is_success();
         let rpc_response = if is_tool_result { find_response(response.headers(), response.body()) } else { None };
         let body = body_text(response, rpc_response.as_ref());
-        let comparable = NormalisedResponse::new(response.headers(), body.as_deref(), rpc_response.as_ref(), request);
+        let normalised = NormalisedResponse::new(response.headers(), body.as_deref(), rpc_response.as_ref(), request);
 
         let evidence = if is_tool_result {
-            outcome::classify_http_response(response.status(), response.headers(), comparable.rpc_response.as_ref())
+            outcome::classify_http_response(response.status(), response.headers(), normalised.rpc_response.as_ref())
         } else {
-            let headers = comparable.headers.iter().map(|(name, value)| (*name, value.as_str()));
-            evidence::Response::http(status, headers, comparable.body.as_deref().map(str::as_bytes))
+            let headers = normalised.headers.iter().map(|(name, value)| (*name, value.as_str()));
+            evidence::Response::http(status, headers, normalised.body.as_deref().map(str::as_bytes))
         };
         let failure = if evidence.outcome.looks_successful() {
             None
         } else if let Some(rpc_response) = &rpc_response {
             Some(failure_reason(RawResponse::Rpc(&rpc_response.json), request))
         } else {
-            Some(failure_reason(RawResponse::Http { status, body: Some(&comparable.json) }, request))
+            Some(failure_reason(RawResponse::Http { status, body: Some(&normalised.json) }, request))
         };
 
-        let has_replay_header = comparable.headers.iter().any(|(name, value)| fields::marks_replay(name, value));
+        let has_replay_header = normalised.headers.iter().any(|(name, value)| fields::marks_replay(name, value));
         let has_replay_meta =
             rpc_response.is_some_and(|message| message.json["result"]["_meta"]["idempotentReplayed"] == true);
 
@@ -119,11 +119,11 @@ impl Reply {
             status: matches!(request.endpoint, Endpoint::Http(_)).then_some(status),
             evidence,
             failure,
-            fields: FieldFingerprints::new(&comparable.json, comparable.location.as_deref()),
+            fields: FieldFingerprints::new(&normalised.json, normalised.location.as_deref()),
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
-            says_in_progress: reader::says_in_progress(comparable.text()),
-            may_mean_in_progress: (status == 409 || is_tool_result) && !reader::reports_completion(comparable.text()),
+            says_in_progress: reader::says_in_progress(normalised.text()),
+            may_mean_in_progress: (status == 409 || is_tool_result) && !reader::reports_completion(normalised.text()),
             retry_after: retry_after(response.headers()),
             location: location_without_query.map(|location| redactor.redact_text(location)),
             excerpt: redactor.redact_body(shown_body),
@@ -149,7 +149,7 @@ impl Reply {
         self.failure.is_some_and(|reason| reason.kind() == ResponseKind::Rejection)
     }
 
-    /// Whether it is an error that may have followed an effect of its own request.
+    /// Whether it is an error despite which the request may have taken effect.
     pub(super) fn may_hide_effect(&self) -> bool {
         self.failure
             .is_some_and(|reason| matches!(reason.kind(), ResponseKind::OrdinaryError | ResponseKind::AmbiguousError))
@@ -204,7 +204,7 @@ impl Reply {
 
     /// Whether the ids differ. Without ids, whether the words are the same and the numbers differ, as in "order 1" and
     /// "order 2".
-    pub(super) fn has_other_id_or_numbers(&self, other: &Self) -> bool {
+    pub(super) fn differs_in_id_or_only_in_numbers(&self, other: &Self) -> bool {
         self.evidence.is_distinct_from(&other.evidence)
     }
 
@@ -214,7 +214,7 @@ impl Reply {
             return false;
         }
         // Accept equal bodies, bodies with different ids, or texts such as "order 1 exists" and "order 2 exists".
-        self.has_same_content(other) || self.has_other_id_or_numbers(other)
+        self.has_same_content(other) || self.differs_in_id_or_only_in_numbers(other)
     }
 
     /// The kind of response, for use in a sentence.
@@ -242,10 +242,10 @@ fn body_text(response: &Response<Bytes>, message: Option<&Message>) -> Option<St
 }
 
 /// Classifies a response that is known not to be a success.
-fn failure_reason(input: RawResponse<'_>, request: &Request) -> FailureReason {
-    let reading = reader::classify(input, CallInfo { tool: request.framing.tool(), ..CallInfo::default() });
+fn failure_reason(response: RawResponse<'_>, request: &Request) -> FailureReason {
+    let classification = reader::classify(response, CallInfo { tool: request.framing.tool(), ..CallInfo::default() });
     // An MCP server may send a 200 without any JSON-RPC response. That call has failed, although it shows no error.
-    if reading.kind == ResponseKind::Success { FailureReason::OtherError } else { reading.reason }
+    if classification.kind == ResponseKind::Success { FailureReason::OtherError } else { classification.reason }
 }
 
 fn location(headers: &HeaderMap) -> Option<&str> {

@@ -54,9 +54,9 @@ pub(super) struct ScheduledRequest {
 pub(super) struct Runner<'a> {
     pub(super) target: &'a Target,
     pub(super) transport: Transport,
-    /// The finished trials, and measurements such as the usual response time, `shortest_response_time`.
+    /// The finished trials, and measurements such as the service's response time.
     pub(super) observations: Observations,
-    /// The trial in progress. Finishing a trial leaves an empty one here, so the next request starts the next trial.
+    /// Finishing a trial leaves an empty one here, so the next request starts the next trial.
     pub(super) current_trial: Trial,
     /// How many responses had status 429.
     pub(super) rate_limited_responses: usize,
@@ -88,14 +88,11 @@ impl<'a> Runner<'a> {
             paused_until: Instant::now(),
             requests_left: RESERVE_REQUESTS,
         };
-        runner
-            .refresh_last_count()
-            .await
-            .map_err(|error| Error::Count(target.redactor.redact_text(&error.to_string())))?;
+        let counted = runner.refresh_last_count().await;
+        counted.map_err(|error| Error::Count(target.redactor.redact_text(&error.to_string())))?;
         Ok(runner)
     }
 
-    /// Adds the share of `check` to the requests that may be sent.
     pub(super) const fn add_request_budget_for(&mut self, check: Check) {
         self.requests_left += check.requests_max();
     }
@@ -133,18 +130,15 @@ impl<'a> Runner<'a> {
     }
 
     /// Sends copies of a request on separate connections, so that they arrive together. Each connection holds back its
-    /// data until all are ready. `release` says whether it holds back the whole request or only the last byte.
+    /// data until all are ready. `sync_point` says whether it holds back the whole request or only the last byte.
     pub(super) async fn send_copies(&mut self, copies: Vec<Request>, sync_point: SyncPoint) {
         let barrier = Arc::new(Barrier::new(copies.len()));
-        let delivery = SendMode::Simultaneous {
-            sync_point,
-            barrier,
-            barrier_timeout: BARRIER_WAIT + self.observations.shortest_response_time,
-        };
+        let barrier_timeout = BARRIER_WAIT + self.observations.shortest_response_time;
+        let send_mode = SendMode::Simultaneous { sync_point, barrier, barrier_timeout };
         let batch = copies.into_iter().zip(0..).map(|(request, index)| ScheduledRequest {
             role: Role::Copy,
             request,
-            send_mode: delivery.clone(),
+            send_mode: send_mode.clone(),
             delay: Duration::from_millis(index * CONNECT_INTERVAL_MS),
         });
         self.send_batch(batch.collect()).await;
@@ -162,8 +156,8 @@ impl<'a> Runner<'a> {
                 continue;
             }
             self.requests_left -= 1;
-            let outgoing = self.transport.prepare(&scheduled.request).await;
-            prepared.push(outgoing.map_err(|error| RawExchange::not_sent(&error)));
+            let message = self.transport.prepare(&scheduled.request).await;
+            prepared.push(message.map_err(|error| RawExchange::not_sent(&error)));
         }
 
         let start = Instant::now();
@@ -171,21 +165,21 @@ impl<'a> Runner<'a> {
         let requests_ahead = u32::try_from(batch.len().saturating_sub(1)).unwrap_or(u32::MAX);
         let timeout = self.target.timeout() + self.observations.shortest_response_time * requests_ahead;
         let mut tasks = JoinSet::new();
-        for (ScheduledRequest { role, request, send_mode, delay }, outgoing) in batch.into_iter().zip(prepared) {
+        for (ScheduledRequest { role, request, send_mode, delay }, message) in batch.into_iter().zip(prepared) {
             tasks.spawn(async move {
                 sleep_until((start + delay).into()).await;
-                let transfer = match outgoing {
-                    Ok(outgoing) => outgoing.send(send_mode, timeout).await,
+                let raw = match message {
+                    Ok(message) => message.send(send_mode, timeout).await,
                     Err(not_sent) => not_sent,
                 };
-                (role, request, transfer)
+                (role, request, raw)
             });
         }
 
         let mut results = tasks.join_all().await;
-        results.sort_by_key(|(_, _, transfer)| transfer.sent_at);
-        for (role, request, transfer) in results {
-            self.add_exchange(role, &request, transfer);
+        results.sort_by_key(|(_, _, raw)| raw.sent_at);
+        for (role, request, raw) in results {
+            self.add_exchange(role, &request, raw);
         }
     }
 
@@ -196,12 +190,12 @@ impl<'a> Runner<'a> {
         self.retry_until_final_or(request, |_| false).await;
     }
 
-    /// Like [`Self::retry_until_final`], with one more reason to stop.
+    /// Retries for at most the lock wait, until a response is final or `also_stops_on` accepts it.
     pub(super) async fn retry_until_final_or(&mut self, request: &Request, also_stops_on: impl Fn(&Exchange) -> bool) {
         self.retry_until_final_within(Role::Retry, request, self.lock_wait(), also_stops_on).await;
     }
 
-    /// Like [`Self::retry_until_final_or`], but records the requests under `role`, and retries for the time `budget`.
+    /// Retries under `role` for at most `budget`, until a response is final or `also_stops_on` accepts it.
     pub(super) async fn retry_until_final_within(
         &mut self,
         role: Role,
@@ -282,25 +276,25 @@ impl<'a> Runner<'a> {
     }
 
     /// Adds a request and its result to the trial, without secrets. After a 429, later requests wait for `Retry-After`.
-    fn add_exchange(&mut self, role: Role, request: &Request, transfer: RawExchange) {
+    fn add_exchange(&mut self, role: Role, request: &Request, raw: RawExchange) {
         let redactor = &self.target.redactor;
         let exchange = Exchange {
             role,
             route: redactor.redact_text(&request.route()),
             key: request.operation.key.clone(),
             body: redactor.redact_body(request.http.body()),
-            sent_at: transfer.sent_at - self.started,
-            ended_at: transfer.ended_at - self.started,
-            result: match transfer.result {
+            sent_at: raw.sent_at - self.started,
+            ended_at: raw.ended_at - self.started,
+            result: match raw.result {
                 Ok(response) => ExchangeResult::Reply(Box::new(Reply::new(&response, request, redactor))),
-                Err(ending) => ending,
+                Err(no_response) => no_response,
             },
             count_increase: None,
         };
         if exchange.is_rate_limited() {
             self.rate_limited_responses += 1;
             let retry_after = exchange.retry_after().filter(|retry_after| *retry_after <= self.retry_after_max());
-            self.paused_until = self.paused_until.max(transfer.ended_at + retry_after.unwrap_or_default());
+            self.paused_until = self.paused_until.max(raw.ended_at + retry_after.unwrap_or_default());
         }
         self.current_trial.exchanges.push(exchange);
     }

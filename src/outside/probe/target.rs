@@ -1,7 +1,6 @@
 //! Turns the probe's options into a validated [`Target`]. Nothing here connects or resolves a name.
 //!
-//! A *template* is a request that still needs a key and values for its placeholders. The *count* is the service's
-//! number of effects, read through an option such as `--count "GET /orders"`.
+//! A *template* is a request that still needs a key and values for its placeholders.
 
 mod bodies;
 mod templates;
@@ -41,7 +40,6 @@ pub(super) struct Target {
     pub(super) template: Template,
     /// The changed request of each check that has one. For example, `changed-body` has the body of `--other-data`.
     pub(super) variants: BTreeMap<Check, Template>,
-    /// The headers of `--other-user`.
     pub(super) other_user_headers: Vec<Header>,
     pub(super) count_source: Option<CountSource>,
     pub(super) redactor: Redactor,
@@ -136,7 +134,7 @@ fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource
         }
         return Ok(Some(CountSource::Tool(tool.parse().map_err(|expected| Error::invalid("--count-tool", expected))?)));
     }
-    // `--count` is an HTTP request to the service's URL. An MCP server on standard input has no URL to send it to.
+    // Only an MCP server on standard input has no URL, and `base_template` has already refused `--count` for it.
     if let Some(request) = &options.count
         && let Some(url) = base.endpoint.url()
     {

@@ -1,4 +1,4 @@
-//! Makes the probe's requests: a [`Template`] filled with the values of an [`OperationValues`] gives a [`Request`].
+//! Makes the probe's requests: a [`Template`] filled with [`OperationValues`] gives a [`Request`].
 //!
 //! The user can write the placeholders `{{unique}}` and `{{uuid}}` in the URL, the headers and the body. For example,
 //! the body `{"order": {{unique}}}` becomes `{"order": 482913570}`. Each operation gets new values and a new
@@ -38,13 +38,12 @@ impl OperationValues {
         text.replace(UNIQUE, &self.unique).replace(UUID, &self.uuid)
     }
 
-    /// The inverse of [`fill_placeholders`](Self::fill).
     pub(super) fn restore_placeholders(&self, text: &str) -> String {
         text.replace(&self.uuid, UUID).replace(&self.unique, UNIQUE)
     }
 
-    /// Replaces the generated values in a response by a constant. Otherwise, a response that only echoes the request
-    /// would seem to contain the id of a new effect.
+    /// Replaces the generated values in a response by "1", which is valid both as a JSON number and in a string.
+    /// Otherwise, a response that only echoes the request would seem to contain the id of a new effect.
     pub(super) fn erase_generated_values(&self, text: &str) -> String {
         self.key.iter().chain([&self.uuid, &self.unique]).fold(text.to_owned(), |text, value| text.replace(value, "1"))
     }
@@ -140,7 +139,7 @@ impl Template {
     }
 
     pub(super) fn has_unique_paths(&self) -> bool {
-        self.path().contains(UNIQUE) || self.path().contains(UUID)
+        has_placeholder(self.path())
     }
 
     /// Whether the probe can cut a request off in the middle of its body.
@@ -247,6 +246,10 @@ impl Request {
     pub(super) fn in_new_session(self) -> Self {
         if self.endpoint.is_stdio() { self } else { Self { session_kind: SessionKind::Reconnected, ..self } }
     }
+}
+
+pub(super) fn has_placeholder(text: &str) -> bool {
+    text.contains(UNIQUE) || text.contains(UUID)
 }
 
 /// Fills each placeholder with a value of the same length. A JSON syntax error then has the same line and column as in

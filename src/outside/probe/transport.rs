@@ -1,6 +1,6 @@
 //! Delivers requests: as plain HTTP, or as MCP tool calls over Streamable HTTP or standard input and output.
 //!
-//! [`Transport::prepare`] turns a request into an [`PreparedMessage`] message. Sending that gives a [`RawExchange`], which has
+//! [`Transport::prepare`] turns a request into a [`PreparedMessage`]. Sending that gives a [`RawExchange`], which has
 //! the response and its timing. A [`SendMode`] says how to send: normally, at the same instant as identical *copies* to
 //! provoke a race, or with a hang-up.
 
@@ -38,11 +38,14 @@ pub(super) enum SyncPoint {
 
 #[derive(Clone)]
 pub(super) enum SendMode {
-    /// Sends the request, and reads its response.
     AwaitResponse,
-    /// Waits at the release point until every copy is there, or for at most `barrier_timeout`: a single-threaded server cannot
+    /// Waits at `sync_point` until every copy is there. The wait has a timeout, because a single-threaded server cannot
     /// accept every copy while the first is incomplete.
-    Simultaneous { sync_point: SyncPoint, barrier: Arc<Barrier>, barrier_timeout: Duration },
+    Simultaneous {
+        sync_point: SyncPoint,
+        barrier: Arc<Barrier>,
+        barrier_timeout: Duration,
+    },
     /// Sends the request, waits this long, and hangs up without reading. An MCP call is also cancelled.
     HangUpAfterRequest(Duration),
     /// Like `HangUpAfterRequest`, but sends only half of the body.
@@ -71,14 +74,14 @@ pub(super) enum PreparedMessage {
 }
 
 impl PreparedMessage {
-    pub(super) async fn send(self, delivery: SendMode, limit: Duration) -> RawExchange {
+    pub(super) async fn send(self, send_mode: SendMode, limit: Duration) -> RawExchange {
         // The inner `send` overwrites this with the time at which the request really leaves. A return value would be
         // lost in a timeout, which drops the future.
         let mut sent_at = Instant::now();
         let sending = async {
             match self {
-                Self::Http(request) => request.send(delivery, &mut sent_at).await,
-                Self::Stdio(message) => message.send(delivery, &mut sent_at).await,
+                Self::Http(request) => request.send(send_mode, &mut sent_at).await,
+                Self::Stdio(message) => message.send(send_mode, &mut sent_at).await,
             }
         };
         let result = match timeout(limit, sending).await {
@@ -106,7 +109,7 @@ pub(super) enum TransportError {
     /// An MCP request other than the call under test got no JSON-RPC response.
     NoResponse {
         method: &'static str,
-        ending: String,
+        reason: String,
     },
     /// An MCP request other than the call under test got an HTTP response without a JSON-RPC response in it.
     Status {
@@ -120,7 +123,7 @@ impl fmt::Display for TransportError {
         match self {
             Self::Connect(error) => error.fmt(f),
             Self::Start(error) => error.fmt(f),
-            Self::NoResponse { method, ending } => write!(f, "the MCP request {method} failed: {ending}"),
+            Self::NoResponse { method, reason } => write!(f, "the MCP request {method} failed: {reason}"),
             Self::Status { method, status } => write!(f, "the MCP request {method} got status {status} and no result"),
         }
     }
@@ -171,11 +174,7 @@ impl Transport {
             *http.body_mut() = with_new_id;
         }
         let is_mcp = request.framing != McpFraming::NotMcp;
-        Ok(PreparedMessage::Http(Box::new(http::PreparedRequest {
-            client: client.clone(),
-            http,
-            is_mcp,
-            cancellation: None,
-        })))
+        let prepared = http::PreparedRequest { client: client.clone(), http, is_mcp, cancellation: None };
+        Ok(PreparedMessage::Http(Box::new(prepared)))
     }
 }

@@ -1,8 +1,7 @@
 //! The requests and results of one experiment of the probe, as plain data. All text is redacted and safe to print.
 //!
 //! A [`Trial`] is a list of [`Exchange`]s. For example, a trial of the `disconnect` check has an `Abandoned` request
-//! that ends in `HungUp`, and then a `Retry` that gets a 201. The *count* is the service's number of effects, read
-//! through an option such as `--count`.
+//! that ends in `HungUp`, and then a `Retry` that gets a 201.
 
 use std::fmt;
 use std::time::Duration;
@@ -66,8 +65,7 @@ pub(super) enum Role {
     OtherUser,
     /// Sent to `--other-url`.
     OtherUrl,
-    /// A request, such as the one with `--other-data`, under a fresh key. It shows that the service accepts that
-    /// request at all, and that the effect is counted.
+    /// A control experiment under a fresh key, to show that the request is accepted and that its effect is counted.
     Control,
 }
 

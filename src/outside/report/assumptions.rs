@@ -47,7 +47,7 @@ pub(super) fn json(assumptions: &Assumptions) -> Value {
 fn assumption_json(assumption: &Assumption, failure: Option<&Failure>) -> Value {
     let witness = match failure {
         Some(failure) => json!(failure.spec()),
-        // An assumption that has not failed can still have a witness, which shows what would break the policy.
+        // This run does not count against the policy. It only shows the harm if the assumption were false.
         None => json!(assumption.breaking_run()),
     };
     json!({

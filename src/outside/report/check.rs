@@ -37,9 +37,8 @@ pub struct CheckResult {
 impl CheckResult {
     /// Checks a run. With `strict`, warnings are failures.
     ///
-    /// The simulation stops at a time called the *horizon*. A request that is still in flight then fails the check if
-    /// it would change the verdict. It is only a warning if the scenario has an `expect`, or another horizon than the
-    /// default, because the author may then have meant to stop there.
+    /// A request that is still in flight at the horizon fails the check, if it would change the verdict. If the
+    /// scenario sets its own horizon or has an `expect`, this is a warning instead, as the author may have meant it.
     pub fn of(file: Text, run: Trace, strict: bool) -> Self {
         let has_explicit_horizon = run.scenario().horizon != Scenario::HORIZON;
         Self::of_file(file, run, CheckOptions { strict, has_explicit_horizon })
@@ -134,22 +133,15 @@ impl CheckResult {
         }
     }
 
-    /// [`Self::why`], with "expected exactly-once" in place of the counts that [`Self::facts`] has already stated.
+    /// Shortens [`Self::why`] for a line that already states the counts. For example, if two tasks were each charged
+    /// twice, a single "expected exactly-once" replaces both of their reasons.
     fn brief_reasons(&self) -> Vec<&str> {
-        let run = &self.run;
-        // An unmet expectation can also be the file's `expect`, missing evidence, or a circumstance that could not be
-        // simulated. Those reasons are printed in full.
-        let is_about_counts = run.scenario().expect.is_none()
-            && run.unknown_verdict_reason().is_none()
-            && run.spec().unsimulated_circumstances().is_empty();
-        let wrong_counts = if is_about_counts { run.unmet_expectations() } else { Vec::new() };
-
-        let mut reasons = Vec::new();
-        if !wrong_counts.is_empty() {
-            reasons.push("expected exactly-once");
+        let about_counts = reasons_about_counts(&self.run);
+        let mut reasons: Vec<&str> =
+            self.why.iter().filter(|reason| !about_counts.contains(reason)).map(String::as_str).collect();
+        if !about_counts.is_empty() {
+            reasons.insert(0, "expected exactly-once");
         }
-        // `why` has the same sentences about counts. Keep only its other reasons, such as an incomplete recording.
-        reasons.extend(self.why.iter().filter(|reason| !wrong_counts.contains(reason)).map(String::as_str));
         reasons
     }
 
@@ -177,13 +169,22 @@ impl CheckResult {
     }
 }
 
-/// Advice for the first file that fails with a wrong outcome: a duplicate or a false report. If there is none, it is
-/// for the first file whose task is left undone because the service replays an error that it stored under the key.
+/// The entries of [`CheckResult::why`] that only say how often a task took effect. `why` holds plain strings, so this
+/// gets them again from their source, `unmet_expectations`.
+fn reasons_about_counts(run: &Trace) -> Vec<String> {
+    let may_say_more_than_counts = run.scenario().expect.is_some()
+        || run.unknown_verdict_reason().is_some()
+        || !run.spec().unsimulated_circumstances().is_empty();
+    if may_say_more_than_counts { Vec::new() } else { run.unmet_expectations() }
+}
+
+/// Advice for at most one failed file. A *wrong* outcome, which is a duplicate or a false report, comes first.
 pub(crate) fn advice(checked: &[CheckResult], length: ReportLength) -> Option<String> {
     let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
     if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {
         return Some(advice_for_wrong_outcome(&wrong.file, &wrong.run, length));
     }
+    // The service has stored an error under the key, and replays it to every retry.
     let undone = failed.iter().find(|checked| fails_because_of_stored_error(&checked.run))?;
     Some(format!("{} leaves its task undone. {STORED_ERROR}", undone.file))
 }
@@ -210,7 +211,7 @@ fn may_need_fix(checked: &CheckResult) -> bool {
 /// Explains why a simulated run went wrong, and how to fix it:
 ///
 /// ```text
-/// Cause: …                      the setting to blame (the culprit), if there is one
+/// Cause: …                      the setting to blame, if there is one
 /// It wrongly assumes that …
 /// Setup: …
 ///
@@ -235,7 +236,6 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     remarks.extend(needed_expectation(&changes, run));
     let client_fix = fix::add_changes(report, &changes, remarks);
     if client_fix == ClientFix::Needed {
-        // The footer tells the user what `--details` would add.
         let shown_only_with_details = "the material arguments, and a remedy for MCP clients";
         fix::add_footer(report, client_fix, shown_only_with_details);
     }

@@ -73,6 +73,7 @@ pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
 /// - With several effects: the first two.
 /// - With one effect: that effect, and the agent's report.
 /// - With none: the event that made the agent believe in an effect, and the agent's report.
+/// - With an effect that has the wrong arguments: that effect alone.
 fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     let events = run.events();
     let Some((agent, _)) = run.agents().zip(run.kinds()).find(|(_, kind)| *kind == harm) else {

@@ -9,7 +9,7 @@
 //! | Verdict | Condition | Followed by |
 //! |---|---|---|
 //! | `FAIL` | A run ends in an outcome that the user has ruled out with `--forbid`. | An example run and a fix |
-//! | `FAIL` | The client *never works*: the service refuses its every request, as for a missing key. | The same |
+//! | `FAIL` | Every request is rejected, and `--forbid` has both `duplicate` and `false-success`. | The same |
 //! | `UNKNOWN` | No run has failed, but the search is incomplete. | The counts so far |
 //! | `pass` | Otherwise | The counts, which are labelled as a *certificate* |
 
@@ -34,7 +34,7 @@ use super::junit::{Case, Found};
 use super::outline::{Outline, ReportLength};
 use super::{assumptions, excerpt, fix, thousands, truncated_name};
 
-const NEVER_WORKS: &str = "it never takes effect, even without a fault";
+const NEVER_TAKES_EFFECT: &str = "it never takes effect, even without a fault";
 
 const FAILS_WITHOUT_FAULT: &str = "It fails without any fault. To find its other weaknesses, pass --faults 1 or more.";
 
@@ -58,7 +58,6 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
 
     report.add_blank_line();
     add_bounds(&mut report, search);
-    // `add_to_full_report_only` adds lines that are printed only with `--details`.
     report.add_to_full_report_only(plans_per_outcome(search));
     add_extra_runs(&mut report, search, failure.is_some());
     report.add_to_full_report_only([String::new()]);
@@ -122,8 +121,8 @@ fn first_gap(search: &Exploration<'_>) -> Option<CoverageGap> {
 fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, failure: Option<&Failure>) {
     let assumed = Assumptions::of_exploration(search);
     if let Some(failure) = failure {
-        let problem = if fails_because_client_never_works(failure) {
-            NEVER_WORKS.to_owned()
+        let problem = if failure_kind(failure) == FailureKind::AlwaysRejected {
+            NEVER_TAKES_EFFECT.to_owned()
         } else {
             format!("it can {}", describe_harm(failure))
         };
@@ -137,39 +136,47 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
 
     let forbidden = forbidden_outcomes(search).join(" or ");
     if first_gap(search).is_some() {
-        report
-            .add_line(format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete."));
+        let verdict = format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete.");
+        report.add_line(verdict);
         if search.extra_runs().is_partial() {
             report.add_line(SHORTER_RUNS_HINT);
         }
     } else if assumed.is_always_rejected() {
-        // A client that never works normally fails above. But the search applies that rule only if `--forbid` has both
-        // `duplicate` and `false-success`. Here the user has forbidden less, so the client passes with a warning.
-        report.add_line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_WORKS}."));
+        // With only `--forbid duplicate`, for example, this client passes. Warn that it achieves nothing.
+        report.add_line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_TAKES_EFFECT}."));
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
         assumptions::add_claim(report, &claim, &assumed.relied_on);
-        let pinned_key_recommendation = assumed.pinned_key_recommendation();
-        report.add_lines(pinned_key_recommendation);
+        report.add_lines(assumed.pinned_key_recommendation());
         if search.findings().counts.of(OutcomeKind::HonestUnknown) > 0 {
             report.add_line(PERSON_MUST_WAIT_SENTENCE);
         }
     }
 }
 
-fn fails_because_client_never_works(failure: &Failure) -> bool {
-    // A *witness* is an extra run that tests an assumption of the policy, such as "the service accepts my requests".
-    let has_broken_assumption = failure.trigger == Trigger::Witness;
-    // Breaking any other assumption leads to a *wrong* outcome: a duplicate or a false report. Only a client that never
-    // works ends without either, because it has no effect and truthfully reports "failed".
-    has_broken_assumption && !is_wrong(failure.counterexample.kind)
+#[derive(PartialEq, Eq)]
+enum FailureKind {
+    DuplicateOrFalseReport,
+    /// The service rejects every request, for example because a required key is missing.
+    AlwaysRejected,
+    /// The user has forbidden an outcome in which the client did nothing wrong, such as a truthful "unknown".
+    ForbiddenButHonest,
+}
+
+fn failure_kind(failure: &Failure) -> FailureKind {
+    if is_wrong(failure.counterexample.kind) {
+        FailureKind::DuplicateOrFalseReport
+    } else if failure.trigger == Trigger::Witness {
+        // The search records a rejected client as a witness run, in which the agent truthfully reports "failed".
+        FailureKind::AlwaysRejected
+    } else {
+        FailureKind::ForbiddenButHonest
+    }
 }
 
 fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> ClientFix {
     excerpt::add_example(report, failure);
-    let needs_fix = is_wrong(failure.counterexample.kind) || fails_because_client_never_works(failure);
-    if !needs_fix {
-        // The user has forbidden an outcome in which the client did nothing wrong, such as a truthful "unknown".
+    if failure_kind(failure) == FailureKind::ForbiddenButHonest {
         return ClientFix::NotNeeded;
     }
 
@@ -275,7 +282,9 @@ fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> Strin
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
 pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
     let result = match search.failure() {
-        Some(failure) if fails_because_client_never_works(&failure) => Found::Failure(NEVER_WORKS.to_owned()),
+        Some(failure) if failure_kind(&failure) == FailureKind::AlwaysRejected => {
+            Found::Failure(NEVER_TAKES_EFFECT.to_owned())
+        }
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
         None => match first_gap(search) {
             Some(CoverageGap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),

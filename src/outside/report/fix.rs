@@ -95,9 +95,7 @@ pub(super) fn add_footer(report: &mut Outline, client_fix: ClientFix, omitted: &
     let details_hint = format!("--details adds {omitted}.");
     match client_fix {
         ClientFix::Needed => {
-            // With `--details`:
             report.add_to_full_report_only([recipe::STARTER_HINT, recipe::GUARD_HINT].map(str::to_owned));
-            // Without `--details`:
             report.add_to_short_report_only(format!("{} {details_hint}", recipe::STARTER_HINT));
         }
         ClientFix::NotNeeded => report.add_to_short_report_only(details_hint),

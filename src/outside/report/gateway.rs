@@ -26,11 +26,12 @@ pub(super) fn narration_with_screen_names(trace: &Trace, event: &Event) -> (Acto
 
 /// `None` if the event has no part in the replacement of a response.
 fn replacement_narration(trace: &Trace, event: &Event) -> Option<(Actor, String)> {
-    let error = match trace.scenario().fault.name.as_str() {
+    let error_phrase = match trace.scenario().fault.name.as_str() {
         "broken-response" => return broken_response_narration(trace, event),
         // The lab gives a run this name if the user injected different faults.
         "several faults" => "a server error".to_owned(),
         name => {
+            // Of the remaining faults, only those named like `gateway-502` replace a response.
             let status: u16 = name.strip_prefix("gateway-")?.parse().ok()?;
             format!("status {status}")
         }
@@ -39,10 +40,12 @@ fn replacement_narration(trace: &Trace, event: &Event) -> Option<(Actor, String)
         ReplacementStep::OriginalSent { label } => {
             (Actor::Service, format!("The service sends {label}, but the gateway does not pass it on."))
         }
-        ReplacementStep::SubstituteSent => (Actor::Wire, format!("The gateway responds with {error} instead.")),
+        ReplacementStep::SubstituteSent => (Actor::Wire, format!("The gateway responds with {error_phrase} instead.")),
         ReplacementStep::SubstituteArrived { attempt } => (
             Actor::Agent,
-            format!("Attempt {attempt} gets {error} from the gateway. The agent cannot tell whether it took effect."),
+            format!(
+                "Attempt {attempt} gets {error_phrase} from the gateway. The agent cannot tell whether it took effect."
+            ),
         ),
     })
 }

@@ -242,7 +242,6 @@ pub(super) fn object_by_outcome<T: Into<Value>>(value_of: impl Fn(OutcomeKind) -
     OutcomeKind::ALL.into_iter().map(|kind| (kind.name(), value_of(kind))).collect()
 }
 
-/// The charges of the first task. An observed run's scenario lists only one task, which gets all the charges.
 pub(super) fn first_task_charges(run: &Trace) -> u32 {
     run.tally().charged_each(run.scenario())[0]
 }
@@ -288,7 +287,7 @@ fn charge_json(trace: &Trace, charge: &Charge) -> Value {
     // `args` is written only if it has more than the customer and the amount, which get fields of their own.
     let extracted_args = usize::from(customer.is_some()) + usize::from(cents.is_some());
     let has_further_args = args.map().len() != extracted_args;
-    // A charge that existed before the run has no task, and with one agent the task is obvious.
+    // A scenario can start with charges in the ledger, which have no task. With one agent, the task is obvious.
     let names_task = charge.task.is_some() && trace.agents().len() > 1;
 
     let mut fields = without_nulls(json!({

@@ -5,7 +5,7 @@
 //! For example, this part has three lines in the full report, and one line once lists have to be cut:
 //!
 //! ```text
-//! report.lines(["Safe, if:", "  A", "  B"]).when_shortened(Cut::Lists, ["Safe, if A, and if B."]);
+//! report.add_lines(["Safe, if:", "  A", "  B"]).when_shortened(Cut::Lists, ["Safe, if A, and if B."]);
 //! ```
 
 use strum::VariantArray;
@@ -26,7 +26,6 @@ pub enum ReportLength {
 }
 
 impl ReportLength {
-    /// The length that a command's `--details` selects.
     pub const fn from_details_flag(details: bool, other_lines: usize) -> Self {
         if details { Self::Full } else { Self::Short { other_lines } }
     }
@@ -88,12 +87,10 @@ impl Outline {
         self.add_line("").when_shortened(Cut::Spacing, []);
     }
 
-    /// Adds lines that only the full report has.
     pub(super) fn add_to_full_report_only(&mut self, lines: impl IntoIterator<Item = String>) {
         self.add_lines(lines).when_shortened(Cut::Details, []);
     }
 
-    /// Adds a line that only the short report has.
     pub(super) fn add_to_short_report_only(&mut self, line: impl Into<String>) {
         self.add_lines([]).when_shortened(Cut::Details, [line.into()]);
     }

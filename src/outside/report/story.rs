@@ -64,8 +64,8 @@ pub(crate) fn text_in_order(run: &Trace, order: Order) -> String {
 fn write_settings(out: &mut impl Write, run: &Trace) -> fmt::Result {
     let mut heading = "";
     // Include the details that give away how the run ends, such as the fault.
-    let with_future = true;
-    for (topic, text) in by_topic(run, with_future).into_iter().filter(|(topic, _)| *topic != Topic::Outcome) {
+    let includes_spoilers = true;
+    for (topic, text) in by_topic(run, includes_spoilers).into_iter().filter(|(topic, _)| *topic != Topic::Outcome) {
         // A continued topic repeats the heading of the line before it.
         if topic != Topic::Continued {
             heading = topic.heading();
@@ -151,6 +151,7 @@ fn write_reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result
         let name = if agents.len() == 1 { "the agent".to_owned() } else { agent.whose() };
         match agent.report {
             Some((at, report)) => writeln!(out, "{} reported{}: {report}.", capital(&name), order.time_suffix(at))?,
+            // A recording of a real client may not show its report.
             None if run.misses_report() => writeln!(out, "The status that {name} reported is not known.")?,
             None => writeln!(out, "{} reported nothing.", capital(&name))?,
         }

@@ -1,10 +1,7 @@
 //! Sends the requests that tell the causes of a duplicate apart. They change no check's status.
 //!
 //! For example, a retry may run again because the service ignores keys, or because each of its workers has its own key
-//! store. Many more repeats show which: either all of them run, or only one for each worker. `judge::diagnosis_trial` draws
-//! the conclusions.
-//!
-//! The [`Runner`] collects the requests of one experiment in `self.trial`, and then moves them to `self.observations`.
+//! store. Many more repeats show which: either all of them run, or only one for each worker.
 
 use crate::probe::Check;
 use crate::probe::catalog::{
@@ -28,10 +25,11 @@ impl Runner<'_> {
         let request = self.target.template.new_request();
         self.send_first_request(&request).await;
         if self.current_trial.first_request_succeeded() {
-            tokio::time::sleep(super::STORE_WAIT).await;
+            tokio::time::sleep(super::TIME_TO_STORE_RESPONSE).await;
             for _ in 0..DIAGNOSIS_BURSTS {
                 self.send_burst(&request).await;
             }
+            // Count now, to tell the effects of the bursts from those of the retries.
             self.count_until_steady().await;
             for _ in 0..DIAGNOSIS_RETRIES {
                 self.send(Role::Retry, &request).await;
@@ -68,7 +66,7 @@ impl Runner<'_> {
     /// Finds out why some simultaneous copies ran although others were refused.
     ///
     /// Sends a request, and then two copies in turn while that request is running. If the first copy is refused and the
-    /// second runs, the refusal has freed the key.
+    /// second runs, the service has a bug: it frees the key when it refuses a copy.
     pub(super) async fn diagnose_race(&mut self) {
         for _ in 0..STAGGERED_TRIALS_MAX {
             if !judge::needs_staggered_trial(&self.observations)
@@ -77,8 +75,7 @@ impl Runner<'_> {
                 return;
             }
             let request = self.target.template.new_request();
-            // The request and its two copies are identical, so all three get `Role::Copy`. Each starts after a
-            // percentage of the service's response time.
+            // The request and its two copies are identical, so all three get `Role::Copy`.
             let schedule = |percent| ScheduledRequest {
                 role: Role::Copy,
                 request: request.clone(),

@@ -1,17 +1,16 @@
 //! The probe's `disconnect` check: does a service write twice if a client hangs up and then retries?
 //!
-//! For example, an order usually takes 100 ms (`observations.latency`). The probe sends one, hangs up before that time
-//! is over, and retries under the same key. The service's handler may carry on without its client, so the retry must
-//! not create a second order.
+//! For example, an order usually takes 100 ms. The probe sends one, hangs up sooner, and retries under the same key.
+//! The service's handler may carry on without its client, so the retry must not create a second order.
 //!
-//! Each hang-up with its retry is one *trial*. Its requests and counted effects collect in `self.trial`, until
+//! Each hang-up with its retry is one *trial*. Its requests and counted effects collect in `self.current_trial`, until
 //! `finish_trial` stores them for judging and starts an empty trial.
 
 use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::STORE_WAIT;
+use super::TIME_TO_STORE_RESPONSE;
 use crate::probe::Check;
 use crate::probe::catalog::{DISCONNECT_WAITS_MAX, HANG_UP_PERCENTS_RETRIED_AT_ONCE, HANG_UP_PERCENTS_RETRIED_LATER};
 use crate::probe::runner::{POLL_INTERVAL, Runner};
@@ -70,28 +69,26 @@ impl Runner<'_> {
     }
 
     fn planned_hang_ups(&self) -> Vec<HangUp> {
-        let latency = self.observations.shortest_response_time;
-        let at_once =
-            HANG_UP_PERCENTS_RETRIED_AT_ONCE.map(|percent| HangUp::ThenRetryAtOnce { delay: latency * percent / 100 });
-        let later =
-            HANG_UP_PERCENTS_RETRIED_LATER.map(|percent| HangUp::ThenRetryLater { delay: latency * percent / 100 });
+        let delay_at = |percent: u32| self.observations.shortest_response_time * percent / 100;
+        let at_once = HANG_UP_PERCENTS_RETRIED_AT_ONCE.map(delay_at).map(|delay| HangUp::ThenRetryAtOnce { delay });
+        let later = HANG_UP_PERCENTS_RETRIED_LATER.map(delay_at).map(|delay| HangUp::ThenRetryLater { delay });
         let mid_body = self.target.template.can_truncate().then_some(HangUp::MidBody);
         at_once.into_iter().chain(later).chain(mid_body).collect()
     }
 
     async fn hang_up_and_retry(&mut self, hang_up: HangUp) -> Coverage {
-        let latency = self.observations.shortest_response_time;
+        let response_time = self.observations.shortest_response_time;
         let request = self.target.template.new_request();
 
         match hang_up {
             HangUp::ThenRetryAtOnce { delay } => {
                 self.send_once(Role::Abandoned, &request, SendMode::HangUpAfterRequest(delay)).await;
                 // Long enough for the service to notice the hang-up, and short enough to overlap its handler.
-                sleep((latency / 8).min(Duration::from_millis(5))).await;
+                sleep((response_time / 8).min(Duration::from_millis(5))).await;
             }
             HangUp::ThenRetryLater { delay } => {
                 self.send_once(Role::Abandoned, &request, SendMode::HangUpAfterRequest(delay)).await;
-                // If the handler is allowed 300 ms, then 220 ms are left after a hang-up at 80 ms.
+                // If the handler is assumed to take 300 ms, then 220 ms are left after a hang-up at 80 ms.
                 let handler_time_left =
                     self.observations.assumed_handler_time_max().saturating_sub(self.current_trial.first().duration());
                 sleep(handler_time_left + REACTION_TIME).await;
@@ -101,7 +98,7 @@ impl Runner<'_> {
                 let hang_up_after = REACTION_TIME;
                 self.send_once(Role::Truncated, &request, SendMode::HangUpMidBody(hang_up_after)).await;
                 // The service may handle the half body, and store the response under the key. Leave time for both.
-                sleep(2 * latency + STORE_WAIT).await;
+                sleep(2 * response_time + TIME_TO_STORE_RESPONSE).await;
                 self.count_until_steady().await;
             }
         }
@@ -109,7 +106,7 @@ impl Runner<'_> {
         self.retry_until_final(&request).await;
         if hang_up.is_retried_at_once() {
             // The abandoned handler may still be running.
-            sleep(latency).await;
+            sleep(response_time).await;
         }
 
         let retry_was_rate_limited = self.current_trial.resends_after_429 > 0;

@@ -2,7 +2,7 @@
 //!
 //! A *history* interleaves the requests of several operations, each under its own key: send A, hang up on B, retry A,
 //! retry B. A step may also send the *other body*, which the user gave as `--other-data`, under an operation's key.
-//! `self.trial` collects the requests and their responses.
+//! `self.current_trial` collects the requests and their responses.
 //!
 //! The times of the steps are percentages of the service's response time. If a response takes 200 ms, then steps at 40
 //! and at 90 are sent 100 ms apart.
@@ -83,7 +83,7 @@ impl<'a> Runner<'a> {
             let template = if self.other_body_claimed_key(operation) { other_body } else { original };
             self.retry_until_final(&template.request(operation)).await;
             if !self.observations.got_final_answer(self.current_trial.last()) {
-                // The key is stuck, which ends the history.
+                // The key is stuck, which ends the history. It is now unknown how many effects to wait for.
                 return self.store_trial_when_count_is_steady(Check::History).await;
             }
         }

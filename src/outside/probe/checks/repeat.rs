@@ -3,7 +3,7 @@
 //! For example, `replay` sends an order, and the number of orders (`--count`) rises from 10 to 11. It then retries
 //! under the same key, and counts again. A count of 12 would be a duplicate.
 //!
-//! Such an experiment is a *trial*. `self.trial` collects its requests, responses and counts, until
+//! Such an experiment is a *trial*. `self.current_trial` collects its requests, responses and counts, until
 //! `finish_single_operation_trial` stores it for judging and starts an empty one.
 //!
 //! A service *locks* a key while it handles a request, so a retry may get "409, in progress" at first. The probe then
@@ -12,9 +12,9 @@
 
 use tokio::time::sleep;
 
-use super::STORE_WAIT;
+use super::TIME_TO_STORE_RESPONSE;
 use crate::probe::catalog::{CONCURRENT_ROUNDS, COPIES_PER_ROUND, REPLAY_RETRIES, SECOND_INSTANCE_ROUNDS};
-use crate::probe::observations::{is_interim, is_lasting_refusal};
+use crate::probe::observations::{is_final_refusal, is_interim};
 use crate::probe::reorder::reorder;
 use crate::probe::reply::Reply;
 use crate::probe::runner::Runner;
@@ -28,7 +28,7 @@ use crate::probe::{Check, Error};
 const ROUNDS_IF_RATE_LIMITED: usize = 4;
 
 impl Runner<'_> {
-    /// Sends the probe's very first request, measures its latency and how much it raises the count, and retries it.
+    /// Sends the probe's very first request, measures its response time and the rise of the count, and retries it.
     pub(super) async fn replay(&mut self) -> Result<(), Error> {
         let request = self.target.template.new_request();
         self.send(Role::First, &request).await;
@@ -52,10 +52,10 @@ impl Runner<'_> {
         // A service may recognise one retry and then forget the key. Retry a few more times, while all goes well.
         for _ in 1..REPLAY_RETRIES {
             let has_duplicate = self.current_trial_effects().is_some_and(|effects| effects > 1);
-            if has_duplicate || !got_result_or_lasting_refusal(self.current_trial.last(), original) {
+            if has_duplicate || !got_result_or_final_refusal(self.current_trial.last(), original) {
                 break;
             }
-            self.retry_until(&request, |retry| got_result_or_lasting_refusal(retry, original)).await;
+            self.retry_until(&request, |retry| got_result_or_final_refusal(retry, original)).await;
             self.count_now().await;
         }
 
@@ -82,12 +82,12 @@ impl Runner<'_> {
 
             // To arrive together, the copies wait for each other. The rounds alternate between waiting before the first
             // byte of the request and waiting before its last byte.
-            let release = if round.is_multiple_of(2) { SyncPoint::FirstByte } else { SyncPoint::LastByte };
+            let sync_point = if round.is_multiple_of(2) { SyncPoint::FirstByte } else { SyncPoint::LastByte };
             let operation = self.target.template.new_operation();
             let request = self.target.template.request(&operation);
             let second_request = second_instance.request(&operation);
             let copies = [&request, &second_request].into_iter().cycle().take(COPIES_PER_ROUND).cloned().collect();
-            self.send_copies(copies, release).await;
+            self.send_copies(copies, sync_point).await;
 
             self.lower_response_time_estimate();
             // Count before the retry, to tell the effects of the copies from an effect of the retry.
@@ -114,7 +114,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Retries with new tracing headers, such as `X-Request-Id`, which `request_with_new_trace_headers` generates on each call.
+    /// Retries with new tracing headers, such as `X-Request-Id`.
     /// For an MCP server, the retry also opens a new session, as a client does after reconnecting.
     pub(super) async fn volatile_headers(&mut self) {
         let template = &self.target.template;
@@ -133,7 +133,7 @@ impl Runner<'_> {
         if self.current_trial.first_request_succeeded() {
             // Give the service time to store its response and unlock the key. A refusal by the lock could otherwise be
             // mistaken for a refusal of the reordered JSON.
-            sleep(STORE_WAIT).await;
+            sleep(TIME_TO_STORE_RESPONSE).await;
             *request.http.body_mut() = reorder(request.http.body());
             self.retry_until_final_or(&request, |retry| retry.is_refused() && !retry.is_temporary_error()).await;
         }
@@ -198,7 +198,7 @@ fn got_result(retry: &Exchange, original: &Reply) -> bool {
     reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
 }
 
-/// A refusal is *lasting* if it does not ask the client to come back later.
-fn got_result_or_lasting_refusal(retry: &Exchange, original: &Reply) -> bool {
-    got_result(retry, original) || retry.reply().is_some_and(|reply| is_lasting_refusal(reply, original))
+/// A refusal is final if it does not ask the client to come back later.
+fn got_result_or_final_refusal(retry: &Exchange, original: &Reply) -> bool {
+    got_result(retry, original) || retry.reply().is_some_and(|reply| is_final_refusal(reply, original))
 }

@@ -1,6 +1,4 @@
 //! The `restart` check: completes a request, runs `--restart-command`, and retries to see whether the key survived.
-//!
-//! The [`Runner`] sends the requests, and collects them with their responses in `self.trial`.
 
 use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
@@ -43,11 +41,10 @@ impl Runner<'_> {
             // Effects are counted afresh after the restart, so late effects of earlier checks must be noticed now.
             self.verify_count_stays_still().await;
             // Retries end at a success, or at a refusal that waiting will not cure.
-            let is_lasting_refusal = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
+            let is_final_refusal = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
             match self.restart_service(&request).await {
                 Ok(()) => {
-                    self.retry_until_final_within(Role::Retry, &request, self.target.timeout(), is_lasting_refusal)
-                        .await;
+                    self.retry_until_final_within(Role::Retry, &request, self.target.timeout(), is_final_refusal).await;
                 }
                 Err(error) => self.current_trial.problem = Some(format!("--restart-command {error}")),
             }
@@ -61,8 +58,8 @@ impl Runner<'_> {
         run_command(self.target.options.restart_command.as_deref().unwrap_or_default()).await?;
 
         let deadline = Instant::now() + self.target.timeout();
-        // Wait until the service is back. `refresh_last_count` also stores a new baseline, because a service that keeps its
-        // effects in memory starts again from zero.
+        // Wait until the service is back. Its count needs a new baseline, because a service that keeps its effects in
+        // memory starts again from zero.
         while self.transport.connect(request).await.is_err() || self.refresh_last_count().await.is_err() {
             if Instant::now() > deadline {
                 return Err(RestartError::ServiceDown);

@@ -3,14 +3,12 @@
 //! For example, Ann sends an order, and Bob sends an order under the same key. Bob must not get Ann's response.
 //! A *control* then sends Bob's order under a fresh key, to show that the service accepts his order at all.
 //!
-//! That check has two *trials*, the pair and the control, whose effects are counted separately. The [`Runner`] adds
-//! every request to `self.trial`. Finishing a trial stores it under its check, and the next request starts a new trial.
-//!
-//! A service may store its response only just after sending it. The pause `STORE_WAIT` leaves time for that.
+//! That check has two *trials*, the pair and the control, whose effects are counted separately. Finishing a trial
+//! stores `self.current_trial` under its check, and the next request starts a new trial.
 
 use tokio::time::sleep;
 
-use super::STORE_WAIT;
+use super::TIME_TO_STORE_RESPONSE;
 use crate::probe::Check;
 use crate::probe::runner::Runner;
 use crate::probe::trial::{Exchange, Role};
@@ -22,7 +20,7 @@ impl Runner<'_> {
         let request = template.new_request();
         self.send_first_request(&request).await;
         if self.current_trial.first_request_succeeded() {
-            // An earlier check measured the latency while the service may have been warming up. Keep the shorter time.
+            // The service may have been warming up when an earlier check measured its response time.
             self.observations.shortest_response_time =
                 self.observations.shortest_response_time.min(self.current_trial.first().duration());
             let under_new_key = template.new_operation_with_payload_of(&request.operation);
@@ -45,7 +43,7 @@ impl Runner<'_> {
         };
 
         self.count_until_effects_reach(1).await;
-        sleep(STORE_WAIT).await;
+        sleep(TIME_TO_STORE_RESPONSE).await;
         self.send(Role::OtherBody, &other_body.request(&other_body.new_operation().without_key())).await;
         let expected_effects = self.current_trial.successes().count() as u64;
         self.finish_trial(Check::MissingKey, expected_effects).await;
@@ -64,7 +62,7 @@ impl Runner<'_> {
         if !self.current_trial.first_request_succeeded() {
             return self.finish_single_operation_trial(check).await;
         }
-        sleep(STORE_WAIT).await;
+        sleep(TIME_TO_STORE_RESPONSE).await;
 
         // A service may show each user only their own orders, so Bob's orders are counted with his credentials.
         if role == Role::OtherUser {
@@ -104,6 +102,7 @@ impl Runner<'_> {
             self.verify_count_rises().await;
         }
         if role == Role::OtherUser {
+            // Keep the effects so far out of the next trial.
             self.reset_other_users_baseline().await;
         }
     }

@@ -35,7 +35,6 @@ pub(in crate::probe) enum Cause {
     ResponseNeverStored,
     ResponseIncomplete,
     ClaimNotAtomic,
-    /// Either `ClaimNotAtomic` or `RefusalFreesOrOverwritesKey`.
     NonAtomicClaimOrRefusalFreesKey,
     GapInLock,
     RefusalFreesOrOverwritesKey,

@@ -35,7 +35,7 @@ impl Judge<'_> {
 
         self.ensure_no_duplicate()?;
         // The rule above can miss partial writes. Suppose that the count is in rows, and a whole order has two rows.
-        // If each request writes one row and then fails, the count rises twice, but `self.counted_effects` is only 1.
+        // If each request writes one row and then fails, the two rows are counted as a single effect.
         let both_wrote = self.counted_effects.is_some() && first.has_raised_count() && retry.has_raised_count();
         if both_wrote && retry.success().is_none() {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));

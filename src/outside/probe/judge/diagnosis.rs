@@ -41,8 +41,8 @@ pub(in crate::probe) fn has_general_cause(defect: Defect, observations: &Observa
 
 /// Whether a plain retry and all simultaneous copies ran the handler, which leaves nothing to diagnose.
 pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
-    // The trial also has a retry after the copies, so more runs than copies means that every request ran.
-    let has_run_all = |trial: &Trial| handler_runs(trial, observations, |_any_request| true) > COPIES_PER_ROUND as u64;
+    let copies_and_retry = COPIES_PER_ROUND as u64 + 1;
+    let has_run_all = |trial: &Trial| handler_runs(trial, observations, |_any_request| true) >= copies_and_retry;
     finding_of(Check::Replay, observations).defect == Some(Defect::Duplicate)
         && observations.trials_of(Check::Concurrent).iter().any(has_run_all)
 }
@@ -50,8 +50,8 @@ pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
 /// Whether the probe should send copies one after another, in a *staggered* trial, to explain a race.
 ///
 /// Suppose that of three simultaneous copies, A and C ran and B was refused. Perhaps A and C claimed the key at once.
-/// Or the service unlocks the key after every response, so that refusing B freed it for C. `Cause::NonAtomicClaimOrRefusalFreesKey`
-/// means that both are still possible.
+/// Or the service unlocks the key after every response, so that refusing B freed it for C. The trial is needed while
+/// both are still possible.
 pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bool {
     let finding = finding_of(Check::Concurrent, observations);
     let is_unexplained_race = finding.defect == Some(Defect::Duplicate) && finding.cause.is_none();
@@ -64,8 +64,7 @@ pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bo
 struct Diagnosis<'a> {
     findings: &'a BTreeMap<Check, Finding>,
     observations: &'a Observations,
-    /// The pattern in which extra repeats of a completed request ran the handler again, such as once per worker. `None`
-    /// if that is not known.
+    /// Which extra repeats of a completed request ran the handler again, if that is known.
     repeat_pattern: Option<RepeatPattern>,
 }
 

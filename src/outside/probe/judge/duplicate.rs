@@ -10,14 +10,6 @@
 //! | No count | `{"id": 7}` | `{"id": 8}` | A duplicate |
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
 //! | No count | `{"id": 7}` | `{"id": 7}` | None |
-//!
-//! `self.comparison` says whether two results are the `Same`, `Different` or `Unclear`. It disregards whatever changed
-//! between the probe's very first request and its retries, such as the name of the server. So its answer for "Created
-//! order 7" and "Created order 8" depends on the service:
-//!
-//! - If those first retries kept their order number, the number is compared, and the answer is `Different`.
-//! - If they got new numbers, as from a service that ignores keys, the number is disregarded. Nothing else identifies
-//!   the order, so the answer is `Unclear`.
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
@@ -49,7 +41,10 @@ impl Judge<'_> {
         self.any_two_results(|one, other| self.comparison.compare_results(one, other) == ResultRelation::Different)
     }
 
-    /// Finds a duplicate even if the comparison disregards the order number, by comparing ids and numbers directly.
+    /// Catches a service that makes a new order for every retry: "Created order 7", and then "Created order 8".
+    ///
+    /// `self.comparison` ignores fields that it has seen change on a retry, such as the name of the server. For this
+    /// service, that includes the order number, so its answer is `Unclear`. Compare the numbers directly instead.
     fn unclear_results_show_two_effects(&self) -> bool {
         // A response with `Idempotent-Replayed: true` is not a new effect, whatever number it has. `estimate` leaves
         // such replays out when it counts the distinct successes.
@@ -60,14 +55,15 @@ impl Judge<'_> {
         }
 
         self.any_two_results(|one, other| {
-            self.comparison.compare_results(one, other) == ResultRelation::Unclear && one.has_other_id_or_numbers(other)
+            self.comparison.compare_results(one, other) == ResultRelation::Unclear
+                && one.differs_in_id_or_only_in_numbers(other)
         })
     }
 
     /// Whether two results give different ids for the order.
     fn is_id_changed(&self, one: &Reply, other: &Reply) -> bool {
-        // `Different` alone is not enough. The comparison may say that of "Created order 7" and "We already have order
-        // 7", only because the 7 has moved. So also require a changed id field, or the same words around the number.
+        // Texts are compared word by word, so even "Created order 7" and "We already have order 7" can be `Different`.
+        // Trust that answer only if an id field has changed, or if the texts are equal apart from their numbers.
         let id_field_differs = one.has_different_object_id(other);
         let has_same_wording = one.evidence.same_wording(&other.evidence);
         (id_field_differs || has_same_wording)

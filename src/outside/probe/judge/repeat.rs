@@ -14,9 +14,6 @@
 //! The last retry must get a *final answer*: either the result, "201, order 7", or the service's usual refusal, "409,
 //! already done". If it still gets "409, in progress", the key is *stuck*.
 //!
-//! A check may have several trials. Each is judged separately, and the user sees only the most severe finding. If every
-//! trial passes, the user sees the message of the first trial.
-//!
 //! A rule such as `ensure_no_duplicate` returns its finding as `Err`, so that `?` skips the later rules. The user sees
 //! a finding in the same way whether it is `Ok` or `Err`.
 
@@ -68,13 +65,17 @@ impl Judge<'_> {
         self.judge_later_retry("with reordered JSON")
     }
 
-    /// `control` sends a new key to the second instance, to show that it works and that its effects are counted.
+    /// The check's first trial has a single retry. Its later trials are rounds of simultaneous copies.
     pub(super) fn judge_second_instance(&self, control: Option<&Trial>) -> RuleResult<Finding> {
-        // This is called for each trial: first one with a single retry, and then several rounds of simultaneous copies.
         if self.trial.first().role == Role::Copy {
-            return self.judge_concurrent();
+            self.judge_concurrent()
+        } else {
+            self.judge_retry_at_second_instance(control)
         }
+    }
 
+    /// `control` sends a new key to the second instance, to show that it works and that its effects are counted.
+    fn judge_retry_at_second_instance(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         self.ensure_no_duplicate()?;
         // The probe always sends the control after this trial, so `None` is not expected.
         let control = control.ok_or_else(|| self.first_request_failed_finding())?;
@@ -89,7 +90,7 @@ impl Judge<'_> {
         }
 
         self.ensure_retry_was_recognised("at the second instance")?;
-        // This is the first trial, so its message is shown if the rounds of copies pass too. It must cover them all.
+        // The user sees this message only if the later rounds of copies pass too, so it speaks for the whole check.
         Ok(pass("1 effect for a retry and for simultaneous copies across both instances"))
     }
 
@@ -104,11 +105,11 @@ impl Judge<'_> {
             return Ok(self.stuck_key_finding());
         }
         self.ensure_one_effect_is_proven()?;
-        Ok(self.round_with_one_effect(original))
+        Ok(self.judge_round_with_one_effect(original))
     }
 
     /// Decides whether the copies really raced, and got proper responses. `original` is the round's first result.
-    fn round_with_one_effect(&self, original: &Reply) -> Finding {
+    fn judge_round_with_one_effect(&self, original: &Reply) -> Finding {
         // The round proves something only if at least two copies reached the service, and all have ended.
         let copies: Vec<_> = self.trial.with_role(Role::Copy).collect();
         if copies.iter().any(|copy| matches!(copy.result, ExchangeResult::TimedOut)) {
@@ -156,14 +157,14 @@ impl Judge<'_> {
 
     pub(super) fn judge_disconnect(&self) -> RuleResult<Finding> {
         if self.trial.first().role == Role::Truncated {
-            self.truncated_request()
+            self.judge_truncated_request()
         } else {
-            self.retry_after_disconnect()
+            self.judge_retry_after_disconnect()
         }
     }
 
     /// Judges a request that was cut off in the middle of its body, and its complete retry.
-    fn truncated_request(&self) -> RuleResult<Finding> {
+    fn judge_truncated_request(&self) -> RuleResult<Finding> {
         self.ensure_no_duplicate().map_err(|finding| finding.with_cause(Cause::IncompleteBody))?;
         if self.truncated_request_took_effect() {
             let status = self.trial.last().describe_status();
@@ -172,7 +173,7 @@ impl Judge<'_> {
 
         // The rules for any disconnect apply too. If they find a defect, such as a stuck key, the incomplete body is
         // to blame. `with_cause` leaves a finding without a defect as it is.
-        let (Ok(finding) | Err(finding)) = self.retry_after_disconnect();
+        let (Ok(finding) | Err(finding)) = self.judge_retry_after_disconnect();
         Ok(finding.with_cause(Cause::IncompleteBody))
     }
 
@@ -190,7 +191,7 @@ impl Judge<'_> {
     }
 
     /// Judges the retry after any disconnect, whether the first request was truncated or sent in full.
-    fn retry_after_disconnect(&self) -> RuleResult<Finding> {
+    fn judge_retry_after_disconnect(&self) -> RuleResult<Finding> {
         self.ensure_no_duplicate()?;
         self.ensure_new_keys_are_accepted()?;
         if !self.retry_got_final_answer() {

@@ -1,4 +1,4 @@
-//! Judges the `judge_replay` check. The probe has sent an order, got "201, order 7", and resent it unchanged a few times. Did
+//! Judges the `replay` check. The probe has sent an order, got "201, order 7", and resent it unchanged a few times. Did
 //! the service recognise the retries?
 //!
 //! | The retries get | Finding |
@@ -18,16 +18,25 @@ use crate::probe::Check;
 use crate::probe::reply::Reply;
 use crate::probe::trial::Exchange;
 
+/// How strongly the probe suspects that a retry was refused because its key was still locked.
+enum LockSuspicion {
+    RuledOut,
+    /// The warning gets a hint about `--lock-wait`, which sets how long the probe keeps retrying.
+    Weak,
+    /// The key may be locked for ever, so the finding is unknown.
+    Strong,
+}
+
 impl Judge<'_> {
     pub(super) fn judge_replay(&self) -> RuleResult<Finding> {
         let original = self.ensure_first_succeeded()?;
         self.ensure_no_duplicate()?;
         // A refusal counts as final unless it tells the client to come back later. So "409, in progress" ends the check
-        // here, but a bare 409 goes on to `refused_retry`.
+        // here, but a bare 409 goes on to `judge_refused_retry`.
         // The string completes a message such as "the retry of a completed request got 400".
         self.ensure_retry_got_final_answer("of a completed request")?;
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
-            return Ok(self.refused_retry(refusal, original));
+            return Ok(self.judge_refused_retry(refusal, original));
         }
         self.ensure_one_effect_is_proven()?;
         self.ensure_retry_has_id()?;
@@ -38,60 +47,57 @@ impl Judge<'_> {
     }
 
     /// The service refuses the retry of a completed request instead of replaying its response.
-    fn refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
+    fn judge_refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
         let status = refusal.describe_status();
         // The `changed-body` check sends another payload under a used key, which is a real conflict. Some services
         // refuse an identical retry in the same words.
         let looks_like_conflict = !refusal.has_same_content(original) && self.resembles_changed_body_refusal(refusal);
 
-        // The key may be locked for ever. `--retention` would show that, by adding a much later retry.
-        if self.may_hide_stuck_lock(refusal, original) {
-            let response =
-                if looks_like_conflict { format!("{status}, exactly as a changed payload does") } else { status };
-            return unknown(format!(
-                "each retry got {response}, which does not show that the first request finished, so the key may \
-                 still be locked; pass a --retention that outlasts your locks"
-            ));
-        }
-
         let observed = format!("1 effect, but the retry got {status} instead of {}", original.describe_status());
-        if looks_like_conflict {
-            return warn(format!(
-                "{observed}, exactly as a changed payload does, so a client cannot tell an identical retry from a conflict"
-            ));
+        match self.lock_suspicion(refusal, original) {
+            LockSuspicion::Strong => {
+                let response =
+                    if looks_like_conflict { format!("{status}, exactly as a changed payload does") } else { status };
+                unknown(format!(
+                    "each retry got {response}, which does not show that the first request finished, so the key may \
+                     still be locked; pass a --retention that outlasts your locks"
+                ))
+            }
+            LockSuspicion::Weak | LockSuspicion::RuledOut if looks_like_conflict => warn(format!(
+                "{observed}, exactly as a changed payload does, so a client cannot tell an identical retry from a \
+                 conflict"
+            )),
+            LockSuspicion::Weak => warn(format!("{observed}; if that is a lock that expires, raise --lock-wait")),
+            LockSuspicion::RuledOut => warn(observed),
         }
-        // A refusal that has the whole original body, or is a 422 (Unprocessable), does not come from a lock.
-        if refusal.has_same_content(original) || refusal.status == Some(422) {
-            return warn(observed);
-        }
-        // Any other refusal could still come from a temporary lock, which outlasted the probe's retries. `--lock-wait`
-        // sets how long the probe keeps retrying.
-        warn(format!("{observed}; if that is a lock that expires, raise --lock-wait"))
     }
 
-    /// Whether `refusal` could come from a lock that is never released, without any other check noticing.
-    fn may_hide_stuck_lock(&self, refusal: &Reply, original: &Reply) -> bool {
-        // Only a 409 or an MCP error can be a lock here, and only if it does not say "already processed".
-        if !refusal.may_mean_in_progress {
-            return false;
+    fn lock_suspicion(&self, refusal: &Reply, original: &Reply) -> LockSuspicion {
+        // A lock does not respond with the whole finished order, or with 422 (Unprocessable).
+        if refusal.has_same_content(original) || refusal.status == Some(422) {
+            return LockSuspicion::RuledOut;
         }
-        // "409, order 7" shows that the first request has finished.
-        if refusal.has_same_content(original) || refusal.has_same_object_id(original) {
-            return false;
+        // A 400 or a "409, already processed" would be an unusual way to report a lock.
+        if !refusal.may_mean_in_progress {
+            return LockSuspicion::Weak;
+        }
+        // "409, order 7" shows that the first request has made its order.
+        if refusal.has_same_object_id(original) {
+            return LockSuspicion::Weak;
         }
         // The `retention` check retries after every lock should have expired. If that check ran, leave the lock to it.
         if !self.observations.trials_of(Check::Retention).is_empty() {
-            return false;
+            return LockSuspicion::Weak;
         }
 
         // The `concurrent` check sends simultaneous copies, and so shows how this service responds while a key is
-        // locked. If a copy got "409, in progress", then a bare 409 means something else.
+        // locked. If a copy got "409, in progress", then a bare 409 probably means something else.
         let copies = self.observations.trials_of(Check::Concurrent).iter().flat_map(|trial| &trial.exchanges);
         let lock_responds_differently = copies
             .filter_map(Exchange::reply)
             .filter(|reply| reply.is_refusal() && reply.is_temporary_error())
             .any(|lock_response| !lock_response.is_same_kind_as(refusal));
-        !lock_responds_differently
+        if lock_responds_differently { LockSuspicion::Weak } else { LockSuspicion::Strong }
     }
 
     /// Adds the cause to a duplicate, if the retries show it.
@@ -131,9 +137,8 @@ impl Judge<'_> {
             });
         }
 
-        // An unchanged count shows that the first retry was replayed, even if its response is only `{"ok": true}`.
-        // A later retry then made the duplicate. The count may lag, though, so believe the count only if the first
-        // retry got no new id.
+        // The first retry got, say, only `{"ok": true}`. If it had no effect, it was a replay, and a later retry made
+        // the duplicate. Check the id too, because a new id would reveal an effect that the count does not show yet.
         let original = self.trial.first().success()?;
         let had_no_effect = self.counted_effects.is_some() && first_retry.count_increase == Some(0);
         if had_no_effect && !reply.has_different_object_id(original) {

@@ -4,7 +4,7 @@
 //! Suppose that the order got "201, order 7". Its retry may get:
 //!
 //! - A *result*, which is a success that reports the finished order: "201, order 7".
-//! - A refusal for good: "409, already done". This refusal and a result are the two kinds of *final answer*.
+//! - A permanent refusal: "409, already done". This refusal and a result are the two kinds of *final answer*.
 //! - A request to wait, because the service still holds a lock on the key. That can be an error ("409, in progress") or
 //!   a success ("202, processing").
 //!
@@ -47,6 +47,7 @@ impl Judge<'_> {
             } else if !self.comparison.is_equal_ignoring_retry_changes(reply, original) {
                 "got a different body".to_owned()
             } else if !reply.is_readable() && reply.location.is_none() {
+                // An equal `Location` would have shown the same order, but here there is nothing to compare.
                 "got a body that could not be decoded and compared".to_owned()
             } else {
                 return Ok(());

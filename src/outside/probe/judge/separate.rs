@@ -5,7 +5,7 @@
 //! how the service responds when it does carry it out.
 //!
 //! `self.counted_effects` is the number of effects in the whole trial: normally 2 if both requests ran, and 1 if the
-//! second was replayed or refused. It is `None` without a reliable `--count`, and the responses alone must then decide.
+//! second was replayed or refused. It is `None` without a reliable `--count`.
 //!
 //! Both variants of `RuleResult<Finding>` hold a `Finding`. `Err` only lets a helper end the check early with `?`.
 
@@ -32,8 +32,8 @@ impl Judge<'_> {
         let original = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
         let reply = second.success().ok_or_else(|| self.first_request_failed_finding())?;
 
-        // The ids differ or, without ids, only the numbers in the bodies do, as in "order 1" and "order 2".
-        let are_results_distinct = reply.has_other_id_or_numbers(original);
+        // For example, `{"id": 1}` and `{"id": 2}`, or "order 1" and "order 2".
+        let are_results_distinct = reply.differs_in_id_or_only_in_numbers(original);
 
         // With a URL such as `/orders/{{uuid}}`, each operation also has a path of its own.
         let keys = if self.observations.has_unique_paths { "2 keys and paths" } else { "2 keys" };
@@ -43,8 +43,7 @@ impl Judge<'_> {
             // The responses show two results, so it is the count that has missed one.
             Some(_) if are_results_distinct => unknown(SUCCESS_NOT_COUNTED),
             Some(_) => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
-            // Without a reliable count, the responses decide.
-            None if reply.is_marked_replay || self.both_got_earlier_order(original, reply) => {
+            None if reply.is_marked_replay || self.deduplicates_by_payload(original, reply) => {
                 fail(Defect::WrongReplay, NEW_KEY_REPLAYED)
             }
             None if are_results_distinct => pass(format!("2 different results for one payload under {keys}")),
@@ -52,12 +51,9 @@ impl Judge<'_> {
         })
     }
 
-    /// Detects a service that recognises repeats by their payload, and ignores the key.
-    ///
-    /// An earlier check may have ordered with this payload already. Such a service then answers both new keys with that
-    /// earlier order. The probe sees a count that has stopped rising, and two responses with the same id. The probe
-    /// regards such a count as unreliable, which is why `self.counted_effects` is `None` in this case.
-    fn both_got_earlier_order(&self, original: &Reply, reply: &Reply) -> bool {
+    /// The probe may send the same payload in every check. A service that deduplicates by payload then creates nothing
+    /// after the first check. Its count stops rising, which makes the count unreliable, and both keys get the same id.
+    fn deduplicates_by_payload(&self, original: &Reply, reply: &Reply) -> bool {
         // A 202 (Accepted) only says that the work was queued, so its effect may be yet to come.
         if reply.status == Some(202) {
             return false;
@@ -78,8 +74,8 @@ impl Judge<'_> {
         if handling == Handling::Replayed
             && let Some(reply) = second.success()
         {
-            // A second `PUT /orders/ID` may update the order, which changes the response but adds no row. Ignore the
-            // fields that change even in a replay, such as the name of the server.
+            // A second `PUT /orders/7` may update the order. That adds no row, so it looks like a replay. Suspect an
+            // update if the response has changed more than it does on an ordinary retry.
             let may_be_update = self.observations.has_unique_paths
                 && !reply.is_marked_replay
                 && !self.comparison.is_equal_ignoring_retry_changes(reply, original);

@@ -13,9 +13,9 @@ use crate::probe::trial::{Exchange, Role, Trial};
 const EFFECTS_MAX: u64 = 1_000;
 
 /// The number of effects of each request in the trial.
-pub(super) fn attribute_effects(trial: &Trial, counting: CountReliability) -> Vec<u64> {
+pub(super) fn attribute_effects(trial: &Trial, count_reliability: CountReliability) -> Vec<u64> {
     let exchanges = &trial.exchanges;
-    let CountReliability::Reliable { increase_per_effect } = counting else {
+    let CountReliability::Reliable { increase_per_effect } = count_reliability else {
         // The responses are the only evidence. Each new result, such as a new order id, is taken for one effect.
         return (0..exchanges.len())
             .map(|index| u64::from(is_new_result(&exchanges[index], &exchanges[..index])))
@@ -76,7 +76,7 @@ fn writer_rank(exchange: &Exchange, earlier: &[Exchange]) -> WriterRank {
     WriterRank::Unclear
 }
 
-/// Whether a request succeeded with a result that no earlier request of its task had.
+/// Whether a request succeeded with a result that is new to its task, such as "order 8" after "order 7".
 fn is_new_result(exchange: &Exchange, earlier: &[Exchange]) -> bool {
     let Some(reply) = exchange.success() else { return false };
     if reply.is_marked_replay {
@@ -86,7 +86,7 @@ fn is_new_result(exchange: &Exchange, earlier: &[Exchange]) -> bool {
         .iter()
         .filter(|other| task_of(other) == task_of(exchange) && !other.is_marked_replay())
         .filter_map(Exchange::success)
-        .all(|other| reply.has_other_id_or_numbers(other))
+        .all(|other| reply.differs_in_id_or_only_in_numbers(other))
 }
 
 /// Whether the exchange at `index`, or another of the same task, has been given an effect.

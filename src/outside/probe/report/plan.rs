@@ -23,14 +23,12 @@ pub(in crate::probe) fn render_dry_run(target: &Target, format: Format) -> Strin
 fn text_lines(target: &Target) -> Vec<String> {
     let Target { template, redactor, .. } = target;
     let key_form = if template.key_pattern == "{{uuid}}" { "UUID" } else { &template.key_pattern };
+    let key_location = redactor.redact_text(&template.key_location.describe());
     let mut lines = vec![
         format!("Dry run: nothing is sent. The probe would send at most {} write requests.", target.requests_max()),
         format!("Request: {}", target.name()),
         format!("Body:    {}", redactor.redact_body(template.new_request().http.body())),
-        format!(
-            "Key:     a new {key_form} per operation, in {}",
-            redactor.redact_text(&template.key_location.describe())
-        ),
+        format!("Key:     a new {key_form} per operation, in {key_location}"),
         String::new(),
     ];
 

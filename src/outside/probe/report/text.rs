@@ -76,8 +76,8 @@ fn explanations(report: &Report) -> Vec<(Check, Vec<String>)> {
     }
 
     for (check, finding) in report.findings.iter().filter(|(_, finding)| finding.status == Status::Unknown) {
-        let is_new_reason = report.findings.range(..check).all(|(_, earlier)| earlier.summary != finding.summary);
-        if is_new_reason {
+        let mut earlier_findings = report.findings.range(..check);
+        if earlier_findings.all(|(_, earlier)| earlier.summary != finding.summary) {
             explanations.push((*check, details(report, *check)));
         }
     }
@@ -145,7 +145,7 @@ fn request_line(exchange: &Exchange) -> String {
     format!("{}  {key}  {}", exchange.route, exchange.body).trim_end().to_owned()
 }
 
-/// Shortens a 36-byte key to the first group of a UUID. Others stay whole, because they may all start with `order-`.
+/// Shortens a 36-byte key to the first group of a UUID. Others stay whole, as they may share a prefix like `order-`.
 fn short_key(key: &str) -> &str {
     const UUID_BYTES: usize = 36;
     if key.len() == UUID_BYTES { &key[..8] } else { key }

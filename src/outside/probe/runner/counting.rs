@@ -1,10 +1,9 @@
 //! Counts a service's effects, and attributes them to the probe's trials.
 //!
 //! - A *trial* is one experiment of a check, such as a request and its retry.
-//! - The *count* is a number that the probe reads from the service, as with `--count "GET /orders"`. Each increase is
-//!   attributed to the trial in progress.
 //! - The *lag* is the time from a response until its effect shows in the count.
-//! - The *quiet time* is how long the count must stay still before no further effect is expected.
+//! - The *quiet time* is how long the count must stay still before no further effect is expected. It is `--settle`,
+//!   or else a little over twice the longest lag.
 //!
 //! For example, the very first request raises the count from 10 to 13, so one effect is 3 rows. If a later
 //! trial raises the count from 13 to 19, it has two effects, which is a duplicate.
@@ -62,7 +61,7 @@ impl Runner<'_> {
         matches!(self.observations.count_reliability, CountReliability::Reliable { .. })
     }
 
-    /// The effects of the trial in progress so far. `None` without a reliable count.
+    /// `None` without a reliable count.
     pub(in crate::probe) fn current_trial_effects(&self) -> Option<u64> {
         self.observations.counted_effects(&self.current_trial)
     }
@@ -235,7 +234,6 @@ impl Runner<'_> {
         Some(Pace { response_time: self.observations.shortest_response_time, counting_time })
     }
 
-    /// The user can set the quiet time with `--settle`. Otherwise it is estimated from the longest lag so far.
     fn quiet_time(&self) -> Duration {
         self.target.options.settle.map_or(POLL_INTERVAL + 2 * self.meter.longest_lag, std_duration)
     }
@@ -287,9 +285,8 @@ impl Runner<'_> {
     async fn attribute_increase(&mut self) -> Option<u64> {
         let before = self.meter.last_count;
         if let Err(error) = self.refresh_last_count().await {
-            self.current_trial
-                .problem
-                .get_or_insert(self.target.redactor.redact_text(&format!("the count failed: {error}")));
+            let problem = self.target.redactor.redact_text(&format!("the count failed: {error}"));
+            self.current_trial.problem.get_or_insert(problem);
             return None;
         }
         let Some(before) = before else {

@@ -26,7 +26,7 @@ pub(super) fn validate(main_request: &Template, options: &Options) -> Result<(),
         ("--other-data", &options.other_data, Syntax::WellFormed),
         ("--failing-data", &options.failing_data, Syntax::Any),
     ] {
-        // Replace the placeholders by values of the same length, so that an error has the right line and column.
+        // Keeping the length gives an error the right line and column.
         let Some(body) = body.as_deref().map(fill_placeholders_keeping_length) else { continue };
         if let Some(problem) = problem(&body, syntax, main_request, options) {
             return Err(Error::invalid(option, problem));
@@ -47,8 +47,8 @@ fn problem(body: &str, syntax: Syntax, main_request: &Template, options: &Option
     if let Some(error) = syntax_error
         && looks_like_json(body)
     {
-        // The probe has parsed `--data` to find the key's field. That finds nothing if `--data` is itself invalid, so
-        // also look for the key's name in the text.
+        // `key_location` comes from parsing `--data`, so it misses the key if `--data` is invalid. For that case, also
+        // look for the key's name in the text.
         let key_belongs_in_body = main_request.key_location.is_in_json_body() || mentions_key(body, options);
         if key_belongs_in_body {
             return Some(format!("invalid JSON: {error}. The probe must parse this body to put the key into it"));
@@ -61,8 +61,8 @@ fn problem(body: &str, syntax: Syntax, main_request: &Template, options: &Option
     }
 
     // If the key belongs in `meta.ref`, for example, then a body such as `[1, 2]` has no place for it.
-    let field = main_request.key_location.field_that_cannot_be_set(body)?;
-    Some(format!("the key belongs in the JSON field {field}, but this body has no object to hold it"))
+    let unsettable = main_request.key_location.field_that_cannot_be_set(body);
+    unsettable.map(|field| format!("the key belongs in the JSON field {field}, but this body has no object to hold it"))
 }
 
 /// Whether the text starts like JSON, or has an object after a comment or a Markdown fence.

@@ -14,7 +14,9 @@ use crate::evidence::payload;
 use crate::http::client::parse_url;
 use crate::mcp::message::Message;
 use crate::probe::key::KeyLocation;
-use crate::probe::template::{Endpoint, McpFraming, OperationValues, SessionKind, Template, path_and_query};
+use crate::probe::template::{
+    Endpoint, McpFraming, OperationValues, SessionKind, Template, has_placeholder, path_and_query,
+};
 use crate::probe::{Check, Error, Options};
 
 /// The limit in the MCP specification.
@@ -117,15 +119,11 @@ fn add_default_headers(headers: &mut HeaderMap, framing: &McpFraming, body: &str
 fn key_pattern(sample_keys: &[String], placeholder_values: &OperationValues) -> Result<String, Error> {
     // A key from the body was read after its placeholders had been filled in, so put them back.
     let mut patterns = sample_keys.iter().map(|value| placeholder_values.restore_placeholders(value));
-    let has_placeholder = |pattern: &String| placeholder_values.fill_placeholders(pattern) != *pattern;
-    let pattern = patterns.find(has_placeholder).unwrap_or_else(|| "{{uuid}}".to_owned());
+    let pattern = patterns.find(|pattern| has_placeholder(pattern)).unwrap_or_else(|| "{{uuid}}".to_owned());
 
     // The key may go into a header, a form and a query, and is escaped for none of them.
-    if !placeholder_values
-        .fill_placeholders(&pattern)
-        .bytes()
-        .all(|byte| byte.is_ascii_alphanumeric() || b"-._~:/@".contains(&byte))
-    {
+    let key = placeholder_values.fill_placeholders(&pattern);
+    if !key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~:/@".contains(&byte)) {
         return Err(Error::invalid("--key", "a key with a placeholder may only contain letters, digits and -._~:/@"));
     }
     Ok(pattern)
@@ -168,10 +166,8 @@ pub(super) fn variants(base: &Template, options: &Options) -> Result<BTreeMap<Ch
             _ => url.clone(),
         };
         let endpoint = other_endpoint("--second-url", &url, base_url, options)?;
-        variants.insert(
-            Check::SecondInstance,
-            Template { endpoint, session_kind: SessionKind::SecondInstance, ..base.clone() },
-        );
+        let second = Template { endpoint, session_kind: SessionKind::SecondInstance, ..base.clone() };
+        variants.insert(Check::SecondInstance, second);
     }
     Ok(variants)
 }

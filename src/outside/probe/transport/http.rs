@@ -31,23 +31,22 @@ pub(in crate::probe) struct PreparedRequest {
 }
 
 impl PreparedRequest {
-    /// Sends the request, and reads the response unless `delivery` says to hang up.
+    /// Sends the request, and reads the response unless `send_mode` says to hang up.
     ///
     /// The time of the last write goes into `sent_at`, so that the caller has it even if a timeout drops this future.
-    pub(super) async fn send(&self, delivery: SendMode, sent_at: &mut Instant) -> Result<Completion, ClientError> {
+    pub(super) async fn send(&self, send_mode: SendMode, sent_at: &mut Instant) -> Result<Completion, ClientError> {
         let bytes = serialize(&self.http);
-        let held_back_length = match delivery {
+        let held_back_length = match send_mode {
             SendMode::AwaitResponse | SendMode::HangUpAfterRequest(_) => 0,
             SendMode::Simultaneous { sync_point: SyncPoint::FirstByte, .. } => bytes.len(),
             SendMode::Simultaneous { sync_point: SyncPoint::LastByte, .. } => 1,
-            // `HangUpAfterRequest` hangs up after the whole request, and `HangUpMidBody` in the middle of its body.
             SendMode::HangUpMidBody(_) => self.http.body().len().div_ceil(2),
         };
         let (first_part, held_back) = bytes.split_at(bytes.len() - held_back_length);
 
-        let mut stream = connect(&self.client, &delivery).await?;
+        let mut stream = connect(&self.client, &send_mode).await?;
         *sent_at = write(&mut stream, first_part).await;
-        match delivery {
+        match send_mode {
             SendMode::AwaitResponse => {}
             SendMode::Simultaneous { barrier, barrier_timeout, .. } => {
                 _ = timeout(barrier_timeout, barrier.wait()).await;
@@ -116,13 +115,12 @@ async fn write(stream: &mut Box<dyn Stream>, bytes: &[u8]) -> Instant {
     began
 }
 
-/// Opens a connection. A simultaneous copy gets a second try if its first try hangs.
+/// Opens a connection. A simultaneous copy tries again if it has not connected after 1.5 times `barrier_timeout`.
 ///
-/// The copies can fill the server's listen backlog. A copy that does not fit would wait a whole second for TCP to try
-/// again. But the connected copies wait only for the time `patience`, and are then sent without the late copy. That
-/// drains the backlog. So after 1.5 times `patience`, the late copy connects afresh.
-async fn connect(client: &Client, delivery: &SendMode) -> Result<Box<dyn Stream>, ClientError> {
-    if let SendMode::Simultaneous { barrier_timeout, .. } = delivery
+/// The copies can overflow the server's listen backlog, and TCP would wait a whole second to try again. But the backlog
+/// drains sooner, because the connected copies are sent after `barrier_timeout`.
+async fn connect(client: &Client, send_mode: &SendMode) -> Result<Box<dyn Stream>, ClientError> {
+    if let SendMode::Simultaneous { barrier_timeout, .. } = send_mode
         && let Ok(connected) = timeout(*barrier_timeout * 3 / 2, client.connect()).await
     {
         return connected;

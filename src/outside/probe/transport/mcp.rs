@@ -1,9 +1,8 @@
 //! Prepares the probe's MCP messages: the tool call under test, and the supporting requests that open a session, list
 //! the tools and count effects.
 //!
-//! `crate::mcp::client` writes the JSON-RPC messages. This module *frames* them, which is to wrap each as an HTTP
-//! request or as a line for standard input. Throughout, `base` is a request under test. A supporting request borrows
-//! its endpoint, headers and session, so that it has the same `Authorization`, for example.
+//! A supporting request borrows the endpoint, headers and session of the request `under_test`, so that it has the same
+//! `Authorization`, for example.
 
 use std::time::Duration;
 
@@ -29,42 +28,42 @@ impl Transport {
     ) -> Result<PreparedMessage, TransportError> {
         let session = self.session(request).await?;
         let id = fresh_id();
-        // Over HTTP without a session, closing the connection cancels a call. Otherwise, that takes a notification.
+        // In MCP's stateless version, closing an HTTP connection cancels the call. Other calls need a notification.
         let hang_up_cancels = session.is_stateless() && !request.endpoint.is_stdio();
         let cancellation = if hang_up_cancels { None } else { Some(session.cancel_notification(&id)) };
 
         let call =
             ToolCall { name, arguments: request.http.body(), meta: request.meta.clone(), definitions: &self.tools };
         let call = session.call_tool_request(id, call);
-        self.address_message(request, call, cancellation)
+        self.prepare_message(request, call, cancellation)
     }
 
     /// Calls the tool of `--count-tool`, which reports the service's number of effects.
     pub(in crate::probe) async fn count(
         &mut self,
-        base: &Request,
+        under_test: &Request,
         tool: &CountTool,
     ) -> Result<Message, TransportError> {
-        let session = self.session(base).await?;
+        let session = self.session(under_test).await?;
         let request = tool.request(&session, fresh_id(), &self.tools);
-        let (response, _headers) = self.channel(base).request(request).await?;
+        let (response, _headers) = self.channel(under_test).request(request).await?;
         Ok(response)
     }
 
     /// Fetches the definitions of the server's tools, and keeps them for later calls. `None` if it does not list them.
-    pub(in crate::probe) async fn list_tools(&mut self, base: &Request) -> Option<&[Value]> {
-        let session = self.session(base).await.ok()?;
-        self.tools = client::list_tools(&mut self.channel(base), &session).await?;
+    pub(in crate::probe) async fn list_tools(&mut self, under_test: &Request) -> Option<&[Value]> {
+        let session = self.session(under_test).await.ok()?;
+        self.tools = client::list_tools(&mut self.channel(under_test), &session).await?;
         Some(&self.tools)
     }
 
-    /// The session in which `base` is sent, opened on first use. Each *peer*, such as another user, has its own.
-    async fn session(&mut self, base: &Request) -> Result<Session, TransportError> {
-        if let Some(session) = self.sessions.get(&base.session_kind) {
+    /// The session in which `under_test` is sent, opened on first use. Each user and URL has its own.
+    async fn session(&mut self, under_test: &Request) -> Result<Session, TransportError> {
+        if let Some(session) = self.sessions.get(&under_test.session_kind) {
             return Ok(session.clone());
         }
-        let mut channel = self.channel(base);
-        if base.endpoint.is_stdio() {
+        let mut channel = self.channel(under_test);
+        if under_test.endpoint.is_stdio() {
             channel.timeout = channel.timeout.max(START_TIMEOUT);
         }
         let session = match client::initialize(&mut channel, HANDSHAKE_VERSION).await {
@@ -72,23 +71,23 @@ impl Transport {
             Err(TransportError::Status { status: 400, .. }) => Session::stateless(),
             other => other?,
         };
-        self.sessions.insert(base.session_kind, session.clone());
+        self.sessions.insert(under_test.session_kind, session.clone());
         Ok(session)
     }
 
-    const fn channel<'a>(&'a mut self, request_under_test: &'a Request) -> SideChannel<'a> {
-        SideChannel { timeout: self.timeout, transport: self, request_under_test }
+    const fn channel<'a>(&'a mut self, under_test: &'a Request) -> SideChannel<'a> {
+        SideChannel { timeout: self.timeout, transport: self, under_test }
     }
 
-    /// Addresses a message to the endpoint of `base`, with its headers. Starts a server on standard input if none is
+    /// Wraps a message as an HTTP request or as a line for standard input. Starts a server on standard input if none is
     /// running yet. `cancellation` is sent only if the probe abandons the message.
-    fn address_message(
+    fn prepare_message(
         &mut self,
-        base: &Request,
+        under_test: &Request,
         message: client::Request,
         cancellation: Option<client::Request>,
     ) -> Result<PreparedMessage, TransportError> {
-        match &base.endpoint {
+        match &under_test.endpoint {
             Endpoint::Stdio => {
                 let server = match &mut self.server {
                     Some(server) => server,
@@ -99,25 +98,21 @@ impl Transport {
                 Ok(PreparedMessage::Stdio(server.prepare(message, cancellation)))
             }
             Endpoint::Http(http_client) => {
-                let request = http_request(base, message);
-                let cancellation = cancellation.map(|notification| http_request(base, notification));
-                Ok(PreparedMessage::Http(Box::new(http::PreparedRequest {
-                    client: http_client.clone(),
-                    http: request,
-                    is_mcp: true,
-                    cancellation,
-                })))
+                let http = http_request(under_test, message);
+                let cancellation = cancellation.map(|notification| http_request(under_test, notification));
+                let prepared = http::PreparedRequest { client: http_client.clone(), http, is_mcp: true, cancellation };
+                Ok(PreparedMessage::Http(Box::new(prepared)))
             }
         }
     }
 }
 
-/// The HTTP request of `base`, with `message` as its body. Only the call under test keeps the idempotency key.
-fn http_request(base: &Request, message: client::Request) -> hyper::Request<String> {
-    let mut http = base.http.clone();
-    let tool_under_test = base.framing.tool();
+/// The HTTP request of `under_test`, with `message` as its body. Only the call under test keeps the idempotency key.
+fn http_request(under_test: &Request, message: client::Request) -> hyper::Request<String> {
+    let mut http = under_test.http.clone();
+    let tool_under_test = under_test.framing.tool();
     let is_call_under_test = message.tool.as_deref() == tool_under_test;
-    if !is_call_under_test && let Some(key_header) = &base.key_header {
+    if !is_call_under_test && let Some(key_header) = &under_test.key_header {
         http.headers_mut().remove(key_header);
     }
     http.headers_mut().extend(message.headers);
@@ -128,7 +123,7 @@ fn http_request(base: &Request, message: client::Request) -> hyper::Request<Stri
 /// Sends the supporting requests.
 struct SideChannel<'a> {
     transport: &'a mut Transport,
-    request_under_test: &'a Request,
+    under_test: &'a Request,
     timeout: Duration,
 }
 
@@ -137,13 +132,10 @@ impl Channel for SideChannel<'_> {
 
     async fn request(&mut self, request: client::Request) -> Result<(Message, HeaderMap), TransportError> {
         let method = request.method;
-        let transfer = self
-            .transport
-            .address_message(self.request_under_test, request, None)?
-            .send(SendMode::AwaitResponse, self.timeout)
-            .await;
+        let prepared = self.transport.prepare_message(self.under_test, request, None)?;
+        let raw = prepared.send(SendMode::AwaitResponse, self.timeout).await;
         let response =
-            transfer.result.map_err(|ending| TransportError::NoResponse { method, ending: ending.to_string() })?;
+            raw.result.map_err(|reason| TransportError::NoResponse { method, reason: reason.to_string() })?;
 
         let status = response.status().as_u16();
         let message = find_response(response.headers(), response.body());
@@ -156,10 +148,8 @@ impl Channel for SideChannel<'_> {
     }
 
     async fn notify(&mut self, notification: client::Request) -> Result<(), TransportError> {
-        self.transport
-            .address_message(self.request_under_test, notification, None)?
-            .send(SendMode::AwaitResponse, self.transport.timeout)
-            .await;
+        let prepared = self.transport.prepare_message(self.under_test, notification, None)?;
+        prepared.send(SendMode::AwaitResponse, self.transport.timeout).await;
         Ok(())
     }
 }

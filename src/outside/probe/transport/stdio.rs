@@ -3,8 +3,8 @@
 //! Each message is one line. A request registers its JSON-RPC id as *pending*, and a background task hands it the line
 //! of the server's output that has the same id.
 //!
-//! Sending takes two steps, so that several requests can leave at once. [`Server::prepare`] builds an [`PreparedLine`]
-//! message, and [`PreparedLine::send`] later writes it and waits for the response.
+//! Sending takes two steps, so that several requests can leave at once. [`Server::prepare`] builds a [`PreparedLine`],
+//! and [`PreparedLine::send`] later writes it and waits for the response.
 
 use std::ffi::OsString;
 use std::sync::Arc;
@@ -105,7 +105,6 @@ async fn write(input: &WeakSender<String>, line: String) -> Result<(), ClientErr
     input.upgrade().ok_or(ClientError::Unreachable)?.send(line).await.map_err(|_| ClientError::Unreachable)
 }
 
-/// A message that is ready to send.
 pub(in crate::probe) struct PreparedLine {
     input: WeakSender<String>,
     pending: Arc<PendingRequests>,
@@ -120,10 +119,10 @@ impl PreparedLine {
     /// Writes the message, and waits for its response unless it is a notification or is cancelled.
     ///
     /// The time of the write goes into `sent_at`, so that the caller has it even if a timeout drops this future.
-    pub(super) async fn send(self, delivery: SendMode, sent_at: &mut Instant) -> Result<Completion, ClientError> {
+    pub(super) async fn send(self, send_mode: SendMode, sent_at: &mut Instant) -> Result<Completion, ClientError> {
         let request = self.id.map(|id| self.pending.register(id));
         // Simultaneous copies wait for each other, so that they leave at once.
-        if let SendMode::Simultaneous { barrier, barrier_timeout, .. } = &delivery {
+        if let SendMode::Simultaneous { barrier, barrier_timeout, .. } = &send_mode {
             _ = timeout(*barrier_timeout, barrier.wait()).await;
         }
         *sent_at = Instant::now();
@@ -131,7 +130,7 @@ impl PreparedLine {
 
         let Some(request) = request else { return Ok(Completion::NotAwaited) };
         // Stdio has no connection to cut, so either kind of hang-up is a cancellation.
-        if let SendMode::HangUpAfterRequest(wait) | SendMode::HangUpMidBody(wait) = delivery
+        if let SendMode::HangUpAfterRequest(wait) | SendMode::HangUpMidBody(wait) = send_mode
             && let Some(cancellation) = self.cancellation
         {
             sleep(wait).await;

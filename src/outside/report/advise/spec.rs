@@ -33,7 +33,7 @@ pub fn text(advice: &SpecAdvice, file: &str, length: ReportLength) -> String {
     report.add_blank_line();
     let own_fault = if advice.spec().base_scenario().fault.plan.is_empty() { "" } else { ", and the file's own fault" };
     report.add_line(format!("Bounds: {}{own_fault}.", advice.describe_bounds()));
-    // If a new policy is enough, `add_fix` has already said what was not tested.
+    // If a new policy is enough, the fix's instructions (`fix_outline`) have already said what was not tested.
     let is_new_policy_enough = matches!(advice.results().mend, Remedy::Policy(_));
     if !is_new_policy_enough {
         report.add_line(advice.untested_sentence());
@@ -85,8 +85,8 @@ fn details(advice: &SpecAdvice) -> Vec<String> {
     lines.push(String::new());
 
     if !advice.results().is_safe() {
-        if let Some(condition) = advice.send_once_warning() {
-            lines.extend([condition.to_owned(), String::new()]);
+        if let Some(warning) = advice.send_once_warning() {
+            lines.extend([warning.to_owned(), String::new()]);
         }
         lines.push(RECIPE_INTRODUCTION.to_owned());
         lines.extend(recipe::code_outline().lines.iter().map(|line| format!("  {line}").trim_end().to_owned()));
@@ -131,8 +131,8 @@ pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
 
 fn write_recipe(out: &mut impl Write, advice: &SpecAdvice) -> fmt::Result {
     writeln!(out, "\n## The recipe\n")?;
-    if let Some(condition) = advice.send_once_warning() {
-        writeln!(out, "{condition}\n")?;
+    if let Some(warning) = advice.send_once_warning() {
+        writeln!(out, "{warning}\n")?;
     }
     for (step, number) in recipe::STEPS.iter().zip(1..) {
         writeln!(out, "{number}. {step}")?;
@@ -178,15 +178,15 @@ fn answers(spec: &RunSpec) -> Vec<(String, String)> {
     relevant.map(|question| (effect.substitute_nouns(&question.ask), answer_text_in(&question, spec))).collect()
 }
 
-/// The advice as JSON. `assumed` means that the user gave no answers.
-pub fn json(advice: &SpecAdvice, file: &str, assumed: bool) -> String {
+/// The advice as JSON.
+pub fn json(advice: &SpecAdvice, file: &str, has_no_answers: bool) -> String {
     let answer_ids = all_questions().into_iter().map(|question| {
         let answer_id = answer_index_in(&question, advice.spec()).map(|index| question.answers[index].id.clone());
         (question.id, answer_id)
     });
     let current_policy = &advice.results().now;
     pretty(&json!({
-        "assumed": assumed,
+        "assumed": has_no_answers,
         "answers": answer_ids.collect::<Value>(),
         "safe": advice.results().is_safe(),
         "verdict": advice.verdict_lines().join(" "),

@@ -41,7 +41,6 @@ fn fields_of_kind(trace: &Trace, what: EventKind) -> Value {
         EventKind::Committed { charge, key, .. } => {
             json!({ "charge": charge.to_string(), "key": key_text(trace, key) })
         }
-        // The charge existed before the run started.
         EventKind::Stood { charge } => json!({ "charge": charge.to_string() }),
         EventKind::Replayed { charge, .. } => json!({ "charge": charge.map(|charge| charge.to_string()) }),
         EventKind::Refused { refusal, .. } => json!({ "refusal": refusal.to_string() }),
@@ -50,7 +49,6 @@ fn fields_of_kind(trace: &Trace, what: EventKind) -> Value {
             let lag = (!lag.is_zero()).then(|| lag.as_ms());
             json!({ "charge": found.map(|charge| charge.to_string()), "lagMs": lag })
         }
-        // `NothingToRead` means that the agent cannot verify, because no lookup is possible.
         EventKind::TimedOut { attempt }
         | EventKind::NothingToRead { attempt }
         | EventKind::Resending { attempt, .. } => {
@@ -73,7 +71,6 @@ fn message_json(trace: &Trace, id: MessageId) -> Value {
         Payload::Notice { attempt, notice: Notice::Cancel, .. } => ("cancel", Some(attempt), None),
         Payload::Lookup { attempt, .. } => ("lookup", Some(attempt), None),
         Payload::LookupFailed { to } => ("lookupFailed", None, Some(to)),
-        // The response to a lookup.
         Payload::Finding { to, .. } => ("finding", None, Some(to)),
     };
     let related_number = related_id.map(|related| related.index() + 1);

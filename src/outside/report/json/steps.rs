@@ -39,8 +39,9 @@ fn step_json(run: &Trace, step: &HarnessStep) -> Value {
             json!({ "status": response.and_then(status), "notSent": is_unsent.then_some(true), "state": state })
         }
         StepKind::PersonDecides { found: effect_in_ledger, is_accepted } => {
+            let outcome = if effect_in_ledger.is_some() { "completed" } else { "failed" };
             // The record may refuse the decision. For example, it refuses "failed" while an attempt is in flight.
-            json!({ "outcome": if effect_in_ledger.is_some() { "completed" } else { "failed" }, "accepted": is_accepted })
+            json!({ "outcome": outcome, "accepted": is_accepted })
         }
         StepKind::BlocksRepeat
         | StepKind::Confirms
@@ -57,9 +58,9 @@ const fn status(response: Response) -> Option<u16> {
         Response::Success { .. } => 200,
         Response::Error { .. } => 500,
         Response::Broken { .. } => return None,
-        // `KeyNotTaken` means that the service does not accept keys.
         Response::Refused(Refusal::KeyMissing | Refusal::KeyNotTaken) => 400,
         Response::Refused(Refusal::InProgress | Refusal::AlreadyUsed) => 409,
+        // The key was first used with other arguments.
         Response::Refused(Refusal::KeyReused) => 422,
         Response::Refused(Refusal::RateLimited { .. }) => 429,
         Response::Refused(Refusal::Unavailable) => 503,

@@ -17,7 +17,7 @@ use crate::probe::trial::{Role, Trial};
 
 /// Shrinking may take 4 s plus 20 of the service's response times.
 const SHRINK_TIME: Duration = Duration::from_secs(4);
-const SHRINK_LATENCIES: u32 = 20;
+const SHRINK_RESPONSE_TIMES: u32 = 20;
 /// How often a duplicated operation is run alone. A busy machine can reorder its requests, and so hide the duplicate.
 const ISOLATION_TRIES: usize = 3;
 
@@ -39,7 +39,7 @@ impl Runner<'_> {
         }
 
         // If another check has shown this defect already, a short history adds less, so it gets half the time.
-        let budget = SHRINK_TIME + SHRINK_LATENCIES * self.observations.shortest_response_time;
+        let budget = SHRINK_TIME + SHRINK_RESPONSE_TIMES * self.observations.shortest_response_time;
         let deadline = Instant::now() + if is_only_in_history { budget } else { budget / 2 };
         let failed_trial = &self.observations.trials_of(Check::History)[0];
         let trial_time = failed_trial.last().ended_at.saturating_sub(failed_trial.first().sent_at);

@@ -16,12 +16,17 @@ use crate::probe::trial::{Exchange, Role, Trial};
 /// Which repeats of a completed request ran.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RepeatPattern {
+    /// The service recognises every repeat.
     NoneRuns,
     /// The service has several worker processes, and each knows only the keys that it has seen itself.
     OncePerWorker,
-    FewRun,
-    SomeKeepRunning,
+    /// The service forgot the key, but nothing shows that it keeps doing so.
+    KeyLostOnce,
+    /// The service forgets the key again and again, as when each replay deletes it.
+    KeyLostRepeatedly,
+    /// The service locks the key while a request runs, and forgets it afterwards.
     AllRunUnlessLocked,
+    /// The service ignores the key.
     AllRun,
 }
 
@@ -48,35 +53,33 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
     let copies_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Copy);
     let retries_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Retry);
 
-    // The examples show the order IDs that the repeats get, after the first request has got order 1.
+    // In each example, the first request has made order 1.
     if retries_that_ran == 0 {
         return Some(if copies_that_ran == 0 {
-            // Copies: 1, 1. Retries: 1, 1, 1.
             RepeatPattern::NoneRuns
-        } else if is_first_result_gone(trial, &comparison) {
-            // Copies: 2, 2. Retries: 2, 2, 2. Order 2 has replaced order 1 in the key store.
-            RepeatPattern::FewRun
+        } else if is_first_result_replaced(trial, &comparison) {
+            // A copy made order 2, which has replaced order 1 in the key store. Every retry gets a replay of order 2.
+            RepeatPattern::KeyLostOnce
         } else {
-            // Copies: 2, 1. Retries: 2, 1, 2. One worker replays order 1, and another replays order 2.
+            // A copy made order 2 at a second worker, while the first worker still replays order 1.
             RepeatPattern::OncePerWorker
         });
     }
 
     let is_any_retry_recognised = retries_that_ran < retries_sent;
     Some(if is_any_retry_recognised && replays_older_result(trial, &comparison) {
-        // Copies: 1, 1. Retries: 2, 1, 2. Again there are two workers, but the copies reached only the first.
+        // A retry made order 2 at a second worker, and the next retry got order 1 from the first worker.
         RepeatPattern::OncePerWorker
     } else if retries_that_ran == 1 {
-        // Retries: 1, 2, 2, 2. A single run does not show that the service keeps losing the key.
-        RepeatPattern::FewRun
+        // A retry made order 2, and all later retries got a replay of order 2.
+        RepeatPattern::KeyLostOnce
     } else if is_any_retry_recognised {
-        // Retries: 2, 2, 3, 3. The service loses the key again and again, as when each replay deletes it.
-        RepeatPattern::SomeKeepRunning
+        // A retry made order 2, the next got a replay, and the next made order 3.
+        RepeatPattern::KeyLostRepeatedly
     } else if trial.with_role(Role::Copy).any(|copy| copy.is_refused_with(409)) {
-        // Copies: 2, refused. Retries: 3, 4, 5. The key is locked while a request runs, but is forgotten afterwards.
+        // Every retry made an order, but a copy was refused while another copy ran.
         RepeatPattern::AllRunUnlessLocked
     } else {
-        // Copies: 2, 3. Retries: 4, 5, 6. The service ignores the key.
         RepeatPattern::AllRun
     })
 }
@@ -112,19 +115,15 @@ fn any_result_differs_from_first(trial: &Trial, comparison: &ResponseComparison)
         .is_some_and(|first| trial.successes().any(|reply| are_probably_different(comparison, reply, first)))
 }
 
-/// Whether it is certain that no repeat got the first request's result.
-fn is_first_result_gone(trial: &Trial, comparison: &ResponseComparison) -> bool {
+/// Whether every repeat got a result that clearly differs from the first. Even a replay may differ a little, so
+/// `Unclear` is too weak here. A copy that was told to come back later has no result, and is skipped.
+fn is_first_result_replaced(trial: &Trial, comparison: &ResponseComparison) -> bool {
     let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
-    // Even a replay may differ a little from the original, so `ResultRelation::Unclear` does not count as another result.
-    let is_certainly_other_result = |repeat: &Exchange| {
-        let results = repeat.success().zip(first.success());
-        results
-            .is_some_and(|(reply, original)| comparison.compare_results(reply, original) == ResultRelation::Different)
-    };
-    // A copy that was told to come back later got no result at all, so it did not get the first result either.
-    repeats
-        .iter()
-        .all(|repeat| is_certainly_other_result(repeat) || (repeat.role == Role::Copy && repeat.is_temporary_error()))
+    let is_deferred_copy = |repeat: &Exchange| repeat.role == Role::Copy && repeat.is_temporary_error();
+    repeats.iter().filter(|repeat| !is_deferred_copy(repeat)).all(|repeat| {
+        let (Some(reply), Some(original)) = (repeat.success(), first.success()) else { return false };
+        comparison.compare_results(reply, original) == ResultRelation::Different
+    })
 }
 
 /// Whether a result was replayed after a later one had been made. A single key store would have replaced it.
@@ -152,7 +151,7 @@ fn are_probably_different(comparison: &ResponseComparison, one: &Reply, other: &
     match comparison.compare_results(one, other) {
         ResultRelation::ProbablySame => false,
         ResultRelation::Different => true,
-        ResultRelation::Unclear => one.has_other_id_or_numbers(other),
+        ResultRelation::Unclear => one.differs_in_id_or_only_in_numbers(other),
     }
 }
 
@@ -163,8 +162,6 @@ fn are_probably_different(comparison: &ResponseComparison, one: &Reply, other: &
 ///
 /// - `ClaimNotAtomic`: two copies both found the key free, before either had marked it.
 /// - `RefusalFreesOrOverwritesKey`: refusing one copy freed the key for the next.
-///
-/// Returns `NonAtomicClaimOrRefusalFreesKey` if the evidence fits both.
 pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
     // If no copy was refused, no refusal can have freed the key.
     if !race.with_role(Role::Copy).any(counts_as_refused) {
@@ -193,13 +190,11 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
         return None;
     }
     if counts_as_refused(second_copy) {
-        // A service may also refuse a copy because the original has completed. So a refusal that comes after the end
-        // of the original does not show that the key stayed taken.
+        // After the original has ended, a refusal may only mean "already done", which proves nothing.
         if second_copy.ended_at >= original.ended_at {
             return None;
         }
-        // Both copies were refused while the original ran, so a refusal does not free the key. That leaves a
-        // non-atomic claim as the cause of the duplicate in the earlier race.
+        // The key was still taken after the first refusal. That leaves only the other mistake.
         return Some(Cause::ClaimNotAtomic);
     }
     // The key was held for the first copy. If the second copy ran, the refusal in between has freed the key.

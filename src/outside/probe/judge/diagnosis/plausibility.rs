@@ -5,16 +5,6 @@
 //!
 //! After a duplicate, the probe also sends a new order, and then many plain *repeats* of it. The [`RepeatPattern`] says
 //! which repeats *ran*, that is, made another order. If they all ran, then the restart is not to blame.
-//!
-//! | Pattern | After order 1, the repeats get, for example |
-//! |---|---|
-//! | `NoneRuns` | 1, 1, 1, 1 |
-//! | `OncePerWorker` | 2, 1, 2, 1, from two worker processes that do not share their keys |
-//! | `SomeKeepRunning` | 1, 2, 2, 3 |
-//! | `AllRunUnlessLocked` | 2, a refusal while order 2 is in progress, 3, 4 |
-//! | `AllRun` | 2, 3, 4, 5 |
-//!
-//! A [`Diagnosis`] holds this evidence: the trials of every check, and the pattern of the repeats.
 
 use super::Diagnosis;
 use super::experiments::RepeatPattern;
@@ -34,7 +24,7 @@ impl Diagnosis<'_> {
             // If the service ignored the key, every repeat would run, unless a lock turned it away.
             Cause::KeyIgnored => matches!(pattern, RepeatPattern::AllRun | RepeatPattern::AllRunUnlessLocked),
             // If each replay deleted the key, every second repeat would run.
-            Cause::ReplayDeletesKey => pattern == RepeatPattern::SomeKeepRunning,
+            Cause::ReplayDeletesKey => pattern == RepeatPattern::KeyLostRepeatedly,
             // If the service made an order even when it replays a response, at least one repeat would run.
             Cause::HandlerRunsOnReplay => pattern != RepeatPattern::NoneRuns,
             // If the duplicate needed a special event, such as a restart, the service would recognise plain repeats.
@@ -54,19 +44,18 @@ impl Diagnosis<'_> {
             Cause::RefusalFreesOrOverwritesKey => {
                 trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success())
             }
-            // If the service made an order while refusing the last request, that request would have got a refusal.
+            // This cause is an order that was made despite a refusal. A 500 or a timeout is not a refusal.
             Cause::HandlerRunsOnRefusal => last_request.is_refused(),
-            // A *fingerprint* is the hash by which a service compares requests. If a changed header or reordered JSON
-            // had changed that hash, the retry would still have got some response.
+            // The service may mistake a retry with new headers or reordered JSON for a different request. That explains
+            // a wrong response, but it cannot explain a timeout or a broken connection.
             Cause::VolatileFingerprint | Cause::RawFingerprint => last_request.reply().is_some(),
             // If a restart had erased the key, the retry would have made a second order, or got a different result.
             Cause::KeysHeldInMemory => matches!(defect, Defect::Duplicate | Defect::OtherResult),
-            // If the service had stored only part of its response, the retry would get a different result or an error.
-            // An error is evidence only in the `replay` check, which retries at once. After a wait or a restart, an
-            // expired login could have caused the error.
-            Cause::ResponseIncomplete => {
-                defect == Defect::OtherResult || (check == Check::Replay && last_request.reply().is_some())
-            }
+            // A response that was only partly stored explains a success with a different result.
+            Cause::ResponseIncomplete if defect == Defect::OtherResult => true,
+            // Otherwise the retry has failed, so any reply is an error. Blame the stored response only in `replay`,
+            // which retries at once. After a wait or a restart, an expired login could have caused the error.
+            Cause::ResponseIncomplete => check == Check::Replay && last_request.reply().is_some(),
             // If the service recognised repeats by their payload, different payloads would get different orders.
             Cause::KeyedByPayload => !self.different_payloads_got_same_order(),
             _ => true,

@@ -86,11 +86,15 @@ impl Judge<'_> {
             return true;
         }
 
-        // If each user has their own ids, both Ann and Bob can get order 1. So the content must match too.
-        let has_original_content =
+        // Both responses must name the same order, for example by its id.
+        if self.comparison.compare_results(reply, original) != ResultRelation::ProbablySame {
+            return false;
+        }
+        // If each user has their own ids, both Ann and Bob can get order 1. So Bob must also get Ann's body, either as
+        // her own retry would, or wrapped as in `{"cached": BODY}`.
+        let has_original_body =
             self.comparison.is_equal_ignoring_retry_changes(reply, original) || reply.contains_body_of(original);
-        let has_same_id = self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame;
-        if !has_original_content || !has_same_id {
+        if !has_original_body {
             return false;
         }
 
@@ -120,24 +124,32 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether `reply` is the same kind of response as the control got, and clearly differs from `original`.
+    /// Whether Bob's `reply` describes an order of his own.
     fn is_new_result(&self, reply: &Reply, original: &Reply, control_reply: &Reply) -> bool {
-        let differs = match self.comparison.compare_results(reply, original) {
+        // A new order looks like the control's order, as "201, order 2" looks like "201, order 3".
+        if !reply.is_same_kind_as(control_reply) {
+            return false;
+        }
+        match self.comparison.compare_results(reply, original) {
             ResultRelation::ProbablySame => false,
             ResultRelation::Different => true,
-            ResultRelation::Unclear => {
-                has_other_words(reply, original) || !reply.fields.has_same_paths(&original.fields)
-            }
-        };
-        differs && reply.is_same_kind_as(control_reply)
+            ResultRelation::Unclear => differs_in_shape_or_words(reply, original),
+        }
     }
 }
 
-/// "Sent to Bob" after "Sent to Ann" is a new result. But "Sent at 12" after "Sent at 11" may be a replay with a new
-/// time, so a changed number does not count.
-fn has_other_words(reply: &Reply, original: &Reply) -> bool {
-    let is_renumbered = reply.has_other_id_or_numbers(original);
-    !reply.has_same_content(original) && !is_renumbered
+/// Compares two responses in which no field is known to identify the order.
+fn differs_in_shape_or_words(reply: &Reply, original: &Reply) -> bool {
+    // The JSON paths differ, as in `{"sent": true}` and `{"queued": true}`.
+    if !reply.fields.has_same_paths(&original.fields) {
+        return true;
+    }
+    // "Sent at 12" after "Sent at 11" may be a replay with a new time.
+    if reply.differs_in_id_or_only_in_numbers(original) {
+        return false;
+    }
+    // Any other change counts, such as "Sent to Bob" after "Sent to Ann".
+    !reply.has_same_content(original)
 }
 
 fn raised_other_users_count(trial: &Trial) -> bool {
