@@ -37,7 +37,7 @@ impl Access {
         Some(most_harmful)
     }
 
-    /// Whether a name suggests a write. False for a read, and for a name that does not say, such as `frobnicate`.
+    /// False for a read, and for a name that does not say, such as `frobnicate`.
     pub(super) fn name_suggests_write(name: &str) -> bool {
         Self::of_name(name).is_some_and(Self::may_duplicate)
     }
@@ -117,11 +117,12 @@ pub(super) fn of_script(name: &str) -> Option<Access> {
     let is_for_development =
         [words.first()?, words.last()?].iter().any(|word| words::list_contains("test tests spec dev build", word));
     // `make` does not count here, because a script such as `make_plots.py` only makes local files.
-    let creates =
+    let has_create_word =
         words.iter().any(|word| is_in_any_list(&[CREATE_VERBS, CREATE_NOUNS_OR_VERBS], word) && word != "make");
-    if is_for_development || !creates {
+    if is_for_development || !has_create_word {
         return None;
     }
+    // The whole name may still be a read, as `get_order.py` is.
     Access::of_name(stem).filter(|access| access.may_duplicate())
 }
 

@@ -142,7 +142,6 @@ impl Analysis {
 pub(super) struct AnalysisBuilder {
     pub summary: Summary,
     pub warnings: Vec<String>,
-    /// The calls that reached a limit, and were not examined in full.
     pub limit_hits: Vec<LimitHit>,
     /// The tasks that become findings.
     flagged_tasks: Vec<(FindingKind, Task)>,

@@ -1,16 +1,15 @@
 //! Counts a task's effects from the database writes that the service logged for it, or else from the responses.
 //!
-//! A *delivery* is one arrival of a call at the service. Suppose that `POST /charges` without a key times out, and its
-//! retry succeeds:
+//! Suppose that `POST /charges` without a key times out, and its retry succeeds:
 //!
-//! | The log has | Effects | Because |
-//! |---|---|---|
-//! | Two deliveries, each with an `INSERT` | 2 *observed* | The log has the writes themselves. |
-//! | Two deliveries with status 201, and no writes | 2 *inferred* | The service's responses imply them. |
-//! | Only the client's side | 2 *uncertain* | The first call may have been lost, or the retry deduplicated. |
+//! | The log has | Counted effects | Uncertain effects | [`EffectVisibility`] |
+//! |---|---|---|---|
+//! | Two deliveries, each with an `INSERT` | 2 | 0 | `Observed` |
+//! | Two deliveries with status 201, and no writes | 2 | 0 | `Inferred` |
+//! | Only the client's side | 0 | 2 | `Unobserved` |
 //!
-//! `Task::effects` counts the observed or inferred effects, and `Task::effect_source` says which of the two they are.
-//! Uncertain effects are counted separately.
+//! An *uncertain* effect is possible, but not proven. In the last row, neither call proves an effect of its own: the
+//! first may have been lost, and the retry may have been deduplicated.
 
 mod client;
 mod repeated_errors;
@@ -29,13 +28,13 @@ use crate::evidence::Source;
 pub(super) struct LogCoverage {
     /// Whether every effect is in the log, as in a run that retryscope exported.
     pub shows_every_effect: bool,
-    /// Whether all calls are in one OpenTelemetry trace. Sampling keeps or drops such a trace as a whole, so a call
-    /// without a server span then did not arrive.
+    /// Whether sampling keeps all of the task's entries or none, as it does if they are in one OpenTelemetry trace. A
+    /// call that timed out without a logged delivery then never arrived.
     pub is_sampled_as_whole: bool,
 }
 
 impl LogCoverage {
-    /// An event log may omit effects. It is not sampled, so it counts as one trace.
+    /// An event log may omit effects. It is not sampled, so no part of it is dropped.
     pub(super) const EVENT_LOG: Self = Self { shows_every_effect: false, is_sampled_as_whole: true };
     /// The same is true of an agent's transcript.
     pub(super) const TRANSCRIPT: Self = Self::EVENT_LOG;
@@ -43,11 +42,14 @@ impl LogCoverage {
 
 /// Counts a task's effects, and returns true. If the task only reads, leaves it alone and returns false.
 pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: LogCoverage) -> bool {
-    // A delivery's `source` says how its effect is known, and is `None` if nothing in the log shows an effect.
-    let log_shows_writes = coverage.shows_every_effect
-        || task.deliveries().any(|delivery| delivery.effect_source == Some(Source::Observed));
-    let source = if log_shows_writes { Source::Observed } else { Source::Inferred };
-    if only_reads(task, source) {
+    let log_shows_writes = coverage.shows_every_effect || task.deliveries().any(Delivery::are_writes_logged);
+    let only_reads = if log_shows_writes {
+        // A call that is named like a read still counts if the log shows that it wrote.
+        task.access == Access::Read && !task.deliveries().any(has_certain_or_uncertain_effects)
+    } else {
+        task.access == Access::Read || is_graphql_query(task)
+    };
+    if only_reads {
         return false;
     }
 
@@ -57,6 +59,7 @@ pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: LogCover
     } else if task.deliveries().next().is_none() {
         client::count_from_client(task);
     } else {
+        let source = if log_shows_writes { Source::Observed } else { Source::Inferred };
         task.effect_source = Some(source);
         writes::discount_writes_of_replays(task);
         service::count_from_service(task, source, coverage);
@@ -83,15 +86,6 @@ fn effect_visibility(task: &Task) -> EffectVisibility {
     }
 }
 
-fn only_reads(task: &Task, source: Source) -> bool {
-    let looks_like_read = task.access == Access::Read;
-    match source {
-        // A call that looks like a read still counts if the log shows that it wrote.
-        Source::Observed => looks_like_read && !task.deliveries().any(has_certain_or_uncertain_effects),
-        Source::Inferred => looks_like_read || is_graphql_query(task),
-    }
-}
-
 /// GraphQL sends both queries and mutations with `POST`. The request is taken for a query if each delivery read from
 /// the database, and shows no effect.
 fn is_graphql_query(task: &Task) -> bool {
@@ -104,20 +98,21 @@ const fn has_certain_or_uncertain_effects(delivery: &Delivery) -> bool {
     !delivery.effect_times.is_empty() || delivery.uncertain_effects > 0
 }
 
-/// A reworded retry starts a new *part* of its task, because it may really be another task. One effect in each part
-/// then proves no duplicate. So only the part with the most effects counts, and the other effects become uncertain.
+/// A call and its exact retries certainly belong together, and share a `certain_group` number. A reworded retry starts
+/// a new group, because it may really be another task. One effect in each group therefore proves no duplicate. So only
+/// the group with the most effects counts, and the other effects become uncertain.
 fn doubt_effects_of_reworded_retries(task: &mut Task) {
     if task.calls.iter().all(|call| call.certain_group == task.calls[0].certain_group) {
         return;
     }
 
-    let mut effects_by_part: BTreeMap<usize, usize> = BTreeMap::new();
+    let mut effects_by_group: BTreeMap<usize, usize> = BTreeMap::new();
     for call in &task.calls {
-        *effects_by_part.entry(call.certain_group).or_default() += call.effect_count();
+        *effects_by_group.entry(call.certain_group).or_default() += call.effect_count();
     }
-    // `max_by_key` returns the last of several equal parts, so reversing makes the first one win.
-    let counted_part = effects_by_part.iter().rev().max_by_key(|(_, effects)| **effects).map(|(part, _)| *part);
-    let other_calls = task.calls.iter_mut().filter(|call| Some(call.certain_group) != counted_part);
+    // `max_by_key` returns the last of several equal groups, so reversing makes the first one win.
+    let counted_group = effects_by_group.iter().rev().max_by_key(|(_, effects)| **effects).map(|(group, _)| *group);
+    let other_calls = task.calls.iter_mut().filter(|call| Some(call.certain_group) != counted_group);
     for delivery in other_calls.flat_map(|call| &mut call.deliveries) {
         let doubted_effects = std::mem::take(&mut delivery.effect_times).len();
         delivery.uncertain_effects += doubted_effects;

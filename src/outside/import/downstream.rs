@@ -1,8 +1,8 @@
 //! Credits a service's own calls to the request that it was handling. Some services write nothing themselves.
 //!
-//! A *delivery* is one arrival of a request at a service. For example, `POST /orders` arrives at a shop, which is the
-//! *outer* delivery. The shop then makes a *downstream* call to a payment service. The charge at the payment service
-//! counts as the effect of the order.
+//! For example, `POST /orders` arrives at a shop, which is the *outer* delivery. The shop then makes a *downstream*
+//! call to a payment service. The charge at the payment service counts as the effect of the order. All comments in this
+//! file use that example.
 
 use super::task::{Call, Delivery, Task};
 use crate::evidence::{Outcome, Source};
@@ -88,10 +88,10 @@ impl Contribution {
     }
 }
 
-/// Records that the order may have taken effect, unless there is better evidence.
+/// Gives the order one uncertain effect, or none if there is better evidence.
 fn update_uncertain_effect(outer_delivery: &mut Delivery) {
     let is_proven_by_other_call = !outer_delivery.effect_times.is_empty();
-    // If the shop reported a success, `count_from_service` will judge the order by that status.
+    // If the shop reported a success, `count::service` will judge the order by that status.
     let has_succeeded = matches!(outer_delivery.status, Some(..400));
     let has_better_evidence = is_proven_by_other_call || has_succeeded;
     outer_delivery.uncertain_effects = usize::from(!has_better_evidence);

@@ -1,22 +1,9 @@
 //! Decides from a logged result, error message or status how a call ended.
 //!
-//! The [`reader`] classifies a response as a [`Classification`]: a broad [`ResponseKind`], and the specific [`Reason`] that matched.
-//! This module turns that into the importer's [`CallOutcome`]. For example, "timed out" has the kind `AmbiguousError` and
-//! the rule `Timeout`, and becomes `CallOutcome::TimedOut`.
+//! The [`reader`] gives each response a specific [`Reason`] and a broad [`ResponseKind`]. This module turns those into
+//! a [`CallOutcome`]. For example, "timed out" has `Reason::Timeout`, and becomes `CallOutcome::TimedOut`.
 //!
-//! `CallOutcome::SUCCESS` and `CallOutcome::DEFINITE_REJECTION` stand for the statuses 200 and 400, even if the log has no status.
-//!
-//! Three outcomes describe an error response that is assumed to have had no effect. They differ in what overturns that
-//! assumption:
-//!
-//! | Outcome | Example | Becomes `AmbiguousError`, which may have had an effect |
-//! |---|---|---|
-//! | `DEFINITE_REJECTION` | "Rate limit exceeded" | Never |
-//! | `ApparentRejection` | "Template not found" | If the same call later succeeds, so the template was not at fault |
-//! | `UnexplainedError` | "Something went wrong" | If the agent repeats the call instead of correcting it |
-//!
-//! This module sees one call at a time. The last column is applied by `repeats::revise_outcomes` for an agent's
-//! transcript, and by `count::mark_repeated_errors_ambiguous` for spans.
+//! Each call is judged alone here. Once its retries are known, the importer may revise its outcome.
 
 pub(super) mod command;
 mod error_lines;
@@ -26,27 +13,30 @@ pub(super) use self::unconfirmed::ResultConfirmation;
 use super::task::CallOutcome;
 use crate::evidence::reader::{self, CallInfo, Classification, RawResponse, Reason, ResponseKind};
 
-/// Some rules have an outcome of their own. For all other rules, the kind decides.
-pub(super) const fn to_outcome(reading: Classification) -> CallOutcome {
-    match reading.reason {
+const UNKNOWN_CALL: CallInfo<'_> = CallInfo { tool: None, arguments: None };
+
+/// Some reasons have an outcome of their own. For all other reasons, the kind decides.
+pub(super) const fn to_outcome(classification: Classification) -> CallOutcome {
+    match classification.reason {
         Reason::Timeout | Reason::Aborted => CallOutcome::TimedOut,
         Reason::Disconnect => CallOutcome::ConnectionReset,
         // A tool may relay the error of a request that it sent to another service. That counts as the call's own error.
         Reason::NotSent | Reason::ToolReportsNotSent => CallOutcome::NotSent,
         Reason::ServerError(status) | Reason::ToolReportsRefusalStatus(status) => CallOutcome::Status(status),
-        // "Template not found", or a program that the tool could not start.
+        // "Template not found" sounds like a refusal, but may have followed an effect. It counts as a refusal unless
+        // the same call later succeeds. So does a program that the tool could not start.
         Reason::RefusalAfterPossibleEffect | Reason::ProgramNotStarted => CallOutcome::ApparentRejection,
         // Rate limits expire, so a later success casts no doubt on this refusal.
         Reason::RateLimit => CallOutcome::DEFINITE_REJECTION,
         // Some of the work was done.
         Reason::PartialFailure => CallOutcome::AmbiguousError,
-        _ => match reading.kind {
+        _ => match classification.kind {
             ResponseKind::Success => CallOutcome::SUCCESS,
             // Unfinished work may still take effect, just like a call that timed out.
             ResponseKind::Pending => CallOutcome::TimedOut,
             // The call was never run, for example because the request was invalid.
             ResponseKind::Rejection => CallOutcome::DEFINITE_REJECTION,
-            // Agents meet such errors all the time, and usually correct their calls.
+            // For example, "something went wrong".
             ResponseKind::OrdinaryError => CallOutcome::UnexplainedError,
             // The call may have had an effect, for example because it was killed while it ran.
             ResponseKind::AmbiguousError => CallOutcome::AmbiguousError,
@@ -57,8 +47,8 @@ pub(super) const fn to_outcome(reading: Classification) -> CallOutcome {
 /// Whether a request with this status added no effect. That includes a request whose key was in use by another: any
 /// effect is counted for that other request.
 pub(super) fn is_rejection(status: u16) -> bool {
-    let reading = reader::classify(RawResponse::from_status(status), CallInfo::default());
-    reading.kind == ResponseKind::Rejection || reading.reason == Reason::KeyInUse
+    let classification = reader::classify(RawResponse::from_status(status), UNKNOWN_CALL);
+    classification.kind == ResponseKind::Rejection || classification.reason == Reason::KeyInUse
 }
 
 /// The outcome of an HTTP request, from the error that its HTTP library reported.
@@ -66,9 +56,9 @@ pub(super) fn is_rejection(status: u16) -> bool {
 /// The message must name a status, such as 503, or show that no response arrived, as "timed out" does. Any other
 /// message yields `None`.
 pub(super) fn outcome_of_transport_error(message: &str) -> Option<CallOutcome> {
-    let reading = reader::classify(RawResponse::ClientError(message), CallInfo::default());
-    let outcome = to_outcome(reading);
-    let names_status = matches!(reading.reason, Reason::ServerError(_) | Reason::ToolReportsRefusalStatus(_));
+    let classification = reader::classify(RawResponse::ClientError(message), UNKNOWN_CALL);
+    let outcome = to_outcome(classification);
+    let names_status = matches!(classification.reason, Reason::ServerError(_) | Reason::ToolReportsRefusalStatus(_));
     let got_no_response =
         matches!(outcome, CallOutcome::TimedOut | CallOutcome::ConnectionReset | CallOutcome::NotSent);
     if names_status || got_no_response { Some(outcome) } else { None }
@@ -77,38 +67,38 @@ pub(super) fn outcome_of_transport_error(message: &str) -> Option<CallOutcome> {
 /// The outcome of a failed OpenTelemetry span that is not an HTTP request, such as a tool call. `None` if the message
 /// is too vague even for a guess.
 pub(super) fn outcome_of_span_error(message: &str) -> Option<CallOutcome> {
-    let reading = read_error(message);
-    if reading.reason != Reason::OtherError {
-        return Some(to_outcome(reading));
+    let classification = classify_error(message);
+    if classification.reason != Reason::OtherError {
+        return Some(to_outcome(classification));
     }
 
-    // No specific rule matched, so a heuristic guesses whether a response arrived. Several words, as in "something went
-    // wrong" or `something_broke`, probably come from the code that handled the call. A single word, such as "Error",
-    // shows nothing. Nor does a message that mentions the connection, or only says that the tool failed.
+    // The message has no known cause, so guess whether it came in a response.
     let message = message.to_lowercase();
+    // "Something went wrong" and `something_broke` probably come from the call's handler. A bare "Error" shows nothing.
     let has_several_words = message.contains([' ', '_']);
+    // A client can report a failed connection, or a failed tool, without having received anything.
     let may_lack_response = message.contains("connect") || message.contains("error running tool");
     if has_several_words && !may_lack_response { Some(CallOutcome::UnexplainedError) } else { None }
 }
 
 /// The outcome of a tool call that the log flags as failed.
 pub(super) fn outcome_of_error(message: &str) -> CallOutcome {
-    to_outcome(read_error(message))
+    to_outcome(classify_error(message))
 }
 
 /// The outcome of a tool call whose result may report a success or an error.
 pub(super) fn outcome_of_text(result: &str) -> CallOutcome {
-    to_outcome(read_result(result))
+    to_outcome(classify_result(result))
 }
 
 /// Classifies a text that is known to be an error message.
-fn read_error(text: &str) -> Classification {
-    reader::classify(RawResponse::Logged { text, is_error: true }, CallInfo::default())
+fn classify_error(text: &str) -> Classification {
+    reader::classify(RawResponse::Logged { text, is_error: true }, UNKNOWN_CALL)
 }
 
 /// Classifies a text that may report a success or an error.
-fn read_result(text: &str) -> Classification {
-    reader::classify(RawResponse::Logged { text, is_error: false }, CallInfo::default())
+fn classify_result(text: &str) -> Classification {
+    reader::classify(RawResponse::Logged { text, is_error: false }, UNKNOWN_CALL)
 }
 
 /// The outcome for a gRPC status code, after <https://cloud.google.com/apis/design/errors>.

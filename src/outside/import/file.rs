@@ -5,8 +5,8 @@
 //! | File | Result |
 //! |---|---|
 //! | `trace.json`, a list of spans | Its [`FileContents`] |
-//! | `package.json` | A [`ReadError`] without `is_log`, so the caller skips the file |
-//! | `bad.json`, in which a span is invalid | A [`ReadError`] with `is_log`, because skipping it could hide a duplicate |
+//! | `package.json` | A [`ReadError`] without `looks_like_log`, so the caller skips the file |
+//! | `bad.json`, in which a span is invalid | A [`ReadError`] with `looks_like_log`, because skipping it could hide a duplicate |
 //!
 //! [`walk`] goes through the JSON and finds each *record*: a span, a HAR entry, an event, a chat message, or a step
 //! from a tracing tool such as Langfuse. [`FileSink`] passes the record to the reader for its format.
@@ -207,12 +207,8 @@ impl FileSink<'_> {
         }
 
         record.normalize_spelling(self.options);
-        let span = Span::new(
-            &record,
-            SpanSource { format, file_index: self.file_index, line },
-            self.options,
-            &mut self.strings,
-        );
+        let source = SpanSource { format, file_index: self.file_index, line };
+        let span = Span::new(&record, source, self.options, &mut self.strings);
         self.memory.add(span.memory_usage())?;
         self.contents.spans.push(span);
         Ok(())
@@ -236,9 +232,9 @@ impl RecordSink for FileSink<'_> {
         &mut self,
         kind: RecordKind,
         record: Map<String, Value>,
-        place: RecordLocation<'_>,
+        location: RecordLocation<'_>,
     ) -> Result<(), ImportError> {
-        let line = place.line;
+        let line = location.line;
         self.saw_log_structure |= match kind {
             // Any JSON file may have an `event` or a `type`, so those alone do not show a log.
             RecordKind::Event => record.contains_key("call"),
@@ -262,7 +258,7 @@ impl RecordSink for FileSink<'_> {
                 self.memory.add(MemoryUsage { weight: 1, text_bytes })
             }
             RecordKind::Message => {
-                let usage = self.contents.transcripts.add_message(record, place, self.options);
+                let usage = self.contents.transcripts.add_message(record, location, self.options);
                 self.saw_message_or_step = true;
                 self.memory.add(usage)
             }
@@ -287,7 +283,7 @@ impl RecordSink for FileSink<'_> {
     /// the index of the first span that was read inside it.
     fn end_container(
         &mut self,
-        container: usize,
+        container_id: usize,
         first_span: usize,
         metadata: Map<String, Value>,
     ) -> Result<(), ImportError> {
@@ -308,7 +304,7 @@ impl RecordSink for FileSink<'_> {
                 // The other keys are spellings of the session id, such as `sessionId` and `conversation_id`.
                 _ => {
                     if let Some(session) = value.as_str() {
-                        self.contents.transcripts.name_conversation(container, session);
+                        self.contents.transcripts.name_conversation(container_id, session);
                     }
                 }
             }
@@ -317,7 +313,7 @@ impl RecordSink for FileSink<'_> {
     }
 
     fn on_damaged_lines(&mut self, lines: Range<usize>, first_span: usize) {
-        // The spans from index `first_span` on came from the damaged lines, and may lack their service names.
+        // A line is streamed, so it can yield spans before its damage is reached. Those may lack their service names.
         self.contents.spans.truncate(first_span);
         match self.contents.damaged_lines.last_mut() {
             Some(previous) if previous.end >= lines.start => previous.end = lines.end,

@@ -1,7 +1,7 @@
 //! A task that needs attention, with the evidence for it.
 //!
 //! The evidence has two halves: how many effects there were, and why the calls are one task. Each call after the first
-//! has a [`LinkReason`], which is the reason why it belongs to the task, such as a shared idempotency key.
+//! has a [`LinkReason`], which says why it belongs to the task, such as a shared idempotency key.
 
 mod advice;
 mod changes;
@@ -130,7 +130,7 @@ impl FindingKind {
         }
 
         let allows_several_effects = effects + task.uncertain_effects > 1;
-        let has_unsafe_repeat = !task.is_safe_to_repeat() && task.calls.iter().any(suggests_unintended_repeat);
+        let has_unsafe_repeat = !task.is_safe_to_repeat() && task.calls.iter().any(gives_reason_to_report);
         // A shared key does not excuse a second object, because the service may ignore the key.
         let may_have_created_two = task.access != Access::Idempotent && may_name_two_objects(task);
         if allows_several_effects && (has_unsafe_repeat || may_have_created_two) {
@@ -146,9 +146,9 @@ impl FindingKind {
     }
 }
 
-/// Whether a call gives a reason to report its task. Clients repeat successful requests on purpose, for example to
-/// poll, so two equal successes in a client's log are not enough.
-fn suggests_unintended_repeat(call: &Call) -> bool {
+/// Clients repeat successful requests on purpose, for example to poll. So two equal successes in a client's log are no
+/// reason to report their task.
+fn gives_reason_to_report(call: &Call) -> bool {
     // The log shows what the call did at the service, so the finding does not rest on the client's successes alone.
     if !call.deliveries.is_empty() {
         return true;
@@ -158,7 +158,7 @@ fn suggests_unintended_repeat(call: &Call) -> bool {
         return true;
     }
     match call.grouping_reason {
-        // The same arguments were sent again without a failure. "201 Created" says that this made something new.
+        // "201 Created" says that the repeat made something new.
         Some(LinkReason::SamePayloadWithoutFailure) => call.status() == Some(201),
         // The call followed a failure, or shares a name, key or job with an earlier call.
         Some(_) => true,

@@ -10,8 +10,8 @@
 //! | Transcript | An agent's conversations, with their tool calls | Yes |
 //! | Spans | The timed steps of distributed traces, or the HTTP requests in a HAR file | Yes, except in HAR |
 //!
-//! An *orphan* is a tool's result or a server's span whose call is in none of the files. The summary counts that call
-//! as *unread*, just like a call in a shape that no reader knows. Either makes the check incomplete.
+//! An *orphan* is a tool's result or a server's span whose call is in none of the files. An *unread* call has a shape
+//! that no reader knows. Both make the check incomplete, and the summary counts both in `unread_tool_calls`.
 
 use std::collections::HashSet;
 use std::io::Read;
@@ -116,9 +116,9 @@ impl Importer {
         } else {
             CallOwners::new(contents.iter().map(|contents| &contents.transcripts))
         };
-        let calls = OrphanCallCounts::new(contents.iter().map(|contents| &contents.transcripts));
+        let orphan_call_counts = OrphanCallCounts::new(contents.iter().map(|contents| &contents.transcripts));
 
-        let mut search = TaskSearch::new(&options, owners, calls, files.len());
+        let mut search = TaskSearch::new(&options, owners, orphan_call_counts, files.len());
         for (index, (source, contents)) in files.iter().zip(contents).enumerate() {
             search.add_file(index, source, contents);
         }
@@ -145,7 +145,6 @@ struct TaskSearch<'a> {
     orphan_call_counts: OrphanCallCounts,
     file_count: usize,
     builder: AnalysisBuilder,
-    /// The calls that reached a limit, and were not examined in full.
     limit_hits: Vec<LimitHit>,
     orphan_spans: Vec<spans::OrphanSpan>,
     /// How many files have a format in which the user's filters can never match.
@@ -231,7 +230,7 @@ impl<'a> TaskSearch<'a> {
     fn orphan_result_lines(&self, FileContents { events, transcripts, .. }: &FileContents) -> Vec<usize> {
         let mut lines = events.orphan_result_lines(self.options);
         // The result of a call in an unknown shape looks like an orphan, so that call would be reported twice. To
-        // prevent that, skip one orphan for each such call. With 3 orphans and 2 unread calls, 1 orphan is reported.
+        // prevent that, skip one orphan for each such call. With 3 orphans and 2 such calls, 1 orphan is reported.
         // The log does not say which orphans to skip, so the count is right, but the lines may be wrong.
         let in_transcripts = transcripts.orphan_result_lines(&self.orphan_call_counts, self.options);
         lines.extend(in_transcripts.into_iter().skip(transcripts.unread_call_count()));

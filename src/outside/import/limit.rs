@@ -2,8 +2,6 @@
 //!
 //! For example, an agent runs a shell line with 17 writes, and the import examines only the first 16. The unexamined
 //! part may hide a duplicate. So the user is warned, and `import --check`, the mode for CI, does not pass.
-//!
-//! A *span* is OpenTelemetry's record of one piece of work, such as a request.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
@@ -73,7 +71,7 @@ pub(super) fn json_size_text() -> String {
     format!("{} objects or {} values", thousands(OBJECTS_MAX as u64), thousands(VALUES_MAX as u64))
 }
 
-/// Completes "reached the limit of".
+/// The text that follows "reached the limit of".
 impl Display for Limit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -100,25 +98,24 @@ impl Display for Limit {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LimitHit {
     pub limit: Limit,
-    /// The index of its file.
     pub file_index: usize,
     /// The line of the call in that file, or 0 if it is unknown.
     pub line: usize,
 }
 
 /// One warning for each file and limit.
-pub(super) fn warnings(reached: &[LimitHit], files: &[SourceFile]) -> Vec<String> {
+pub(super) fn warnings(hits: &[LimitHit], files: &[SourceFile]) -> Vec<String> {
     let mut lines: BTreeMap<(usize, Limit), Vec<usize>> = BTreeMap::new();
-    for call in reached {
-        lines.entry((call.file_index, call.limit)).or_default().push(call.line);
+    for hit in hits {
+        lines.entry((hit.file_index, hit.limit)).or_default().push(hit.line);
     }
-    let warning = |((file, limit), lines): ((usize, Limit), Vec<usize>)| {
+    let warning = |((file_index, limit), lines): ((usize, Limit), Vec<usize>)| {
         let first_line = lines.iter().filter(|line| **line > 0).min();
         let line = first_line.map(|line| format!(":{line}")).unwrap_or_default();
         let calls = counted(lines.len(), "call");
         format!(
             "{}{line}: Not checked in full: {calls} reached the limit of {limit}. {}",
-            files[file].name,
+            files[file_index].name,
             limit.remedy()
         )
     };

@@ -1,7 +1,7 @@
 //! Keeps an import below 2 GB, by limiting what is read and how many findings are listed.
 //!
 //! Memory is measured by *weight*. An ordinary span or event weighs 1, and so do 512 bytes of text. For example, a tool
-//! call (2) with 1,024 bytes of arguments (2) weighs 4.
+//! call weighs 2, and 1,024 bytes of arguments add 2 more.
 //!
 //! The sizes here are estimates. `benches/import_memory.py` checks them against the real program at its limits.
 
@@ -49,7 +49,7 @@ impl MemoryUsage {
         self.text_bytes += bytes_for_long_names([id]);
     }
 
-    /// Counts the writes of one tool call. The call's own weight already covers the first write.
+    /// Counts the writes of one tool call, of which a shell command can have several. The call's weight covers one.
     pub(super) fn count_writes(&mut self, writes: &[ToolUse]) {
         self.weight += CALL_WEIGHT * (writes.len() - 1);
         for write in writes {
@@ -92,12 +92,9 @@ pub(super) fn findings_that_fit<'a>(tasks: impl Iterator<Item = &'a Task>, budge
 /// A finding can be a hundred times larger than its lines in the log, because it holds their arguments as parsed JSON.
 fn finding_bytes(task: &Task) -> usize {
     const TASK_BYTES: usize = 3_000;
+    let texts = [Some(&*task.operation), task.trace_or_session_id.as_deref(), task.last_message.as_deref()];
     TASK_BYTES
-        + bytes_of_all_copies(&[
-            Some(&task.operation),
-            task.trace_or_session_id.as_deref(),
-            task.last_message.as_deref(),
-        ])
+        + bytes_of_all_copies(&texts)
         + task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(call_bytes).sum::<usize>()
         + task.lookups.iter().map(|lookup| bytes_of_all_copies(&[Some(&lookup.operation)])).sum::<usize>()
 }

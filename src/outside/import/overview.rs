@@ -192,7 +192,7 @@ impl Summary {
         } else if self.transcripts > 0 && tool_calls_cover_writes {
             counted(self.tool_calls, "tool call")
         } else {
-            // The larger number avoids "Read 0 calls: 6 may write".
+            // An event log was read, alone or with transcripts. The larger number avoids "Read 0 calls: 6 may write".
             counted(self.tool_calls.max(self.writes), "call")
         }
     }
@@ -202,7 +202,7 @@ impl Summary {
 impl Display for Analysis {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let columns = f.width().unwrap_or(DEFAULT_COLUMNS);
-        // Without a width, as in a file or a pipe, lines that may have a path stay whole for other programs.
+        // Without a width, as in a file or a pipe, do not wrap lines with a file path, which a program may read.
         let columns_or_unlimited = f.width().unwrap_or(usize::MAX);
 
         for paragraph in self.introduction() {

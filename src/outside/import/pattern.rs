@@ -64,7 +64,7 @@ impl Pattern {
                     || span
                         .statement()
                         .and_then(sql::operation_and_table)
-                        .is_some_and(|summary| matches_pattern(name, &summary))
+                        .is_some_and(|found| matches_pattern(name, &found))
             }
         }
     }

@@ -1,9 +1,7 @@
 //! Prepares a task for display: merges redirects, aligns clocks, separates resends, and notes what is unknown.
 //!
-//! A *call* is one request that the client sent. A *delivery* is one arrival of that call at the service, and is timed
-//! by the service's clock. A log may have the client's side of a call, the service's side or both.
-//!
-//! A *resend* is a retry that the client's HTTP library makes by itself. All times are nanoseconds.
+//! A log may have the client's side of a call, the service's side or both, and each side has its own clock. A *resend*
+//! is a retry that the client's HTTP library makes by itself. All times are nanoseconds.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::number::counted;
@@ -11,7 +9,7 @@ use retryscope_core::model::number::counted;
 use super::format::LogFormat;
 use super::input::time::MILLISECOND_NS;
 use super::run;
-use super::task::{Call, CallOutcome, Delivery, EffectVisibility, Found, LoggedKey, Task, TimedOutcome};
+use super::task::{Call, CallOutcome, EffectVisibility, Found, LoggedKey, Task, TimedOutcome};
 use crate::evidence::Source;
 
 /// A redirect that is followed within this time is not a retry.
@@ -40,8 +38,7 @@ fn merge_redirects(task: &mut Task) {
         call.deliveries.extend(last);
     }
 
-    // Other clients log two calls. `POST /b` then replaces `POST /a`, and takes over its sending time, its line in the
-    // log and its `link`, which is the reason why the call belongs to this task.
+    // Other clients log two calls. `POST /b` then takes the place of `POST /a`.
     for next in std::mem::take(&mut task.calls) {
         if let Some(call) = task.calls.last_mut()
             && is_followed_redirect(call, &next)
@@ -94,8 +91,8 @@ fn align_clocks(task: &mut Task) {
         delivery.effect_times.iter_mut().for_each(|at| *at = shifted(*at));
     }
 
-    // The shift is an estimate. After a shift of 100 ms, events that are less than 100 ms apart may be out of order.
     let direction = if shift > 0 { "behind" } else { "ahead of" };
+    // The shift is an estimate, so the note warns about events that are as close together as the size of the shift.
     task.add_note(format!(
         "The service's clock was {direction} the client's, so its times are shifted by {}. The order of events that \
          close together is unknown.",
@@ -150,7 +147,8 @@ fn separate_resends(task: &mut Task) {
     }
 }
 
-/// Makes one call of each delivery. Every request is assumed to have had the latency of the first.
+/// Turns each delivery into a call. Every request is assumed to have had the latency of the first. For example, if a
+/// call is sent at 0 s, and arrives at 1 s and at 31 s, its resend was sent at 30 s.
 fn split_by_delivery(mut call: Call) -> Vec<Call> {
     if call.deliveries.len() < 2 {
         return vec![call];
@@ -170,8 +168,9 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
             let estimated_sent_at = arrived_at.saturating_sub(latency);
             // The client did not log why its library gave up on the previous request. If the service had responded
             // with 429 or 5xx by then, that error is taken for the reason. Otherwise a timeout is assumed.
-            if let Delivery { status: Some(status @ (429 | 500..)), responded_at: Some(error_at), .. } =
-                previous.deliveries[0]
+            let previous_delivery = &previous.deliveries[0];
+            if let Some(status @ (429 | 500..)) = previous_delivery.status
+                && let Some(error_at) = previous_delivery.responded_at
                 && error_at <= arrived_at
             {
                 next.sent_at = estimated_sent_at.max(error_at);
@@ -205,7 +204,7 @@ fn note_effects(task: &mut Task) {
     if has_more_writes_than_effects {
         task.add_note("Several writes in one request count as one effect. Pass --effect to count a particular write.");
     }
-    if task.calls.iter().any(|call| call.grouping_reason.is_some_and(|link| !link.is_certain())) {
+    if task.calls.iter().any(|call| call.grouping_reason.is_some_and(|reason| !reason.is_certain())) {
         task.add_note(
             "A later call may belong to another task, so its effects are not counted. Pass --task-field to decide.",
         );
@@ -227,7 +226,7 @@ fn note_gaps(task: &mut Task) {
         task.add_note(format!("The log lacks the client's side of {}.", counted(service_only, "request")));
     }
 
-    // An event log may have the `answered` event of a call, but no `sent` event.
+    // `is_logged_by_client` only says that the sending was logged. An event log can have `answered` without `sent`.
     note_calls(task, "The log lacks the sending time of", |call| !call.is_logged_by_client && call.end.is_some());
     note_calls(task, "The log has no result for", |call| call.is_logged_by_client && call.end.is_none());
     note_calls(task, "No connection was made, and so no effect, for", |call| {

@@ -1,6 +1,5 @@
 //! Infers the scenario that explains a task, and says how certain each of its settings is.
 //!
-//! A *task* is the logged calls for one intended operation, and a *delivery* is one arrival of a call at the service.
 //! The *proposal* starts as a default scenario. Each `infer_` method sets one part of it, and adds a line such as:
 //!
 //! ```text
@@ -132,10 +131,10 @@ impl Proposal {
         let fallback_name = Name::new("seen").expect("a valid name");
         let name = Name::new(&Text::new(&logged.operation)).unwrap_or_else(|_| fallback_name.clone());
         let scenario = &mut self.scenario;
-        let caveat = if logged.has_timestamps { "" } else { " (order only, no timestamps)" };
-        scenario.name = Text::new(&format!("as seen: {}{caveat}", logged.operation));
+        let suffix = if logged.has_timestamps { "" } else { " (order only, no timestamps)" };
+        scenario.name = Text::new(&format!("as seen: {}{suffix}", logged.operation));
 
-        // An event log names the task. All other formats name the tool.
+        // In retryscope's own event log format, `operation` is a task's name. In all other formats, it is a tool's.
         if logged.format == LogFormat::EventLog {
             scenario.task.id = name;
             scenario.task.tool = fallback_name;
@@ -194,7 +193,7 @@ impl Proposal {
         }
     }
 
-    /// The *horizon* is how long a simulation waits for late requests. It must cover the last arrival in the log.
+    /// The horizon must cover the last arrival in the log.
     fn extend_horizon(&mut self, task: &Task) {
         let Some(last_arrival) = task.deliveries().map(|delivery| delivery.arrived_at).max() else { return };
         let Some(last_end) = task.calls.iter().filter_map(Call::ended_at).max() else { return };

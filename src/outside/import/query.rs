@@ -114,6 +114,7 @@ fn is_emphasised(word: &str) -> bool {
 /// - The second word is a one-letter alias: `orders o`.
 fn starts_like_sql(text: &str) -> bool {
     let mut terms = text.split_whitespace();
+    // A single word, as in `from orders`, counts as SQL.
     let (Some(first), Some(second)) = (terms.next(), terms.next()) else { return true };
     let has_keyword = words::list_contains(SQL_KEYWORDS, first) || words::list_contains(SQL_KEYWORDS, second);
     let has_symbol = !first.chars().all(char::is_alphabetic);

@@ -43,9 +43,7 @@ fn make_storable(value: &mut Value, depth_left: usize) {
     }
 }
 
-/// The refusal that an HTTP status means. `None` for a success.
-///
-/// 503 says that the service was unavailable. Other server errors may have followed an effect, so they are no refusals.
+/// `None` for a success. Also `None` for any server error but 503, because such an error may have followed an effect.
 pub(super) const fn refusal_of_status(status: u16) -> Option<Refusal> {
     match status {
         503 => Some(Refusal::Unavailable),
@@ -60,8 +58,7 @@ pub(super) struct ReceivedResponse {
     /// In nanoseconds.
     pub at: u64,
     pub outcome: CallOutcome,
-    /// The delivery (an arrival of the call at the service) that this responds to, as an index into the call's
-    /// `deliveries`. `None` if the response came from somewhere else, such as a gateway.
+    /// Which of the call's deliveries sent this response. `None` if it came from somewhere else, such as a gateway.
     pub delivery_index: Option<usize>,
 }
 

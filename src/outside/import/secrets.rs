@@ -1,7 +1,7 @@
 //! Masks the credentials in what an import shows and saves. Tasks are judged first, so masking changes no verdict.
 //!
-//! A [`Masker`] goes over its input in [passes](Pass): first to find the secrets, and then to replace them wherever
-//! they appear. Each `visit_` function hands the texts of one value to the current pass.
+//! A [`Masker`] goes over its input in [passes](MaskingPass): first to find the secrets, and then to replace them
+//! wherever they appear. Each `visit_` function hands the texts of one value to the current pass.
 
 use std::sync::Arc;
 
@@ -72,27 +72,27 @@ fn visit_task(pass: &mut MaskingPass<'_>, task: &mut Task) {
             *arguments = Arc::new(arguments.with_shown_payload(&masked));
         }
         if let Some(result) = &mut call.result_excerpt {
-            visit_text(pass, result);
+            visit_boxed_text(pass, result);
         }
     }
 
     for lookup in &mut task.lookups {
-        visit_text(pass, &mut lookup.operation);
+        visit_boxed_text(pass, &mut lookup.operation);
     }
     for note in &mut task.notes {
         pass.mask_text(note);
     }
-    visit_text(pass, &mut task.operation);
-    if let Some(trace_id) = &mut task.trace_or_session_id {
-        visit_text(pass, trace_id);
+    visit_boxed_text(pass, &mut task.operation);
+    if let Some(id) = &mut task.trace_or_session_id {
+        visit_boxed_text(pass, id);
     }
     if let Some(message) = &mut task.last_message {
-        visit_text(pass, message);
+        visit_boxed_text(pass, message);
     }
 }
 
 /// A task stores its texts as `Arc<str>` or `Box<str>`.
-fn visit_text<T: AsRef<str> + From<String>>(pass: &mut MaskingPass<'_>, text: &mut T) {
+fn visit_boxed_text<T: AsRef<str> + From<String>>(pass: &mut MaskingPass<'_>, text: &mut T) {
     let mut masked = text.as_ref().to_owned();
     pass.mask_text(&mut masked);
     *text = masked.into();

@@ -57,8 +57,7 @@ pub(super) struct CommandWrite {
     pub key: Option<String>,
     /// The header or option that held the key.
     pub key_name: Option<String>,
-    /// The headers that are named like credentials, in lower case. They are not part of `compared_arguments`, but are kept
-    /// because one of them may hold the idempotency key.
+    /// The headers that are named like credentials, in lower case. They are not compared, but one may hold the key.
     pub credential_headers: BTreeMap<String, String>,
     /// The place of the write in its command line, which decides whether an error of the line belongs to this write.
     pub place_in_command: PlaceInCommand,
@@ -101,7 +100,7 @@ impl SourceText {
     }
 
     /// Describes a source without a recognised write, such as `cargo test`, as one command that reads. It still needs
-    /// an identity, because `--write-tool` may declare it a write.
+    /// arguments to compare, because `--write-tool` may declare it a write.
     pub(super) fn as_one_read(&self) -> CommandWrite {
         let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
         let ComparedArguments { fields, key, key_name, credential_headers } = ComparedArguments::of_arguments(&words);

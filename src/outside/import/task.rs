@@ -1,7 +1,4 @@
 //! One task as a log shows it: its calls, and what the service did for each. Times are nanoseconds.
-//!
-//! A *task* is one intended operation, which should take effect once. A *call* is one request for it, and a *delivery*
-//! is one arrival of that request at the service.
 
 mod call;
 
@@ -21,10 +18,9 @@ pub(super) struct Task {
     pub format: LogFormat,
     /// The index of the file that has the first call.
     pub file_index: usize,
-    /// The trace id, conversation id or task name.
+    /// In a log without traces or sessions, this is the name of the task.
     pub trace_or_session_id: Option<Arc<str>>,
-    /// Tells apart the conversations of one session, such as an agent's and its subagent's. `None` unless `trace_or_session_id` is
-    /// a session id.
+    /// Tells apart the conversations of one session, such as an agent's and its subagent's. `None` without a session.
     pub conversation: Option<Fingerprint>,
     /// `POST /charges`, or the name of a tool.
     pub operation: Arc<str>,
@@ -38,7 +34,7 @@ pub(super) struct Task {
     pub last_message: Option<Box<str>>,
     pub effect_visibility: EffectVisibility,
     /// Whether the counted effects were observed, as an `INSERT` is, or inferred from a response such as 201. `None` if
-    /// the log does not show any.
+    /// the log does not show any. Unlike `effect_visibility`, this also describes a `Partial` count.
     pub effect_source: Option<Source>,
     /// How many more effects the task may have had. This adds up the uncertain effects of its deliveries, and the calls
     /// that may have arrived without being logged.
@@ -185,8 +181,8 @@ impl Task {
     }
 }
 
-/// Sorts calls into their tasks, and copies each call's [`TaskMembership`] into it. `items` are in sending order. Each is a
-/// call with whatever its log format keeps beside it, such as its span.
+/// Sorts calls into their tasks, and copies each call's [`TaskMembership`] into it. `items` are in sending order.
+/// Each is a call with whatever its log format keeps beside it, such as its span.
 ///
 /// `memberships` has one entry for each item, which names the first item of its task. For example, the entries 0, 1, 0
 /// put the first and the third item in one task, and the second in another.

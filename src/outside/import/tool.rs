@@ -65,6 +65,7 @@ pub(super) struct ToolUses {
 
 impl ToolUses {
     pub(super) fn of_call(tool: &str, input: Map<String, Value>, options: &TrackedOptions) -> Self {
+        // The base name of `mcp__shop__pay` is `pay`.
         let base_name = access::base_name(tool);
         let source = runner::source_text(base_name, &input);
         let action = if source.is_none() { gateway_action(base_name, &input) } else { None };
@@ -105,7 +106,6 @@ impl ToolUses {
 }
 
 impl ToolUse {
-    /// Whether the tool runs a shell command or code.
     pub(super) const fn is_shell_or_code(&self) -> bool {
         self.place_in_command.is_some()
     }

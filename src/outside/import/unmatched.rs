@@ -30,8 +30,7 @@ impl MatchedValues {
         self.values().insert(value);
     }
 
-    /// Whether any of an option's patterns matches. Each pattern that does is remembered. `option` is a variant such as
-    /// `OptionValue::Match`.
+    /// Records each pattern that matches. `option` is a variant such as `OptionValue::Match`.
     pub(super) fn matches_any_and_record<P>(
         &self,
         option: fn(usize) -> OptionValue,
@@ -82,9 +81,9 @@ pub(super) fn warnings(options: &Options, matched: &MatchedValues, has_spans: bo
     for (index, pattern) in selection.calls.iter().enumerate() {
         warn_if_unmatched(OptionValue::Match(index), "--match", &pattern.text());
     }
-    // If the log has tracing spans and no `--effect` pattern matches, the import has already warned about that.
-    let has_effect_warning = has_spans && !matched.iter().any(|value| matches!(value, OptionValue::Effect(_)));
-    if !has_effect_warning {
+    // If the log has spans and no `--effect` pattern matches at all, the import has already warned about that.
+    let any_effect_matched = matched.iter().any(|value| matches!(value, OptionValue::Effect(_)));
+    if any_effect_matched || !has_spans {
         for (index, pattern) in selection.effects.iter().enumerate() {
             warn_if_unmatched(OptionValue::Effect(index), "--effect", &pattern.text());
         }

@@ -12,7 +12,7 @@ use super::Access;
 use super::read_words::{has_any_hint_of_read, is_status_check, looks_like_read, position_of_read_verb};
 use crate::evidence::words;
 
-// Words that make something new, and words that change something. Each of the nouns can also be a verb.
+// Words that make something new, and words that change something.
 pub(super) const CREATE_VERBS: &str = "create add insert append send submit subscribe make publish enqueue pay buy reserve notify \
     register provision";
 pub(super) const CREATE_NOUNS_OR_VERBS: &str = "book charge order post refund transfer ship purchase email schedule comment reply deposit \
@@ -20,7 +20,7 @@ pub(super) const CREATE_NOUNS_OR_VERBS: &str = "book charge order post refund tr
 pub(super) const CHANGE_VERBS: &str = "delete remove cancel modify write put apply upsert save";
 pub(super) const CHANGE_NOUNS_OR_VERBS: &str = "update set edit patch upload deploy merge exchange return";
 
-// Verbs that show that a noun is the thing being read, as in `get_credit` and `refund_lookup`.
+// Only these read verbs show that a noun is the thing being read, as in `get_credit` and `refund_lookup`.
 const READ_VERBS_BEFORE_NOUN: &str = "get list read describe show retrieve fetch lookup check";
 const READ_VERBS_AFTER_NOUN: &str = "get read search fetch lookup describe retrieve";
 
@@ -87,7 +87,7 @@ fn hints_at_side_effect(phrase: &[String]) -> bool {
         return true;
     }
     let Some(noun_index) = words::first_listed(NOUNS, phrase) else { return false };
-    // `get_credit_score` credits nothing. `view` is not in the list, because `view_count_reset` does reset a count.
+    // `get_credit_score` credits nothing. But `view_count_reset` does reset, so `READ_VERBS_BEFORE_NOUN` lacks `view`.
     let is_thing_read = words::list_contains_any(READ_VERBS_BEFORE_NOUN, &phrase[..noun_index]);
     !is_thing_read
 }

@@ -7,7 +7,7 @@
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ReadWord {
     /// `list` reads even in the middle of `slack_list_orders`. A few nouns are treated like these verbs, so that
-    /// `run_tests` counts as a read too.
+    /// `run_tests` counts as a read too. As the last word, `list` has an exception: see [`position_of_read_verb`].
     VerbAnywhere,
     /// `view_order` reads, but in `share_view_link`, `view` is a noun.
     VerbIfFirstOrLast,

@@ -53,7 +53,10 @@ impl Access {
         }
 
         // In JSON-RPC, MCP's `tools/call` has the tool's name in its parameters. Otherwise the method is the name.
-        payload.get("jsonrpc")?;
+        let is_json_rpc = payload.get("jsonrpc").is_some();
+        if !is_json_rpc {
+            return None;
+        }
         let name = payload["params"]["name"].as_str().or(payload["method"].as_str())?;
         Self::of_name(name)
     }

@@ -37,8 +37,7 @@ pub(super) fn count_from_client(task: &mut Task) {
 
 /// Records a proven effect for each call whose response names a new object.
 ///
-/// An effect is stored in a `Delivery`, which is the call's arrival at the service. A client's log shows no arrivals,
-/// so this function builds the delivery from the response.
+/// An effect is stored in a `Delivery`. A client's log shows no deliveries, so one is built from the response.
 fn add_effect_per_object(task: &mut Task, responses: &[evidence::Response]) {
     let mut distinct: Vec<&evidence::Response> = Vec::new();
     for (call, response) in task.calls.iter_mut().zip(responses) {

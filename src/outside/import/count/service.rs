@@ -1,8 +1,7 @@
 //! Completes the count of a task's effects from the service's side of a log.
 //!
-//! A *delivery* is one arrival of a call at the service. An earlier pass has given a delivery an effect if the log
-//! shows a database write, or a successful *downstream call*, such as a shop's call to its payment service. This file
-//! mainly judges the remaining deliveries.
+//! An earlier pass has given a delivery an effect if the log shows a database write, or a successful *downstream call*,
+//! such as a shop's call to its payment service. This file mainly judges the remaining deliveries.
 //!
 //! Suppose that a delivery has status 201, and no write in the log. What that means depends on the task's [`Source`]:
 //!
@@ -39,8 +38,8 @@ pub(super) fn count_from_service(task: &mut Task, source: Source, coverage: LogC
     let mut known_effects = review_existing_effects(task);
     let presumed_replays = judge_deliveries_without_effects(task, source, &mut known_effects);
 
-    let in_unlogged_deliveries = task.calls.iter().filter(|call| may_have_arrived_unlogged(call, coverage)).count();
-    task.uncertain_effects = in_unlogged_deliveries + task.uncertain_effects_of_deliveries();
+    let possibly_unlogged_calls = task.calls.iter().filter(|call| may_have_arrived_unlogged(call, coverage)).count();
+    task.uncertain_effects = possibly_unlogged_calls + task.uncertain_effects_of_deliveries();
     if !known_effects.has_any && task.deliveries().any(|delivery| delivery.is_replay) {
         // A replay implies an earlier effect, which is not in the log.
         task.uncertain_effects = task.uncertain_effects.max(1);
@@ -68,7 +67,7 @@ fn review_existing_effects(task: &mut Task) -> KnownEffects {
     known_effects
 }
 
-/// Applies a [`AssumedEffect`] to each delivery that has no effect yet. Returns the number of presumed replays.
+/// Applies an [`AssumedEffect`] to each delivery that has no effect yet. Returns the number of presumed replays.
 fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effects: &mut KnownEffects) -> usize {
     let mut presumed_replays = 0;
     for call in &mut task.calls {
@@ -84,12 +83,12 @@ fn judge_deliveries_without_effects(task: &mut Task, source: Source, known_effec
 
             // With several deliveries, the log does not say which one sent the status that the client received.
             let status = if delivery_count == 1 { delivery.status.or(client_status) } else { delivery.status };
-            let judgement = if status.is_some_and(is_success) {
+            let assumed_effect = if status.is_some_and(is_success) {
                 judge_success(delivery, &call.key, task.access, source, known_effects)
             } else {
                 judge_failure(status, delivery_count, source)
             };
-            match judgement {
+            match assumed_effect {
                 AssumedEffect::NoEffect => {}
                 AssumedEffect::Effect => {
                     let effect_at = delivery.responded_at.unwrap_or(delivery.arrived_at);
@@ -130,10 +129,12 @@ fn judge_success(
     // A queue may redeliver a message on purpose, so the consumer may deduplicate too.
     let is_message = delivery.consumer.is_some();
     match source {
+        // The service could have recognised the repeat, and the lack of a write confirms that it did.
         Source::Observed if is_idempotent || may_be_recognised => AssumedEffect::PresumedReplay,
         // Another delivery wrote, and nothing explains why this one did not. The log may lack its write.
         Source::Observed => AssumedEffect::Uncertain,
         Source::Inferred if is_idempotent => AssumedEffect::IdempotentRepeat,
+        // The log shows no writes at all, so nothing confirms or rules out a replay.
         Source::Inferred if may_be_recognised || is_message => AssumedEffect::Uncertain,
         Source::Inferred => AssumedEffect::Effect,
     }
@@ -161,8 +162,7 @@ fn may_have_arrived_unlogged(call: &Call, coverage: LogCoverage) -> bool {
         return false;
     }
     match call.client_view().outcome {
-        // The call timed out, for example. OpenTelemetry keeps or drops each of its traces as a whole. If all calls are
-        // in one such trace, every arrival was logged. Otherwise the call may have arrived unlogged.
+        // The call timed out, for example. If only a part of the log was sampled, its delivery may have been dropped.
         Outcome::Ambiguous => !coverage.is_sampled_as_whole,
         outcome => outcome.looks_successful(),
     }

@@ -1,8 +1,8 @@
 //! Decides which of the database writes in a service's log are really effects.
 //!
-//! A *delivery* is one arrival of a call at the service. Before this step, its writes were taken for effects. But a
-//! service that recognises a repeat, and only *replays* its first response, may still write to an audit log or a table
-//! of keys. Counting that would report a false duplicate. So the deliveries of a task are compared:
+//! Before this step, each delivery's writes were taken for effects. But a service that recognises a repeat, and only
+//! replays its first response, may still write to an audit log or a table of keys. Counting that would report a false
+//! duplicate. So the deliveries of a task are compared:
 //!
 //! | First delivery | Second delivery | The second has |
 //! |---|---|---|
@@ -16,7 +16,7 @@ use crate::import::access::Access;
 use crate::import::task::{Delivery, Task};
 use crate::import::write_kind::WriteKind;
 
-/// Revises the effects of each delivery. `count_from_service` then sums the task's uncertain effects.
+/// Revises the effects of each delivery.
 pub(super) fn discount_writes_of_replays(task: &mut Task) {
     // Writes are ordered by how strongly they suggest an effect: `None` < overwrite < increment < insert.
     let strongest_write = task.deliveries().filter_map(|delivery| delivery.write_kind).max();
@@ -51,10 +51,9 @@ pub(super) fn discount_writes_of_replays(task: &mut Task) {
 /// A mark such as `Idempotent-Replayed: true` overrules effects that were guessed from database writes or responses.
 /// It does not overrule a span that the user named with `--effect`, or the work of a message consumer.
 fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
-    if !delivery.is_replay || delivery.has_explicit_effects || delivery.consumer.is_some() {
-        return false;
-    }
-    delivery.write_kind.is_some() || delivery.is_inferred_from_downstream_call()
+    let are_effects_guessed = delivery.write_kind.is_some() || delivery.is_inferred_from_downstream_call();
+    let is_exempt = delivery.has_explicit_effects || delivery.consumer.is_some();
+    delivery.is_replay && are_effects_guessed && !is_exempt
 }
 
 /// If an effect took three inserts in one delivery, another delivery's single insert may be only an audit entry.

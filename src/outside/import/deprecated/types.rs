@@ -57,6 +57,7 @@ pub struct Look {
     pub at: u64,
     /// Whether it names a call's idempotency key.
     pub by_key: bool,
+    /// Whether the read found something, found nothing or failed.
     pub found: Found,
 }
 

@@ -7,7 +7,7 @@
 //! | Outcome | Meaning | May the write have had an effect? |
 //! |---|---|---|
 //! | `NotSent`, `DEFINITE_REJECTION` (status 400) | It never started, or was refused. | No |
-//! | `UnexplainedError` | It reported an error of unknown cause. | Assumed so only if the agent repeats it |
+//! | `UnexplainedError` | It reported an error of unknown cause. | No, unless the agent goes on to repeat it |
 //! | `TimedOut`, `AmbiguousError` | Its result is unknown. | Yes: the outcome is *ambiguous* |
 
 mod curl;
@@ -17,7 +17,7 @@ pub(in crate::import) use self::output::ShellOutput;
 use super::error_lines::{
     ambiguous_request_failure_in, has_output_before_error, request_failure_in, says_program_did_not_start,
 };
-use super::{outcome_of_text, read_error, to_outcome};
+use super::{classify_error, outcome_of_text, to_outcome};
 use crate::evidence::reader::Reason;
 use crate::import::shell::{Preconditions, ProgramKind, Visibility};
 use crate::import::task::CallOutcome;
@@ -30,7 +30,7 @@ pub(in crate::import) struct PlaceInCommand {
     pub program_kind: ProgramKind,
     /// Whether the shell left it running, with `&`.
     pub is_detached: bool,
-    /// How much of its standard output the line prints.
+    /// How much of its standard output the line prints. `curl URL > out` prints none, unless `cat out` follows.
     pub visibility: Visibility,
     /// Whether nothing that can fail runs after it. Otherwise an error may be a later command's.
     pub is_last_fallible_step: bool,
@@ -53,8 +53,7 @@ impl PlaceInCommand {
 
     /// How this write ended, judging by the output of the whole command line.
     ///
-    /// A log may have an `exit_code`, its own flag `is_error`, or both. `printed()` is the output's `text` without the
-    /// header that the agent's harness adds.
+    /// A log may have an `exit_code`, its own flag `is_error`, or both.
     pub(in crate::import) fn outcome(&self, output: ShellOutput<'_>) -> CallOutcome {
         // After `curl ...; echo exit=$?`, the exit code that matters is in the printed text.
         let output = output.with_echoed_exit_code();
@@ -100,7 +99,7 @@ impl PlaceInCommand {
     fn outcome_after_error(&self, output: ShellOutput<'_>) -> CallOutcome {
         let printed = output.text_without_header();
         // The agent's harness refused to run anything. With an exit code, the same words would be a command's output.
-        if output.exit_code.is_none() && read_error(printed).reason == Reason::NotRunByHarness {
+        if output.exit_code.is_none() && classify_error(printed).reason == Reason::NotRunByHarness {
             return CallOutcome::DEFINITE_REJECTION;
         }
         // A failure such as a timeout leaves the effect open, whichever command reported it.
@@ -130,7 +129,7 @@ impl PlaceInCommand {
         }
         // A stack trace shows a crash, so its wording, such as "not found", is not taken for a service's refusal.
         let has_stack_trace = printed.contains("Traceback (most recent") || printed.contains("\n    at ");
-        if has_stack_trace { CallOutcome::UnexplainedError } else { to_outcome(read_error(printed)) }
+        if has_stack_trace { CallOutcome::UnexplainedError } else { to_outcome(classify_error(printed)) }
     }
 }
 

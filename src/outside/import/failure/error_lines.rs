@@ -1,10 +1,7 @@
 //! An agent ran a shell command, and its output has a line such as "connection timed out" among many others. This file
 //! finds such lines, to tell how the command's request ended.
-//!
-//! [`read_error`] matches a line against the known error messages. It returns the [`Reason`] that matched, such as
-//! `Timeout`, and that rule's broader [`ResponseKind`]. [`read_result`] does the same, but takes unknown text for a success.
 
-use super::{read_error, read_result, to_outcome};
+use super::{classify_error, classify_result, to_outcome};
 use crate::evidence::reader::{Reason, ResponseKind};
 use crate::import::task::CallOutcome;
 
@@ -12,8 +9,8 @@ const LINES_AT_EACH_END: usize = 12;
 
 /// The transport failure or HTTP error that a text reports.
 pub(super) fn request_failure_in(text: &str) -> Option<CallOutcome> {
-    let failures = first_and_last_lines(text).map(read_error).filter(|error| {
-        // The program passes on ("relays") that its request made no connection, or got a 4xx status.
+    let failures = first_and_last_lines(text).map(classify_error).filter(|error| {
+        // The program reports that its request made no connection, or got a 4xx status.
         let is_refusal = matches!(error.reason, Reason::ToolReportsNotSent | Reason::ToolReportsRefusalStatus(_));
         error.kind == ResponseKind::AmbiguousError || is_refusal
     });
@@ -36,14 +33,14 @@ pub(super) fn has_output_before_error(printed: &str) -> bool {
     // Python and Node.js may start an error with its place in the source.
     let is_source_location = first.trim_start().starts_with("File \"") || first.starts_with("node:");
     let starts_with_error = is_source_location
-        || read_result(first).kind.is_error()
+        || classify_result(first).kind.is_error()
         || first.to_lowercase().contains("usage")
         || says_program_did_not_start(first);
     !starts_with_error && lines.next().is_some()
 }
 
 pub(super) fn says_program_did_not_start(text: &str) -> bool {
-    first_and_last_lines(text).any(|line| read_error(line).reason == Reason::ProgramNotStarted)
+    first_and_last_lines(text).any(|line| classify_error(line).reason == Reason::ProgramNotStarted)
 }
 
 /// The lines in which to look for a failure: the first lines, and then the last lines in reverse order. As a heuristic,

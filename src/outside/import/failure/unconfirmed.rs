@@ -2,10 +2,10 @@
 //!
 //! A result without an error need not be a success. If `create_ticket` returns `{}`, and the agent's repeat returns
 //! `Created ticket 7`, the agent probably took the first call for a failure, although it may have created a ticket too.
-//! To find such retries, the importer gives each result a [`ResultConfirmation`], and compares those of a call and its repeat.
+//! To find such retries, the importer compares the [`ResultConfirmation`] of a call with that of its repeat.
 
+use super::classify_result;
 use super::error_lines::first_and_last_lines;
-use super::read_result;
 use crate::evidence::Fingerprint;
 use crate::evidence::reader::{Reason, ResponseKind};
 
@@ -35,10 +35,9 @@ impl ResultConfirmation {
             return Self::Empty;
         }
 
+        let classification = classify_result(result);
         // Either the call is still running, or it returned an unfinished object, such as a pending order.
-        let reading = read_result(result);
-        // `reason` is the pattern that matched the text, and `kind` is that pattern's category.
-        if reading.kind == ResponseKind::Pending || reading.reason == Reason::UnfinishedObject {
+        if classification.kind == ResponseKind::Pending || classification.reason == Reason::UnfinishedObject {
             return Self::Running;
         }
 
@@ -50,7 +49,7 @@ impl ResultConfirmation {
             return Self::Confirmed;
         }
         // `OK` confirms the work, but `OK, waiting for the server` does not.
-        if reading.reason == Reason::Confirmed && !result.contains("waiting") {
+        if classification.reason == Reason::Confirmed && !result.contains("waiting") {
             return Self::Confirmed;
         }
 
@@ -65,7 +64,7 @@ impl ResultConfirmation {
 /// Whether a line near either end of a text reports an error. JSON is only judged as a whole, never line by line.
 fn has_error_line(result: &str) -> bool {
     let is_json = result.starts_with(['{', '[']);
-    !is_json && first_and_last_lines(result).any(|line| read_result(line).kind.is_error())
+    !is_json && first_and_last_lines(result).any(|line| classify_result(line).kind.is_error())
 }
 
 /// Hashes the words that have no digits, so that `Position 3 in line` and `Position 4 in line` are the same message.

@@ -61,7 +61,7 @@ impl<'de> Visitor<'de> for SpanVisitor {
         while let Some(name) = access.next_key::<String>()? {
             let value = if name == "attributes" {
                 let attributes: Vec<Attribute> = access.next_value()?;
-                attributes.into_iter().map(|attribute| (attribute.key, attribute.value)).collect()
+                attributes.into_iter().map(|attribute| (attribute.key, attribute.value)).collect::<Value>()
             } else {
                 access.next_value()?
             };

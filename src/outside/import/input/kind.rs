@@ -101,6 +101,7 @@ pub(super) fn record_kind(keys: &[String], expected: ExpectedContent) -> Option<
         return None;
     }
 
+    // `CALL_LIST_KEYS` has names such as `tool_calls`.
     let resembles_message = has_any(&["role", "type", "jsonrpc"])
         || has_tool_and_argument_keys(keys.iter())
         || (has("name") && has("arguments"))

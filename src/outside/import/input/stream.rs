@@ -3,11 +3,11 @@
 //! For example, a caller reads `[{"a": 1}, {"a": 2}]` without holding the whole array:
 //!
 //! ```text
-//! enter_array()        true       consumes the `[`
-//! value()              {"a": 1}
-//! has_next_element()   true       consumes the `,`
-//! value()              {"a": 2}
-//! has_next_element()   false      consumes the `]`
+//! enter_array()               true       consumes the `[`
+//! read_value()                {"a": 1}
+//! advance_to_next_element()   true       consumes the `,`
+//! read_value()                {"a": 2}
+//! advance_to_next_element()   false      consumes the `]`
 //! ```
 
 mod lines;
@@ -75,7 +75,6 @@ impl<R: Read> JsonStream<R> {
         self.position
     }
 
-    /// The input that is buffered ahead.
     pub(super) fn buffered_input(&self) -> &[u8] {
         &self.buffer[self.cursor..]
     }
@@ -208,8 +207,8 @@ impl<R: Read> JsonStream<R> {
         self.parse_leniently()
     }
 
-    /// Like [`Self::value`], but faster for an OTLP span, whose attributes [`FlatSpan`] reads without building their
-    /// wrapper objects, such as `{"stringValue": "x"}`. A span with an unusual JSON layout falls back to `value`.
+    /// Like [`Self::read_value`], but faster for an OTLP span. [`FlatSpan`] reads its attributes without building their
+    /// wrapper objects, such as `{"stringValue": "x"}`. A span with an unusual layout falls back to `read_value`.
     pub(super) fn read_span(&mut self) -> Result<Value, StreamError> {
         match self.peek_value() {
             Ok((FlatSpan(members), length)) => {
@@ -261,11 +260,11 @@ impl<R: Read> JsonStream<R> {
         self.fill(LOOKAHEAD_BYTES)?;
 
         // Fast path: a value that ends within `SAFE_BYTES` is too short to exceed the limits of `json_size` on the
-        // number of objects and values, so one pass is enough. It must end before the slice does, or it may be a number
-        // that was cut off.
+        // number of objects and values, so one pass is enough.
         let prefix = &self.buffered_input()[..self.buffered_input().len().min(SAFE_BYTES)];
         let mut values = serde_json::Deserializer::from_slice(prefix).into_iter();
         match values.next() {
+            // A value that ends together with the prefix may be a number that was cut off.
             Some(Ok(value)) if values.byte_offset() < prefix.len() => return Ok((value, values.byte_offset())),
             Some(Err(error)) if !error.is_eof() => return Err(self.locate_serde_error(&error)),
             _ => {}

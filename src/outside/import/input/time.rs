@@ -103,7 +103,7 @@ pub(in crate::import) fn is_date(ns: u64) -> bool {
     (946_684_800 * SECOND_NS..4_102_444_800 * SECOND_NS).contains(&ns)
 }
 
-/// Converts to nanoseconds. `None` if `ms` is negative, or so large that the result would approach [`LATEST_NS`].
+/// `None` if `ms` is negative, or so large that the result would approach [`LATEST_NS`].
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the range is checked")]
 pub(in crate::import) fn milliseconds_to_ns(ms: f64) -> Option<u64> {
     (0.0..9e12).contains(&ms).then(|| (ms * 1e6).round() as u64)

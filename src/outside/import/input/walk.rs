@@ -10,7 +10,7 @@
 //!  "version": 2}                                        skipped
 //! ```
 //!
-//! A value's path decides what it is [`ExpectedContent`] to hold:
+//! A value's path decides its [`ExpectedContent`]:
 //!
 //! | Path | Expected | An object there is |
 //! |---|---|---|
@@ -50,11 +50,10 @@ const METADATA_KEYS: [&str; 5] = ["resource", "processes", "sessionId", "session
 const OTLP_NON_SPAN_KEYS: [&str; 6] =
     ["resourceMetrics", "resourceLogs", "resourceProfiles", "resource_metrics", "resource_logs", "resource_profiles"];
 
-/// Where a record is.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::import) struct RecordLocation<'a> {
     pub line: usize,
-    /// The id of the innermost container. Messages with the same container form one conversation.
+    /// The innermost container. Messages with the same container form one conversation.
     pub container_id: usize,
     /// That container's path, such as `[3]`.
     pub container_path: &'a str,
@@ -67,7 +66,7 @@ pub(in crate::import) trait RecordSink {
         &mut self,
         kind: RecordKind,
         record: Map<String, Value>,
-        place: RecordLocation<'_>,
+        location: RecordLocation<'_>,
     ) -> Result<(), ImportError>;
 
     /// Takes a skipped member of a container, as `{key: value}`, if its text suggests that it has a tool call. The
@@ -207,9 +206,8 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
     }
 
     fn read_record_or_container(&mut self, expected: ExpectedContent, parent: Parent) -> Result<(), StreamError> {
-        // Peek at the object's keys to see whether it is a record. A member that holds records, such as `spans`, may
-        // fill most of the file. If that member is too long for the stream's buffer, the object is judged by
-        // the keys up to that point.
+        // The object's keys show whether it is a record. A member that holds records, such as `spans`, may fill most of
+        // the file. So `peek_keys` is allowed to stop at such a member, and to return only the keys up to there.
         let holds_records = |key: &str| ExpectedContent::of_member(key).is_some();
         let keys = self.stream.peek_keys(holds_records)?;
         if let Some(kind) = record_kind(&keys, expected) {
@@ -321,8 +319,8 @@ impl<R: Read, S: RecordSink> Walker<'_, R, S> {
         let Value::Object(record) = value else { return Ok(()) };
         self.record_count += 1;
         let container_path = &self.path[..self.container.path_length];
-        let place = RecordLocation { line: position.line, container_id: self.container.id, container_path };
-        self.sink.record(kind, record, place).map_err(|mut error| {
+        let location = RecordLocation { line: position.line, container_id: self.container.id, container_path };
+        self.sink.record(kind, record, location).map_err(|mut error| {
             if let ImportError::Invalid(error) = &mut error {
                 error.at = Some((position.line, position.column));
             }

@@ -1,7 +1,7 @@
 //! Infers the service's idempotency contract.
 //!
-//! The evidence is what the service did with each *delivery*, which is one arrival of a request. For example, a key
-//! that took effect twice within seconds was ignored, and one that took effect again after two days had expired.
+//! The evidence is what the service did with each delivery. For example, a key that took effect twice within seconds
+//! was ignored, and one that took effect again after two days had expired.
 
 use std::collections::BTreeMap;
 
@@ -19,9 +19,7 @@ const TYPICAL_RETENTION: SimDuration = SimDuration::hours(24);
 /// No service that stores keys forgets them sooner.
 const SHORTEST_RETENTION: SimDuration = SimDuration::secs(600);
 
-/// A key that took effect for a second request.
-///
-/// For example, a key takes effect at 9:00, is replayed at 10:00, and takes effect again at 12:00. It was
+/// Suppose that a key takes effect at 9:00, is replayed at 10:00, and takes effect again at 12:00. It was
 /// `recognised_for` 1 hour and `repeated_after` 3 hours, so the service is assumed to keep keys for 2 hours.
 #[derive(Clone, Copy)]
 struct SecondEffectOfKey {
@@ -49,9 +47,9 @@ impl Proposal {
             self.mark_contract_inferred();
             self.scenario.contract.keys = keys;
             self.explain("contract.keys", unquoted_text(&json!(keys)), Certainty::Inferred, reason);
-        } else if let Some(reuse) = by_key.iter().find_map(|deliveries| SecondEffectOfKey::find(deliveries)) {
+        } else if let Some(second_effect) = by_key.iter().find_map(|deliveries| SecondEffectOfKey::find(deliveries)) {
             self.mark_contract_inferred();
-            self.infer_from_key_reuse(&reuse);
+            self.infer_from_second_effect(&second_effect);
         } else if task.deliveries().any(|delivery| delivery.is_replay) {
             // A run that the lab or the simulator saved states its replays. In other logs, they may be guesses.
             let certainty = if task.format == LogFormat::Record { Certainty::Observed } else { Certainty::Inferred };
@@ -83,9 +81,9 @@ impl Proposal {
     }
 
     /// A key that takes effect twice was ignored, had expired, or raced with its first request.
-    fn infer_from_key_reuse(&mut self, reuse: &SecondEffectOfKey) {
-        let SecondEffectOfKey { repeated_after, overlap, recognised_for, follows_error } = *reuse;
-        // A service that offers lookups by key stores keys.
+    fn infer_from_second_effect(&mut self, second_effect: &SecondEffectOfKey) {
+        let SecondEffectOfKey { repeated_after, overlap, recognised_for, follows_error } = *second_effect;
+        // A service that offers lookups by key stores keys, so it cannot be ignoring them.
         let may_ignore_keys = self.scenario.strategy.verify != Verify::ByKey;
         let contract = &mut self.scenario.contract;
 

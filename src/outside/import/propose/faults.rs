@@ -10,7 +10,7 @@
 //! | The logs of both the client and the service | The request was lost, or else the service would have logged it. |
 //! | Only the client's log | The request may have arrived, so the response is assumed to be lost. |
 //!
-//! A call's `deliveries` are its arrivals at the service. The log's times are nanoseconds.
+//! The log's times are nanoseconds.
 
 mod lookups;
 
@@ -28,7 +28,7 @@ use crate::import::task::{Call, CallOutcome, Delivery, EffectVisibility, Task, i
 /// Real latencies vary. A difference within this is not a fault.
 const JITTER: SimDuration = SimDuration::ms(50);
 
-/// The faults of those calls that had one. `baseline` gives the normal latency and processing time.
+/// The faults of those calls that had one. The scenario gives the normal latency and processing time.
 pub(super) fn call_faults(task: &Task, scenario_without_faults: &Scenario) -> Vec<CallFault> {
     let may_be_duplicate =
         matches!(FindingKind::of(task), Some(FindingKind::Duplicate | FindingKind::PossibleDuplicate));
@@ -62,7 +62,6 @@ struct CallEvidence<'a> {
     /// The call's first arrival in the service's own log.
     logged_arrival: Option<&'a Delivery>,
     effect_at: Option<u64>,
-    /// Whether the task is a duplicate or a possible duplicate.
     may_be_duplicate: bool,
     scenario_without_faults: &'a Scenario,
 }
@@ -78,8 +77,8 @@ impl CallEvidence<'_> {
         if self.task.effect_visibility == EffectVisibility::Unobserved {
             return true;
         }
-        // A client's log can prove effects too, if its responses name different charges. The importer then infers
-        // deliveries from those responses. It does so only if the service logged no delivery for the whole task.
+        // The importer infers deliveries from the client's responses only if the service logged none. So one inferred
+        // delivery shows that the service's log is missing.
         self.task.deliveries().any(|delivery| delivery.is_inferred_from_response)
     }
 
@@ -114,8 +113,8 @@ impl CallEvidence<'_> {
     fn request_fate(&self) -> RequestDelivery {
         let call = self.call;
         let Some(first) = self.logged_arrival else { return self.request_fate_without_arrival() };
-        // The service logged this request, but the connection was reset and there was no effect. In the simulation, an
-        // arrival would cause an effect. So the simulated connection is reset before the request arrives.
+        // The request arrived, but the connection was reset, and there was no effect. A simulated arrival would cause
+        // an effect. So this call is treated as if its request had never arrived.
         if self.is_known_to_have_no_effect() && call.outcome() == Some(CallOutcome::ConnectionReset) {
             return self.request_fate_without_arrival();
         }
@@ -143,7 +142,7 @@ impl CallEvidence<'_> {
         if self.lacks_service_log() {
             return RequestDelivery::Once(MessageDelivery::Delivered);
         }
-        // If the client got no response either, the request failed on its way.
+        // The service has a log, and this request is not in it. Unless a response came back, it failed on its way.
         RequestDelivery::Once(match self.call.outcome() {
             Some(CallOutcome::ConnectionReset) => MessageDelivery::Reset,
             Some(CallOutcome::TimedOut) | None => MessageDelivery::Lost,
@@ -204,10 +203,11 @@ impl CallEvidence<'_> {
             return true;
         }
 
-        // The remaining cause is a late request. But `request_fate` never delays a request that arrived several times.
+        // Several arrivals are simulated as copies without a delay, so only a lost response can cause the timeout.
         if self.call.deliveries.len() > 1 {
             return false;
         }
+        // A request that arrived or took effect after the timeout is simulated as delayed, which explains the timeout.
         let service_acted_at = self.effect_at.or(self.logged_arrival.map(|delivery| delivery.arrived_at));
         service_acted_at.is_some_and(|at| at > timed_out_at)
     }

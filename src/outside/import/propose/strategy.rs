@@ -116,7 +116,6 @@ impl Proposal {
         self.explain("strategy.backoff", backoff, certainty, reason);
     }
 
-    /// The *transport* is the HTTP library, which may resend a request within one attempt.
     fn infer_transport(&mut self, attempts: &[&[Call]]) {
         let most_resends = attempts.iter().map(|attempt| attempt.len() - 1).max().unwrap_or(0);
         if most_resends == 0 {
@@ -176,8 +175,8 @@ impl Proposal {
             self.explain(path, "retry", Certainty::Observed, "a call followed a refusal");
         } else if let Some(status) = refusal_status(last) {
             let reaction = match task.reported_status() {
-                // The client got a 409, say, looked the order up, and reported success. In the simulator, `Retry`
-                // does that: it looks the order up first, and resends only if it finds none. `Completed` would take
+                // The client got a 409, say, looked the order up, and reported success. Because `verify` is set, a
+                // simulated `Retry` does the same: it resends only if its lookup finds no order. `Completed` would take
                 // the 409 itself for a success.
                 Some(Report::Completed) if was_satisfied_by_lookup(task) => Reaction::Retry,
                 Some(Report::Completed) => Reaction::Completed,

@@ -50,7 +50,7 @@ impl<'a> TaskName<'a> {
 enum EventKind {
     /// The client sends the request.
     Sent,
-    /// The request reaches the service. Each such arrival is a *delivery*.
+    /// The request reaches the service.
     Received,
     Effect,
     /// The service sends its response.
@@ -72,9 +72,9 @@ struct Event {
     /// The `at` of the line, whose unit may be in doubt: 1772366400 can be seconds or milliseconds.
     logged_at: LoggedTime,
     line: usize,
-    /// The id of the call. Only a report may leave it empty.
+    /// Only a report may leave it empty.
     call_id: String,
-    /// The name of the task, or empty if the line has none.
+    /// Empty if the line has none.
     task_name: String,
     payload: Payload,
     status: Option<u16>,
@@ -86,7 +86,7 @@ struct CollectedCall {
     call: Call,
     /// `--task-field order_id` says that calls with the same `order_id` argument are one task. This is a hash of that
     /// argument's value. It is used only if the log gives the call no task name.
-    task_field_value: Option<Fingerprint>,
+    task_field_hash: Option<Fingerprint>,
 }
 
 /// The events of one file.
@@ -98,43 +98,43 @@ pub(in crate::import) struct EventLog {
 }
 
 impl Event {
-    fn parse(mut item: JsonObject, line: usize, options: &TrackedOptions) -> Result<Self, Error> {
+    fn parse(mut object: JsonObject, line: usize, options: &TrackedOptions) -> Result<Self, Error> {
         const KINDS: &str = "sent, received, effect, replied, answered, timed-out, broke or reported";
-        let name = item.take_text("event")?;
+        let name = object.take_text("event")?;
         // For example, " Sent." is read as "sent".
         let kind = trim_punctuation(&spelling::normalized_text(&name)).to_lowercase().parse();
         let kind = kind.map_err(|_| invalid_member("event", &name.into(), KINDS))?;
 
         // A report may give a reason after a colon, as in "failed: card declined".
-        let report_text = item.take_text("report")?;
+        let report_text = object.take_text("report")?;
         let report = report_text.to_lowercase().split(':').next().and_then(Report::named);
         if kind == EventKind::Reported && report.is_none() {
             return Err(invalid_member("report", &report_text.into(), "completed, failed or unknown"));
         }
 
         let allowed_times = format!("a number that is not negative, or {TIMESTAMP_EXAMPLE}");
-        let at = item.take("at").ok_or_else(|| missing_member("at", &allowed_times))?;
+        let at = object.take("at").ok_or_else(|| missing_member("at", &allowed_times))?;
         let logged_at = LoggedTime::parse(&at).ok_or_else(|| invalid_member("at", &at, &allowed_times))?;
         let at = logged_at.provisional_ns();
 
         let call_id = match kind {
-            EventKind::Reported => item.take_text("call")?,
-            _ => item.take_required_text("call", "an id that all events of one call share")?,
+            EventKind::Reported => object.take_text("call")?,
+            _ => object.take_required_text("call", "an id that all events of one call share")?,
         };
-        let status = match item.take_integer("status")? {
+        let status = match object.take_integer("status")? {
             None => None,
             Some(status @ 100..=599) => u16::try_from(status).ok(),
             Some(other) => return Err(invalid_member("status", &other.into(), "100 to 599")),
         };
-        let replayed = item.take("replayed").unwrap_or(false.into());
+        let replayed = object.take("replayed").unwrap_or(false.into());
         let is_replay = replayed.as_bool().ok_or_else(|| invalid_member("replayed", &replayed, "true or false"))?;
 
         // An event names no tool. Its `key` member takes precedence over a key among its arguments.
-        let mut payload = Payload::new("", arguments(&mut item)?, options);
-        let mut key = LoggedKey::new(&item.take_text("key")?);
+        let mut payload = Payload::new("", arguments(&mut object)?, options);
+        let mut key = LoggedKey::new(&object.take_text("key")?);
         key.fill_if_missing(&payload.key);
         payload.key = key;
-        let task_name = spelling::normalized_text(&item.take_text("task")?).into_owned();
+        let task_name = spelling::normalized_text(&object.take_text("task")?).into_owned();
         Ok(Self { kind, at, logged_at, line, call_id, task_name, payload, status, is_replay, report })
     }
 
@@ -146,8 +146,8 @@ impl Event {
 }
 
 /// An object, which may be JSON in a string, as `OpenAI`'s API writes a call's arguments.
-fn arguments(item: &mut JsonObject) -> Result<Map<String, Value>, Error> {
-    let Some(Value::String(text)) = item.0.get("args") else { return Ok(item.take_object("args")?.0) };
+fn arguments(object: &mut JsonObject) -> Result<Map<String, Value>, Error> {
+    let Some(Value::String(text)) = object.0.get("args") else { return Ok(object.take_object("args")?.0) };
     if text.trim().is_empty() {
         return Ok(Map::new());
     }
@@ -174,6 +174,7 @@ impl EventLog {
         }
         let event = Event::parse(JsonObject(members), line, options)?;
         let names = [&event.call_id, &event.task_name, event.payload.key.text().unwrap_or_default()];
+        // Each event also counts with a fixed size, which covers short names.
         let bytes = memory::bytes_for_long_names(names)
             + event.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         self.events.push(event);
@@ -182,8 +183,8 @@ impl EventLog {
 
     /// The line numbers of results whose call is missing from the log, such as a `timed-out` without a `sent`.
     pub(in crate::import) fn orphan_result_lines(&self, options: &TrackedOptions) -> Vec<usize> {
-        // `--trace` selects one task by its name, and a missing call belongs to no named task.
-        if options.given.selection.trace.is_some() {
+        // A missing call belongs to no named task.
+        if selected_task_name(options).is_some() {
             return Vec::new();
         }
 
@@ -214,7 +215,7 @@ impl EventLog {
                 ambiguous_reports += 1;
                 continue;
             };
-            if options.given.selection.trace.as_deref().is_some_and(|selected| selected != name.as_str()) {
+            if selected_task_name(options).is_some_and(|selected| selected != name.as_str()) {
                 continue;
             }
             let position = *positions.entry(name).or_insert(tasks.len());
@@ -234,6 +235,11 @@ impl EventLog {
         }
         warnings
     }
+}
+
+/// An event log has no traces, so `--trace` selects a task by its name.
+fn selected_task_name(options: &TrackedOptions) -> Option<&str> {
+    options.given.selection.trace.as_deref()
 }
 
 /// Assigns each event to a task, because its line may omit `task`. `None` marks an event to ignore: a report that could
@@ -291,11 +297,11 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
         if position == calls.len() {
             calls.push(CollectedCall {
                 call: Call { sent_at: event.at, line: event.line, ..Call::default() },
-                task_field_value: None,
+                task_field_hash: None,
             });
         }
-        let CollectedCall { call, task_field_value } = &mut calls[position];
-        *task_field_value = task_field_value.or(event.payload.task_field_hash);
+        let CollectedCall { call, task_field_hash } = &mut calls[position];
+        *task_field_hash = task_field_hash.or(event.payload.task_field_hash);
         apply_to_call(event, call);
     }
     calls.sort_by_key(|collected| collected.call.sent_at);
@@ -304,20 +310,20 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
 
 /// Calls with a task name stay together. Unnamed calls are split into tasks by their keys, arguments and order.
 fn group_calls(task: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<CollectedCall>> {
-    // `history::group` compares calls that have the same route, such as `POST /orders`. An event log has no routes, so
-    // all these calls get the same placeholder.
+    // Calls are compared if they have the same route, such as `POST /orders`. An event log has no routes, so all these
+    // calls get the same placeholder, whose value does not matter.
     let placeholder_route = Fingerprint::of(task.as_str());
-    let logged_task_id = match task {
+    let logged_name_hash = match task {
         TaskName::Named(name) => Some(Fingerprint::of(name)),
         TaskName::Unnamed => None,
     };
 
     let logged: Vec<_> = calls
         .iter()
-        .map(|CollectedCall { call, task_field_value }| {
-            // Calls with the same ID end up in one task.
-            let task_id = logged_task_id.or(*task_field_value);
-            history::LoggedCall { task_name: task_id, ..call.grouping_facts(placeholder_route) }
+        .map(|CollectedCall { call, task_field_hash }| {
+            // Calls with the same hash end up in one task.
+            let task_name = logged_name_hash.or(*task_field_hash);
+            history::LoggedCall { task_name, ..call.grouping_facts(placeholder_route) }
         })
         .collect();
     let memberships = history::group_into_tasks(&logged);
@@ -333,11 +339,8 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
     let is_only_task = groups.len() == 1;
     for group in groups {
         let operation: Arc<str> = if name == TaskName::Unnamed { "calls" } else { name.as_str() }.into();
-        let mut task = Task::new(
-            LogFormat::EventLog,
-            Arc::clone(&operation),
-            group.into_iter().map(|collected| collected.call).collect(),
-        );
+        let calls = group.into_iter().map(|collected| collected.call).collect();
+        let mut task = Task::new(LogFormat::EventLog, Arc::clone(&operation), calls);
         task.trace_or_session_id = if name == TaskName::Unnamed { None } else { Some(operation) };
         // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };

@@ -35,7 +35,7 @@ pub(in crate::import) fn parse_entry(members: Map<String, Value>, number: usize)
     let evidence = status.map(|status| response_evidence(status, &response_headers, &mut response));
     attributes.extend(response_headers);
     attributes.extend(status.map(|status| ("http.response.status_code".to_owned(), status.into())));
-    // Chromium and Playwright each have a field for a request that got no response.
+    // Chromium and Playwright each have a field for a request that got no response. Normally only one is set.
     let status_message =
         response.take_text("_error")? + &response.take_text("_failureText")? + &entry.take_text("_error")?;
 
@@ -132,8 +132,8 @@ fn response_evidence(status: u16, headers: &Attributes, response: &mut JsonObjec
     // Two different bodies show two objects only if they have ids, such as `{"id": 17}` and `{"id": 18}`. A body
     // without an id is therefore left out of the evidence, and only decides the outcome.
     let has_id = payload::parse(body).is_some_and(|body| evidence::object_id(&body).is_some());
-    let outcome = evidence::Response::http(status, headers(), Some(body)).outcome;
-    let mut facts = evidence::Response::http(status, headers(), Some(if has_id { body } else { b"" }));
-    facts.outcome = outcome;
-    facts
+    let with_body = evidence::Response::http(status, headers(), Some(body));
+    let mut evidence = evidence::Response::http(status, headers(), Some(if has_id { body } else { b"" }));
+    evidence.outcome = with_body.outcome;
+    evidence
 }

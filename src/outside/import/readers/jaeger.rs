@@ -43,9 +43,9 @@ pub(in crate::import) fn parse_span(members: Map<String, Value>) -> Result<SpanR
 
     add_logs(&mut record, span.take_objects("logs")?)?;
 
-    // A reference overrides `parentSpanID`: the first `CHILD_OF` reference names the parent. `FOLLOWS_FROM` normally
-    // points to a span that is merely related. But if a server or a message consumer has just one reference, that
-    // reference points to the sender, whatever its type.
+    // The first reference names the parent, and overrides `parentSpanID`. A `FOLLOWS_FROM` reference is skipped,
+    // because it normally points to a span that is merely related. But if a server or a message consumer has just one
+    // reference, that reference points to the sender, whatever its type.
     let references = span.take_objects("references")?;
     let refers_to_sender = references.len() == 1 && record.kind.is_server_or_consumer();
     for mut reference in references {

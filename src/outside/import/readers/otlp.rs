@@ -46,9 +46,10 @@ pub(in crate::import) fn parse_span(members: Map<String, Value>) -> Result<SpanR
     record.kind = SpanKind::parse(&span.take_text("kind")?)?.unwrap_or_else(|| record.implied_kind());
 
     // A server or consumer that starts its own trace may name the sender in a link.
+    let has_parent = !record.parent.span.is_empty();
     if let [link] = span.take_objects("links")?.as_mut_slice()
         && record.kind.is_server_or_consumer()
-        && record.parent.span.is_empty()
+        && !has_parent
     {
         // Like the span, the link may spell `traceId` as `trace_id`.
         let mut link = JsonObject::with_camel_case_keys(std::mem::take(&mut link.0));

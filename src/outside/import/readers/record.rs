@@ -1,8 +1,8 @@
 //! Reads the tasks in a *record*, which is a run that the lab or the simulator saved.
 //!
-//! Each agent's events are read back into calls, with their *deliveries*: their arrivals at the service. The calls are
-//! then grouped into tasks in a way that keeps the record's verdict. For example, two equal calls that both took effect
-//! are one task if the verdict is "duplicate", and two tasks otherwise.
+//! Each agent's events are read back into calls and their deliveries. The calls are then grouped into tasks in a way
+//! that keeps the record's verdict. For example, two equal calls that both took effect are one task if the verdict is
+//! "duplicate", and two tasks otherwise.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::import::task::{
     split_into_tasks,
 };
 
-/// The tasks of the agents that `--trace` allows.
+/// The tasks of all agents. In a saved run, an option such as `--trace 2` selects one agent by its number.
 pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<Task> {
     let selected_agent = options.given.selection.trace.as_ref();
     let agents = trace.agents().filter(|agent| selected_agent.is_none_or(|selected| *selected == agent_number(*agent)));
@@ -218,8 +218,8 @@ impl Reader<'_> {
                     arguments: (!arguments.is_empty()).then(|| Arc::new(Arguments::from_payload(arguments.clone()))),
                     // Two calls in a row within one attempt mean that the HTTP library sent the request again.
                     is_transport_retry: previous.is_some_and(|previous| previous + 1 == index),
-                    // A link says why a call belongs to its task. A simulated agent has only one task, which is as
-                    // certain as if the log had named the task. `split_by_operation` replaces a real client's links.
+                    // A simulated agent has only one task, which is as certain as if the log had named the task. For a
+                    // real client, `split_by_operation` replaces this reason.
                     grouping_reason: (index > 0).then_some(LinkReason::SameTaskName),
                     ..Call::default()
                 });

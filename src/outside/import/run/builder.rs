@@ -1,8 +1,7 @@
 //! Builds the events of a trace from the calls in a log.
 //!
-//! A *call* is one sending by the client. An *attempt* is a call together with any resends by the HTTP library.
-//! A *delivery* is one arrival of a call at the service, and a *commit* is one effect. Each delivery becomes a request
-//! with its commits and its response. For example, a call that took effect but whose response was lost becomes:
+//! A *commit* is one effect. Each delivery becomes a request with its commits and its response. For example, a call
+//! that took effect but whose response was lost becomes:
 //!
 //! ```text
 //! AttemptStarted, Sent(request), Arrived(request), Committed, Sent(response), TimedOut
@@ -230,7 +229,7 @@ impl<'a> TraceBuilder<'a> {
             self.commits.extend(effect_times.into_iter().map(|at| Commit { at, request, key }));
         }
 
-        // A call without a delivery still has a request, which never arrives.
+        // A call without a delivery still has a request, although no arrival was logged.
         let request = first_request.unwrap_or_else(|| self.add_request(index, None, None));
         // The client may have received a response that no delivery sent, such as a gateway's 504.
         if let Some(ReceivedResponse { at, outcome, delivery_index: None }) = received {

@@ -24,24 +24,23 @@ const OPERAND: &str = "operand";
 #[derive(Debug, Default)]
 pub(super) struct ComparedArguments {
     pub fields: Map<String, Value>,
-    /// The idempotency key. A retry may change it, so it is left out of `fields`.
-    ///
-    /// The `http` module may also set this to a key that it finds in a request's body. That body stays whole.
+    /// The idempotency key. A retry may change it, so it is left out of `fields`, unless it is in a request's body.
     pub key: Option<String>,
     /// The header or option that held the key. `None` for a key in a request's body.
     pub key_name: Option<String>,
-    /// The headers that are named like credentials, in lower case. They are not compared, but one may hold the key.
+    /// The headers that are named like credentials, in lower case. They are not compared, but are kept in case the user
+    /// names one as the key, as with `--key-attribute X-Api-Key`.
     pub credential_headers: BTreeMap<String, String>,
 }
 
 impl ComparedArguments {
     /// An option is assumed to take the next word as its value, unless that is an option too.
     pub(super) fn of_arguments(arguments: &[String]) -> Self {
-        let mut identity = Self::default();
+        let mut compared = Self::default();
         let mut arguments = arguments.iter().filter(|word| !is_ignored_flag(word)).peekable();
         while let Some(word) = arguments.next() {
             if !is_option(word) {
-                identity.add_argument(OPERAND, word);
+                compared.add_argument(OPERAND, word);
                 continue;
             }
 
@@ -50,10 +49,10 @@ impl ComparedArguments {
                 None => (word.as_str(), arguments.next_if(|next| !is_option(next)).map_or("", String::as_str)),
             };
             if !words::list_contains(IGNORED_OPTIONS, name) {
-                identity.add_argument(name.trim_start_matches('-'), value);
+                compared.add_argument(name.trim_start_matches('-'), value);
             }
         }
-        identity
+        compared
     }
 
     /// Adds an operand or an option's value. The value may have a name of its own, as in `-H "Idempotency-Key: abc"`.

@@ -36,14 +36,13 @@ pub(super) fn direct_write(code: &str, literals: &[String], interpreter: &str) -
     }
 
     let key_name = literals.iter().find(|literal| fields::is_key(literal)).cloned();
-    // A retry is recognised by its `ComparedArguments`, which here is the code itself.
-    let mut identity =
+    let mut compared =
         ComparedArguments { key: idempotency_key(code, literals), key_name, ..ComparedArguments::default() };
-    // Timeouts are ignored, because a retry may raise them.
-    identity.add("code", without_timeouts(code).into());
+    // A retry is recognised by the code itself.
+    compared.add("code", without_timeouts(code).into());
     Some(ProgramWrite {
         program_kind: ProgramKind::Script,
-        ..ProgramWrite::new(interpreter, Access::MayWrite, identity)
+        ..ProgramWrite::new(interpreter, Access::MayWrite, compared)
     })
 }
 
@@ -186,12 +185,11 @@ fn posts_only_read(literals: &[String]) -> bool {
     }
 
     let documents: Vec<&str> = literals.iter().map(String::as_str).filter(|text| is_graphql(text)).collect();
-    // Classify the documents as if they were sent in a GraphQL request, whose body has this shape.
-    match query::body_access(&json!({ "query": documents.join("\n") })) {
-        Some(access) => access == Access::Read,
-        // The code has no GraphQL document.
-        None => urls.all(|url| query::request_access("POST", url, &Value::Null) == Access::Read),
+    if documents.is_empty() {
+        return urls.all(|url| query::request_access("POST", url, &Value::Null) == Access::Read);
     }
+    let graphql_body = json!({ "query": documents.join("\n") });
+    query::body_access(&graphql_body) == Some(Access::Read)
 }
 
 fn is_graphql(text: &str) -> bool {

@@ -91,9 +91,8 @@ impl Finder {
         let printed_file = PrintedFile::at_end_of(&commands);
 
         for (mut command, own_preconditions) in commands.into_iter().zip(preconditions) {
-            // Only the line's output can show that a precondition failed, and a wrapper may redirect the output of the
-            // commands inside it: `sh -c 'cd app && curl ...' 2>/dev/null` hides a failure of `cd`. So a command inside
-            // a wrapper gets the wrapper's preconditions instead of its own.
+            // A command inside a wrapper gets the wrapper's preconditions, because the wrapper may hide errors from
+            // inside it. For example, `sh -c 'cd app && curl ...' 2>/dev/null` prints no error from `cd`.
             let preconditions = if scope.depth == 0 { own_preconditions } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);
@@ -123,7 +122,7 @@ impl Finder {
         self.list.note_fallible_step();
         // In `curl A; curl B`, an error message from curl may be about B, and so proves nothing about A.
         if programs::base_name(program) == "curl" {
-            self.list.mark_followed_by_curl();
+            self.list.mark_writes_as_followed_by_curl();
         }
 
         if let Some(WrappedCommand { target, inner }) = wrappers::wrapped_command(&command) {

@@ -25,12 +25,10 @@ const METHODS: &str = "GET HEAD POST PUT PATCH DELETE OPTIONS";
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum HttpClient {
     Curl,
-    /// `gh api` or `glab api`.
     GhOrGlabApi,
     Httpie,
     Wget,
-    /// A command such as `Invoke-RestMethod`. PowerShell ignores case, so a capitalised `Curl` or `Wget` command is
-    /// taken for PowerShell's alias. The short options are read like curl's.
+    /// A command such as `Invoke-RestMethod`. The short options are read like curl's.
     PowerShell,
 }
 
@@ -41,6 +39,7 @@ impl HttpClient {
             "wget" => Some(Self::Wget),
             "gh" | "glab" if arguments.first().is_some_and(|word| word == "api") => Some(Self::GhOrGlabApi),
             "http" | "https" | "xh" => Some(Self::Httpie),
+            // `curl` in lower case was matched above, as the real program. `Curl` is taken for PowerShell's alias.
             _ if words::list_contains(POWERSHELL_CLIENTS, &program.to_lowercase()) => Some(Self::PowerShell),
             _ => None,
         }
@@ -169,14 +168,8 @@ impl HttpRequest {
     fn add_httpie_item(&mut self, word: &str) {
         let separator_and_value = word.find([':', '=']).map(|at| &word[at..]).unwrap_or_default();
         if self.url_candidates.is_empty() {
-            self.set(
-                if words::list_contains(METHODS, &word.to_uppercase()) {
-                    RequestPart::Method
-                } else {
-                    RequestPart::Url
-                },
-                word,
-            );
+            let is_method = words::list_contains(METHODS, &word.to_uppercase());
+            self.set(if is_method { RequestPart::Method } else { RequestPart::Url }, word);
         } else if separator_and_value.starts_with(":=") {
             // `amount:=5`
             self.set(RequestPart::Field, &word.replacen(":=", "=", 1));
@@ -224,7 +217,7 @@ impl HttpRequest {
         url.map_or("", String::as_str)
     }
 
-    /// The write, with the [`ComparedArguments`] by which its retry is recognised. `None` if the request is safe to repeat.
+    /// `None` if the request is safe to repeat.
     pub(super) fn into_write(self, program: &str) -> Option<ProgramWrite> {
         let method = self.method.as_deref().unwrap_or(if self.has_body { "POST" } else { "GET" });
         let url = self.url().to_owned();
@@ -233,18 +226,18 @@ impl HttpRequest {
             return None;
         }
 
-        let mut identity = ComparedArguments { key: payload::find_key(&body), ..ComparedArguments::default() };
+        let mut compared = ComparedArguments { key: payload::find_key(&body), ..ComparedArguments::default() };
         for (name, value) in self.headers.iter().filter_map(|header| header.split_once(':')) {
             let name = name.to_lowercase();
             if fields::is_credential(&name) {
                 // Credentials are not compared between attempts. They are kept because one may hold the key.
-                identity.credential_headers.insert(name, value.trim().to_owned());
+                compared.credential_headers.insert(name, value.trim().to_owned());
             } else if !words::list_contains("content-type accept user-agent", &name) {
-                identity.add(&name, value.trim().into());
+                compared.add(&name, value.trim().into());
             }
         }
-        identity.add("url", url.trim_matches('/').into());
-        identity.add("body", body);
+        compared.add("url", url.trim_matches('/').into());
+        compared.add("body", body);
 
         let program_kind = if program == "curl" {
             ProgramKind::Curl { prints_status: self.prints_status }
@@ -255,7 +248,7 @@ impl HttpRequest {
             program_kind,
             subcommand: method.to_owned(),
             tool_kind: ToolKind::Http,
-            ..ProgramWrite::new(program, Access::MayWrite, identity)
+            ..ProgramWrite::new(program, Access::MayWrite, compared)
         })
     }
 }

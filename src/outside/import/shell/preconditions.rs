@@ -37,8 +37,8 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         return vec![Preconditions::default(); commands.len()];
     }
 
-    // A *chain* is a series of commands joined by `&&`. In `echo a; make && echo b && x; y`, the marker "b" holds only
-    // for the rest of its chain, which is `x`. The marker "a" is always printed, so it also holds for `y`.
+    // A *chain* is a series of commands joined by `&&`. In `echo a; make && echo b && x; y`, the marker "b" is a
+    // precondition only of `x`, the rest of its chain. "a" is always printed, so it is a precondition even of `y`.
     let mut for_rest_of_chain = Preconditions::default();
     let mut for_rest_of_line = Preconditions::default();
     let mut chain_follows_or = false;
@@ -74,7 +74,7 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         match command.words.as_slice() {
             [program, text] if program == "echo" && is_constant(text) => {
                 for_rest_of_chain.marker = Some(text.trim().into());
-                // An `echo` at the start or after `;` always runs, so its marker holds for the rest of the line.
+                // An `echo` at the start or after `;` always runs, so its marker precedes every later command.
                 if command.separator_before == Separator::Sequence {
                     for_rest_of_line.marker.clone_from(&for_rest_of_chain.marker);
                 }

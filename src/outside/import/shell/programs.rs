@@ -12,9 +12,6 @@
 //! | Unknown program | A verb in its arguments | `chat send --to ann` | `chat history` |
 //! | Runner, script or unknown program with standard input | A verb, even as the last argument | `mailer send < a.eml` | `grep send < a.txt` |
 //!
-//! A write's [`ComparedArguments`] holds the arguments by which its retry is recognised. For `chat send --to ann --timeout 5`,
-//! that is `{"to": "ann"}`.
-//!
 //! The end of the file answers other questions about a command, such as which script or inline code it runs.
 
 mod service;
@@ -41,8 +38,8 @@ const SENDERS: &str =
     "mail mailx sendmail msmtp mutt swaks sbatch qsub mosquitto_pub kafka-console-producer kafka-console-producer.sh";
 /// Subcommands that reach outside the machine, whatever the program.
 const OUTWARD_VERBS: &str = "send post submit notify enqueue pay charge refund transfer invite publish pub trigger";
-/// Programs whose operands may be any word, so that `grep send log.txt` is not taken for a write.
-const PROGRAMS_WITH_FREE_TEXT: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
+/// The operands of these programs may be any word, so `grep send log.txt` is not taken for a write.
+const LOCAL_UTILITIES: &str = "grep egrep rg ag ack git find fd ls mkdir touch man pytest jest vitest cargo cd rm cp mv \
     which type sed awk wc diff poetry uv conda docker podman kind";
 /// Further programs that search or change their standard input. In `findstr send < log.txt`, `send` is not a verb.
 const FILTERS: &str = "findstr select-string sls jq yq tr fzf read sort uniq less more";
@@ -118,19 +115,19 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
         unknown_program_write(program, arguments).or_else(|| stdin_sender_write(command))?
     };
 
-    add_input_to_identity(&mut write.compared_arguments, input);
+    add_standard_input(&mut write.compared_arguments, input);
     Some(write)
 }
 
 /// `mail ann < a.txt` and `mail ann < b.txt` are different writes.
-fn add_input_to_identity(identity: &mut ComparedArguments, input: Option<&StandardInput>) {
+fn add_standard_input(compared: &mut ComparedArguments, input: Option<&StandardInput>) {
     match input {
-        Some(StandardInput::Text(text)) => identity.add("input", (**text).into()),
-        Some(StandardInput::File(path)) => identity.add("input file", base_name(path).into()),
+        Some(StandardInput::Text(text)) => compared.add("input", (**text).into()),
+        Some(StandardInput::File(path)) => compared.add("input file", base_name(path).into()),
         // In `render | mail ann`, a retry may produce the same message with another command than `render`. So the
         // commands before the pipe identify the write only if it has no arguments.
-        Some(StandardInput::Piped(fingerprint)) if identity.fields.is_empty() => {
-            identity.add("input commands", fingerprint.bits().into());
+        Some(StandardInput::Piped(fingerprint)) if compared.fields.is_empty() => {
+            compared.add("input commands", fingerprint.bits().into());
         }
         Some(StandardInput::Piped(_)) | None => {}
     }
@@ -160,7 +157,7 @@ fn script_write(path: &str, arguments: &[String]) -> Option<ProgramWrite> {
 /// An unknown program writes if it is called like a service's client: `chat send --to ann`,
 /// `tracker issue create --title a`.
 fn unknown_program_write(program: &str, arguments: &[String]) -> Option<ProgramWrite> {
-    if words::list_contains(PROGRAMS_WITH_FREE_TEXT, program) {
+    if words::list_contains(LOCAL_UTILITIES, program) {
         return None;
     }
     if arguments.iter().any(|word| word.to_lowercase().starts_with("insert into ")) {
@@ -202,6 +199,7 @@ fn stdin_sender_write(command: &Command) -> Option<ProgramWrite> {
         // Any other option probably takes the verb as its value, as in `--method post`.
         Some(_) => return None,
     };
+    // Options before the subcommand are compared as if they came last: `mailer message send -a work`.
     let options = [&arguments[verb_index + 1..], &arguments[..subcommand_start]].concat();
     Some(ProgramWrite {
         subcommand: unified_subcommand(&arguments[subcommand_start..=verb_index]),
@@ -239,12 +237,12 @@ fn database_write(program: &str, arguments: &[String], input: Option<&str>) -> O
 
     // `RETURNING id` changes only the output, so a retry that adds it is the same write.
     let text = text.split(" RETURNING ").next().unwrap_or(&text);
-    let mut identity = ComparedArguments::default();
+    let mut compared = ComparedArguments::default();
     // When writes are compared, a value with spaces may be taken for prose that a retry can reword. A statement must
     // match exactly, so its whitespace is removed.
-    identity.add("statement", text.split_whitespace().collect::<String>().trim_end_matches(';').into());
+    compared.add("statement", text.split_whitespace().collect::<String>().trim_end_matches(';').into());
     let tool_kind = if program == "redis-cli" { ToolKind::Command } else { ToolKind::Sql };
-    Some(ProgramWrite { tool_kind, ..ProgramWrite::new(program, Access::MayWrite, identity) })
+    Some(ProgramWrite { tool_kind, ..ProgramWrite::new(program, Access::MayWrite, compared) })
 }
 
 /// The value in `--command=VALUE` or `-eVALUE`, or else the whole word.
@@ -303,7 +301,7 @@ pub(super) fn script_file(command: &Command) -> Option<&str> {
 /// Whether a program's operands are text, even if they name another program. `grep curl`, `make curl` and `gh search
 /// curl` do not name a curl command to run.
 pub(super) fn has_free_text_operands(program: &str) -> bool {
-    words::list_contains(PROGRAMS_WITH_FREE_TEXT, program)
+    words::list_contains(LOCAL_UTILITIES, program)
         || words::list_contains(TASK_RUNNERS, program)
         || is_service_client(program)
 }

@@ -26,7 +26,7 @@ pub(super) enum Separator {
     /// `;`, `&`, a line break or nothing.
     Sequence,
     And,
-    /// An `&&` that has only an assignment on its left, as in `A=$(cmd) && curl`.
+    /// An `&&` that has only an assignment on its left, as in `A=1 && curl`.
     AndAfterAssignment,
     /// `||`. An unknown separator is treated as `||` too, which assumes the least about which commands ran.
     #[default]
@@ -82,7 +82,7 @@ pub(super) struct Command {
     pub is_detached: bool,
 }
 
-/// A line that is partly parsed. A *group* is a subshell, a loop, a branch or `{ ... }`.
+/// A *group* is a subshell, a loop, a branch or `{ ... }`.
 #[derive(Default)]
 struct PartialLine {
     finished: Vec<Command>,
@@ -185,7 +185,7 @@ impl Parser {
         let next = Command {
             separator_before: separator,
             line_has_nesting: line.current.line_has_nesting,
-            input: if separator == Separator::Pipe { line.current.piped_output() } else { None },
+            input: if separator == Separator::Pipe { line.current.output() } else { None },
             ..Command::default()
         };
         let ended = mem::replace(&mut line.current, next);
@@ -282,9 +282,10 @@ impl PartialLine {
     }
 
     fn start_redirection(&mut self, operator: &'static str) {
-        // In `mail < <(render)`, `mail` reads the output of `render`, and a second operator replaces the file name.
-        // Known limit: only the operator is hashed, so `< <(render)` and `< <(date)` count as the same input.
-        if self.pending_redirection == Some("<") {
+        // In `mail < <(render)`, `mail` reads the output of `render`. The tokenizer yields two `<` in a row for that.
+        let is_process_substitution = self.pending_redirection == Some("<");
+        if is_process_substitution {
+            // Known limit: the command is not hashed, so `< <(render)` and `< <(date)` count as the same input.
             self.current.input = Some(StandardInput::Piped(Fingerprint::of(operator)));
         }
         self.pending_redirection = Some(operator);
@@ -312,14 +313,16 @@ impl PartialLine {
         /// Keeps the time linear in the length of the line.
         const EARLIER_COMMANDS_MAX: usize = 64;
 
-        let earlier = match self.current.words.first().map(String::as_str) {
-            // `{ a; b; } > out` redirects the whole group. So does `(a; b) > out`, which has no word after its `)`.
-            Some("}" | "done" | "fi" | "esac") | None if self.current.line_has_nesting => {
-                &mut self.finished[self.last_closed_group_start..]
-            }
-            // `a | b > out` redirects the pipeline.
-            _ => &mut self.finished[self.pipeline_start..],
+        let may_follow_group = match self.current.words.first() {
+            // `{ a; b; } > out`
+            Some(word) => matches!(word.as_str(), "}" | "done" | "fi" | "esac"),
+            // In `(a; b) > out`, the `)` is an operator, so the current command has no words.
+            None => true,
         };
+        // Without a group, the redirection covers the current pipeline, as in `a | b > out`.
+        let redirects_group = may_follow_group && self.current.line_has_nesting;
+        let start = if redirects_group { self.last_closed_group_start } else { self.pipeline_start };
+        let earlier = &mut self.finished[start..];
         let file = Rc::from(file);
         for command in earlier.iter_mut().rev().take(EARLIER_COMMANDS_MAX).chain([&mut self.current]) {
             command.final_output_file.get_or_insert_with(|| Rc::clone(&file));
@@ -336,11 +339,11 @@ impl Command {
             return separator;
         }
 
-        // This is an assignment followed by `&&`. Assignments are left out of the list of commands. So for
-        // `make; A=1 && curl`, the result must say how `curl` relates to `make`.
+        // This is an assignment followed by `&&`. An assignment is not listed as a command, so `make; A=1 && curl`
+        // gives the list `[make, curl]`. Those two commands need a single separator.
         match self.separator_before {
-            // `make; A=$(cmd) && curl`. `And` would be wrong, because curl does not depend on make. `Sequence` would be
-            // wrong too, because curl is skipped if the assignment fails.
+            // `And` would say that curl depends on make. `Sequence` would say that curl always runs, but some
+            // assignments can fail.
             Separator::Sequence => Separator::AndAfterAssignment,
             // `make || A=1 && curl` is treated as `make || curl`.
             before_assignment => before_assignment,
@@ -353,11 +356,11 @@ impl Command {
     }
 
     fn constant_output(&self) -> Option<Rc<str>> {
-        if let StandardInput::Text(text) = self.piped_output()? { Some(text) } else { None }
+        if let StandardInput::Text(text) = self.output()? { Some(text) } else { None }
     }
 
-    /// What the next command in its pipeline reads.
-    fn piped_output(&self) -> Option<StandardInput> {
+    /// The command's output, as the next command in a pipeline would read it.
+    fn output(&self) -> Option<StandardInput> {
         match self.words.as_slice() {
             [program] if program == "cat" => self.input.clone(),
             [program, file] if program == "cat" && file != "-" => Some(StandardInput::File(file.as_str().into())),

@@ -53,10 +53,10 @@ impl Word<'_> {
         }
     }
 
-    fn push(&mut self, letter: char) {
+    fn push(&mut self, character: char) {
         match self.pieces.last_mut() {
-            Some(WordPiece::Text(text)) => text.push(letter),
-            _ => self.pieces.push(WordPiece::Text(letter.into())),
+            Some(WordPiece::Text(text)) => text.push(character),
+            _ => self.pieces.push(WordPiece::Text(character.into())),
         }
     }
 }
@@ -85,9 +85,9 @@ enum Quoting {
 }
 
 impl Quoting {
-    /// Whether a backslash escapes `letter`. Otherwise the backslash is ordinary text.
-    fn can_escape(self, letter: char) -> bool {
-        self == Self::Unquoted || matches!(letter, '$' | '`' | '"' | '\\')
+    /// Whether a backslash escapes `character`. Otherwise the backslash is ordinary text.
+    fn can_escape(self, character: char) -> bool {
+        self == Self::Unquoted || matches!(character, '$' | '`' | '"' | '\\')
     }
 }
 
@@ -117,7 +117,6 @@ impl<'a> Tokenizer<'a> {
                 let is_complete = until == Until::End && documents.is_empty();
                 return if is_complete { Ok(tokens) } else { Err(TokenizeError::Unclosed) };
             }
-            // Operators count towards the limit on words too.
             self.token_count += 1;
             if self.token_count > TOKENS_MAX {
                 return Err(TokenizeError::Limit(Limit::Tokens));
@@ -163,13 +162,13 @@ impl<'a> Tokenizer<'a> {
     fn skip_blanks(&mut self) {
         while self.eat(" ") || self.eat("\t") || self.eat("\r") || self.eat_continuation() {}
         if self.rest.starts_with('#') {
-            self.take_while(|letter| letter != '\n');
+            self.take_while(|character| character != '\n');
         }
     }
 
     fn read_operator(&mut self) -> Option<&'static str> {
         // The `2` in `2>log` belongs to the operator.
-        let after_descriptor = self.rest.trim_start_matches(|letter: char| letter.is_ascii_digit());
+        let after_descriptor = self.rest.trim_start_matches(|character: char| character.is_ascii_digit());
         let descriptor = &self.rest[..self.rest.len() - after_descriptor.len()];
         if after_descriptor.starts_with(['<', '>']) {
             self.rest = after_descriptor;
@@ -190,7 +189,7 @@ impl<'a> Tokenizer<'a> {
         let mut lines = Vec::new();
         while !self.rest.is_empty() {
             let start = self.rest;
-            let line = self.take_while(|letter| letter != '\n');
+            let line = self.take_while(|character| character != '\n');
             if let Some(after_delimiter) = line.trim_start().strip_prefix(delimiter) {
                 // Bash also accepts `EOF)`, with the end of a substitution on the delimiter's line.
                 let closes_substitution = self.depth > 0 && after_delimiter.starts_with(')');
@@ -210,34 +209,34 @@ impl<'a> Tokenizer<'a> {
         let mut word = Word::default();
         while !self.rest.is_empty() && !self.rest.starts_with(WORD_ENDS) {
             if self.eat("'") {
-                self.take_until('\'')?.chars().for_each(|letter| word.push(letter));
+                self.take_until('\'')?.chars().for_each(|character| word.push(character));
             } else if self.eat("$'") {
                 self.read_escaped_string(&mut word)?;
             } else if self.eat("\"") {
                 while !self.eat("\"") {
-                    self.read_letter_or_expansion(&mut word, Quoting::Double)?;
+                    self.read_char_or_expansion(&mut word, Quoting::Double)?;
                 }
             } else {
-                self.read_letter_or_expansion(&mut word, Quoting::Unquoted)?;
+                self.read_char_or_expansion(&mut word, Quoting::Unquoted)?;
             }
         }
         Ok(word)
     }
 
-    fn read_letter_or_expansion(&mut self, word: &mut Word<'a>, quoting: Quoting) -> Result<(), TokenizeError> {
+    fn read_char_or_expansion(&mut self, word: &mut Word<'a>, quoting: Quoting) -> Result<(), TokenizeError> {
         if self.eat_continuation() {
             return Ok(());
         }
 
         let start = self.rest;
-        match self.take_letter()? {
-            '\\' if self.rest.starts_with(|letter| quoting.can_escape(letter)) => word.push(self.take_letter()?),
+        match self.take_char()? {
+            '\\' if self.rest.starts_with(|character| quoting.can_escape(character)) => word.push(self.take_char()?),
             '$' if self.rest.starts_with("((") || self.rest.starts_with('{') => {
                 self.skip_brackets()?;
                 word.pieces.push(WordPiece::Parameter(self.consumed_since(start)));
             }
-            '$' if self.rest.starts_with(is_name_letter) => {
-                self.take_while(is_name_letter);
+            '$' if self.rest.starts_with(is_name_char) => {
+                self.take_while(is_name_char);
                 word.pieces.push(WordPiece::Parameter(self.consumed_since(start)));
             }
             '$' if self.rest.starts_with('(') => {
@@ -253,7 +252,7 @@ impl<'a> Tokenizer<'a> {
                 self.rest = after_backquotes;
                 word.pieces.push(WordPiece::Substitution { source: self.consumed_since(start), tokens });
             }
-            letter => word.push(letter),
+            character => word.push(character),
         }
         Ok(())
     }
@@ -271,28 +270,28 @@ impl<'a> Tokenizer<'a> {
     /// The rest of `$'...'`. Numeric escapes are not decoded.
     fn read_escaped_string(&mut self, word: &mut Word<'a>) -> Result<(), TokenizeError> {
         loop {
-            match self.take_letter()? {
+            match self.take_char()? {
                 '\'' => return Ok(()),
-                '\\' => match self.take_letter()? {
+                '\\' => match self.take_char()? {
                     'n' => word.push('\n'),
                     't' => word.push('\t'),
                     escaped => word.push(escaped),
                 },
-                letter => word.push(letter),
+                character => word.push(character),
             }
         }
     }
 
     /// Moves from an opening bracket to just after the matching closing bracket.
     fn skip_brackets(&mut self) -> Result<(), TokenizeError> {
-        let opening = self.take_letter()?;
+        let opening = self.take_char()?;
         let closing = if opening == '{' { '}' } else { ')' };
         let mut open_brackets = 1_usize;
         while open_brackets > 0 {
-            let letter = self.take_letter()?;
-            if letter == opening {
+            let character = self.take_char()?;
+            if character == opening {
                 open_brackets += 1;
-            } else if letter == closing {
+            } else if character == closing {
                 open_brackets -= 1;
             }
         }
@@ -304,10 +303,10 @@ impl<'a> Tokenizer<'a> {
         &start[..start.len() - self.rest.len()]
     }
 
-    fn take_letter(&mut self) -> Result<char, TokenizeError> {
-        let letter = self.rest.chars().next().ok_or(TokenizeError::Unclosed)?;
-        self.rest = &self.rest[letter.len_utf8()..];
-        Ok(letter)
+    fn take_char(&mut self) -> Result<char, TokenizeError> {
+        let character = self.rest.chars().next().ok_or(TokenizeError::Unclosed)?;
+        self.rest = &self.rest[character.len_utf8()..];
+        Ok(character)
     }
 
     /// Consumes `text` if it comes next, and returns whether it did.
@@ -322,7 +321,8 @@ impl<'a> Tokenizer<'a> {
     }
 
     fn take_while(&mut self, is_taken: impl Fn(char) -> bool) -> &'a str {
-        let (taken, rest) = self.rest.split_at(self.rest.find(|letter| !is_taken(letter)).unwrap_or(self.rest.len()));
+        let (taken, rest) =
+            self.rest.split_at(self.rest.find(|character| !is_taken(character)).unwrap_or(self.rest.len()));
         self.rest = rest;
         taken
     }
@@ -335,8 +335,8 @@ impl<'a> Tokenizer<'a> {
     }
 }
 
-const fn is_name_letter(letter: char) -> bool {
-    letter.is_ascii_alphanumeric() || letter == '_'
+const fn is_name_char(character: char) -> bool {
+    character.is_ascii_alphanumeric() || character == '_'
 }
 
 #[cfg(test)]

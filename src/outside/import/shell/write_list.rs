@@ -25,24 +25,18 @@ pub(in crate::import) struct WriteList {
 impl WriteList {
     /// `target` is the host or container on which the write runs, such as `db1` after `ssh db1`. It may be empty.
     pub(super) fn add(&mut self, write: ProgramWrite, target: &str, place_in_command: PlaceInCommand) {
-        let ProgramWrite {
-            program,
-            tool_kind,
-            subcommand,
-            access,
-            compared_arguments: ComparedArguments { fields, key, key_name, credential_headers },
-            ..
-        } = write;
+        let ProgramWrite { program, tool_kind, subcommand, access, compared_arguments, .. } = write;
+        let ComparedArguments { fields, key, key_name, credential_headers } = compared_arguments;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
-        // What is called, such as `gh issue create`. It is used together with the identity to compare calls.
+        // For example, `gh issue create` or `curl POST shop.test/orders`.
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
-        let identity_json = identity_as_json(target, &subcommand, &fields);
+        let compared_json = json_for_comparison(target, &subcommand, &fields);
 
         // Equal writes in one line become one entry. They share one result, which does not show how many of them ran.
         let same_write = self
             .writes
             .iter_mut()
-            .find(|earlier| earlier.program == program && earlier.compared_arguments == identity_json);
+            .find(|earlier| earlier.program == program && earlier.compared_arguments == compared_json);
         if let Some(earlier) = same_write {
             // In `cd app && curl X; curl X`, one entry stands for both requests. A failed `cd` stops only the first, so
             // the entry must no longer depend on it.
@@ -53,7 +47,7 @@ impl WriteList {
                 operation,
                 tool_kind,
                 access,
-                compared_arguments: identity_json,
+                compared_arguments: compared_json,
                 key,
                 key_name,
                 credential_headers,
@@ -71,8 +65,8 @@ impl WriteList {
         }
     }
 
-    /// Notes that curl runs after the writes so far. An error message from curl may then not be theirs.
-    pub(super) fn mark_followed_by_curl(&mut self) {
+    /// Once curl runs again, an error message from curl need not be about any of the writes so far.
+    pub(super) fn mark_writes_as_followed_by_curl(&mut self) {
         for write in &mut self.writes {
             write.place_in_command.is_followed_by_curl = true;
         }
@@ -80,10 +74,10 @@ impl WriteList {
 }
 
 /// The JSON by which a retry is recognised. `ssh db1 gh issue create --title a` gives
-/// `{"$ db1 issue create": {"title": "a"}}`, in which `$` is only a fixed prefix.
+/// `{"$ db1 issue create": {"title": "a"}}`. The `$` has no special meaning.
 ///
-/// Two calls with enough equal values may be taken for a call and its reworded retry. If the target and subcommand were
-/// values, any two new issues would have those in common. So they go into the member's name instead.
-fn identity_as_json(target: &str, subcommand: &str, fields: &Map<String, Value>) -> Value {
+/// The test for a reworded retry counts the JSON values that two calls share. Even unrelated issues share `db1` and
+/// `issue create`, so those words go into the member's name, which is not counted.
+fn json_for_comparison(target: &str, subcommand: &str, fields: &Map<String, Value>) -> Value {
     Value::Object(Map::from_iter([(format!("$ {target} {subcommand}"), json!(fields))]))
 }

@@ -1,7 +1,6 @@
 //! One call of a task: how it ended for the client, and each of its deliveries at the service.
 //!
-//! A *call* is one request, and a *delivery* is one arrival of it. A lost request has no delivery, and a redelivered
-//! one has two. A log may show the client's side, the service's side or both. Times are nanoseconds.
+//! A log may show the client's side, the service's side or both. Times are nanoseconds.
 
 use std::sync::Arc;
 
@@ -20,7 +19,7 @@ use crate::import::write_kind::WriteKind;
 pub(in crate::import) struct Call {
     /// When the client sent the call, or when it arrived if the client's side was not logged.
     pub sent_at: u64,
-    /// Whether the log has the client's side of the call, and not only the service's.
+    /// Whether the log shows the client sending the call.
     pub is_logged_by_client: bool,
     /// How the call ended for the client. `None` if the log does not say.
     pub end: Option<TimedOutcome>,
@@ -42,8 +41,8 @@ pub(in crate::import) struct Call {
     pub is_counted_elsewhere: bool,
     /// Why it belongs to the task. `None` for the first call.
     pub grouping_reason: Option<LinkReason>,
-    /// A task is divided into numbered *parts*. The calls of one part certainly belong together, like a call and its
-    /// exact retry. A reworded retry starts a new part, because it may really be another task.
+    /// Calls with the same number certainly belong together, like a call and its exact retry. A reworded retry gets a
+    /// new number, because it may really be another task.
     pub certain_group: usize,
     /// Whether the search for its retry stopped at a limit.
     pub may_have_unfound_retry: bool,
@@ -56,14 +55,6 @@ pub(in crate::import) struct TimedOutcome {
 }
 
 /// How a call ended for its client. gRPC codes, and a tool's successes and rejections, are mapped to an HTTP status.
-///
-/// Three kinds of error message count as no effect at first. Other calls of the task can cast doubt on that:
-///
-/// | Outcome | Example | The importer revises it to `AmbiguousError` |
-/// |---|---|---|
-/// | `DEFINITE_REJECTION` | "rate limit exceeded" | Never |
-/// | `ApparentRejection` | "template not found" | If the same call then succeeds, so its arguments were not at fault |
-/// | `UnexplainedError` | "something went wrong" | If the agent repeats the call instead of correcting it |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::import) enum CallOutcome {
     Status(u16),
@@ -72,9 +63,11 @@ pub(in crate::import) enum CallOutcome {
     ConnectionReset,
     /// No connection was made.
     NotSent,
-    /// An error message that is worded like a refusal.
+    /// An error that is worded like a refusal, such as "template not found". It counts as no effect. If the same call
+    /// later succeeds, the template was not at fault, so the importer revises this outcome to `AmbiguousError`.
     ApparentRejection,
-    /// An error message without a known cause.
+    /// An error such as "something went wrong". It counts as no effect, because an agent usually corrects its call. If
+    /// the agent repeats the call instead, the importer revises this outcome to `AmbiguousError`.
     UnexplainedError,
     /// An error without a status that may have followed an effect.
     AmbiguousError,
@@ -86,13 +79,13 @@ pub(in crate::import) enum CallOutcome {
 impl CallOutcome {
     /// A success, with an invented status: the log need not contain a 200.
     pub(in crate::import) const SUCCESS: Self = Self::Status(200);
-    /// A definite refusal, also with an invented status.
+    /// A refusal that is never revised, such as "rate limit exceeded". Its status is invented too.
     pub(in crate::import) const DEFINITE_REJECTION: Self = Self::Status(400);
 
     /// The HTTP status, or `None` if there was no response.
     ///
     /// An error message gets an invented status, because the stage can show a response only by its status. That status
-    /// does not say whether there was an effect: `UnexplainedError` and `AmbiguousError` both get 500. See `is_ambiguous`.
+    /// does not say whether there was an effect: `UnexplainedError` and `AmbiguousError` both get 500.
     pub(in crate::import) const fn status(self) -> Option<u16> {
         match self {
             Self::Status(status) => Some(status),
@@ -156,7 +149,7 @@ impl LoggedKey {
         }
     }
 
-    /// Takes the key that another record has for the same call, if that says more.
+    /// Unless this key is known, takes the key that another log entry has for the same call.
     pub(in crate::import) fn fill_if_missing(&mut self, other: &Self) {
         if self.text().is_none() && *other != Self::Absent {
             self.clone_from(other);
@@ -200,6 +193,10 @@ pub(in crate::import) struct Delivery {
 }
 
 impl Delivery {
+    pub(in crate::import) fn are_writes_logged(&self) -> bool {
+        self.effect_source == Some(Source::Observed)
+    }
+
     /// Whether the only evidence of its effect is that the service called another service, and that call succeeded.
     pub(in crate::import) fn is_inferred_from_downstream_call(&self) -> bool {
         self.effect_source == Some(Source::Inferred)
@@ -295,21 +292,21 @@ impl Call {
             _ => (self.ended_at(), self.client_view().outcome.looks_successful()),
         };
 
-        // Assume that all calls of this route come from one client, in one conversation or trace (`scope`), after one
-        // user message (`turn`). That takes a hash that all these calls share, and `route` is such a hash.
-        let shared_hash = route;
+        // The client, the conversation (`scope`) and the user's prompt (`turn`) are unknown. So all calls of a route
+        // get the same placeholder for them.
+        let placeholder = route;
         LoggedCall {
             route,
             route_without_ids: None,
             host: None,
-            client: Some(shared_hash),
+            client: Some(placeholder),
             server: None,
             task_name: None,
             rerun_fingerprint: None,
             key: self.key.text().map(Fingerprint::of),
             arguments: self.arguments.as_deref(),
-            scope: shared_hash,
-            turn: Some(shared_hash),
+            scope: placeholder,
+            turn: Some(placeholder),
             // By default, a repeat may come at any later time, and a retry is expected in the same scope.
             repeat_window: u64::MAX,
             retry_location: RetryLocation::SameScope,

@@ -42,7 +42,7 @@ pub(in crate::import) fn parse_named_arguments(input: Value) -> Map<String, Valu
 /// Whether [`parse_named_arguments`] left JSON in a string unparsed because of its depth or size.
 pub(super) fn has_unparsed_json(input: &Map<String, Value>) -> bool {
     let json = input.get(UNNAMED_INPUT).and_then(Value::as_str).filter(|text| text.trim_start().starts_with('{'));
-    // `json_size::parse_within_limits` refuses JSON that is too large or deep. `IgnoredAny` accepts any valid JSON.
+    // `IgnoredAny` accepts valid JSON of any size.
     json.is_some_and(|json| {
         json_size::parse_within_limits::<Value>(json).is_none() && serde_json::from_str::<IgnoredAny>(json).is_ok()
     })

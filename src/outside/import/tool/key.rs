@@ -53,7 +53,7 @@ impl Payload {
         Self {
             key: key.map_or(LoggedKey::Absent, |key| LoggedKey::new(&key)),
             arguments: (!members.is_empty()).then(|| Arc::new(Arguments::from_payload_of_tool(operation, members))),
-            task_field_hash: task_field_value.map(|name| Fingerprint::of(spelling::normalized_text(&name))),
+            task_field_hash: task_field_value.map(|value| Fingerprint::of(spelling::normalized_text(&value))),
         }
     }
 }
@@ -63,7 +63,7 @@ impl Payload {
 /// For `curl -H 'Idempotency-Key: k1' -d ref=r7 URL`, the shell parser has filled in `write` like this:
 ///
 /// - `key` is `k1`, and `key_name` is `idempotency-key`.
-/// - `compared_arguments`, the arguments by which a retry is recognised, is `{"url": "URL", "body": {"ref": "r7"}}`.
+/// - `compared_arguments` is `{"url": "URL", "body": {"ref": "r7"}}`.
 ///
 /// | `--key-attribute` | Result |
 /// |---|---|
@@ -91,9 +91,9 @@ pub(super) fn take_key(write: &mut shell::CommandWrite, options: &TrackedOptions
 /// replaced by its hash.
 fn key_in_credential_header(write: &shell::CommandWrite, name: &str) -> Option<String> {
     let value = write.credential_headers.get(&name.to_lowercase())?;
-    // A hash would make an empty or redacted value, or a variable such as `$TOKEN`, look like a known key.
-    let is_known = LoggedKey::new(value).text().is_some() && !value.contains(['$', '`']);
-    Some(if is_known { format!("hash-{:016x}", Fingerprint::of(value).bits()) } else { value.clone() })
+    // A hash would make an empty or redacted value, or a variable such as `$TOKEN`, look like a key's real value.
+    let is_real_value = LoggedKey::new(value).text().is_some() && !value.contains(['$', '`']);
+    Some(if is_real_value { format!("hash-{:016x}", Fingerprint::of(value).bits()) } else { value.clone() })
 }
 
 /// Removes a field at any depth. A dotted path such as `meta.ref` removes every `ref`, even outside `meta`.

@@ -42,6 +42,7 @@ pub(super) fn source_text(tool: &str, input: &Map<String, Value>) -> Option<Sour
     let has_unrelated_word = name_words[runner_word_index..]
         .iter()
         .any(|word| !words::list_contains(RUNNER_WORDS, word) && !words::list_contains(RUNNER_SUFFIX_WORDS, word));
+    // A name with a shell or an interpreter, such as `bash_session`, may have any other words.
     if has_unrelated_word && !is_shell_tool && !is_interpreter {
         return None;
     }

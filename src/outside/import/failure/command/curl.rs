@@ -60,7 +60,7 @@ fn curl_exit_code(place: &PlaceInCommand, output: ShellOutput<'_>) -> Option<i64
 /// Decides whether a number at the end of the output is the status of a failed request.
 fn failure_in_final_number(printed: &str, place: &PlaceInCommand, prints_status: bool) -> Option<CallOutcome> {
     let failure = parse_final_error_status(printed)?;
-    // A number such as 500 only leaves the effect open, so it is always accepted.
+    // A number such as 500 claims nothing about the effect, so it is always accepted.
     if failure.is_ambiguous() {
         return Some(failure);
     }
@@ -70,7 +70,8 @@ fn failure_in_final_number(printed: &str, place: &PlaceInCommand, prints_status:
     if !prints_status {
         return None;
     }
-    // `curl -w ... URL > file; ls | wc -l`: the status went to a file, and no later curl can have printed another.
+    // In `curl -w ... URL > file; ls | wc -l`, the status goes to a file, and no later curl prints another. So the
+    // number is not a status.
     if !place.visibility.shows_status_in(printed) && !place.is_followed_by_curl {
         return None;
     }

@@ -1,6 +1,6 @@
 //! Reads from a shell tool's result whether the whole command line timed out, was killed or is still running.
 //!
-//! The *harness* is the agent's program, which runs the command line and may put a header before its output:
+//! The agent's harness runs the command line, and may put a header before its output:
 //!
 //! ```text
 //! Process running with session ID 42     the header
@@ -44,7 +44,6 @@ impl<'a> ShellOutput<'a> {
         ("", self.text.strip_prefix("Output:").unwrap_or(self.text))
     }
 
-    /// The text without the harness's header.
     pub(in crate::import) fn text_without_header(self) -> &'a str {
         let (_, printed) = self.header_and_printed();
         printed

@@ -24,7 +24,7 @@ enum Layout {
 #[derive(Clone, Copy)]
 struct Start {
     line: usize,
-    /// The number of trace spans read so far. If this value is damaged, any further spans are dropped with it.
+    /// The number of spans before this value. If the value is damaged, the spans that were read from it are dropped.
     spans_before: usize,
 }
 

@@ -1,7 +1,7 @@
 //! Infers the fault of each lookup, so that a simulation reproduces the log.
 //!
-//! A *lookup* is a read that checks on a call. It is *stale* if it misses an effect that has already happened. For
-//! example, an order is created at 1 s, `GET /orders` finds nothing at 6 s, and the client retries. That lookup gets a
+//! A lookup is *stale* if it misses an effect that has already happened. For example, an order is created at 1 s,
+//! `GET /orders` finds nothing at 6 s, and the client retries. That lookup gets a
 //! *lag*, which makes it see the orders as they were before the first call. The log's times are nanoseconds.
 
 use retryscope_core::internal::spec::RunSpec;
@@ -14,9 +14,9 @@ use crate::import::propose::rounded_duration;
 use crate::import::task::{Found, Task};
 
 /// The faults of those lookups that failed, were lost or were stale.
-pub(in crate::import) fn lookup_faults(task: &Task, baseline: &Scenario) -> Vec<LookupFault> {
+pub(in crate::import) fn lookup_faults(task: &Task, scenario_without_faults: &Scenario) -> Vec<LookupFault> {
     let first_effect = task.deliveries().flat_map(|delivery| &delivery.effect_times).min();
-    let latency_ns = baseline.network.latency.as_ms() * MILLISECOND_NS;
+    let latency_ns = scenario_without_faults.network.latency.as_ms() * MILLISECOND_NS;
     let gave_up = task.reported_status().is_some_and(|status| status != Report::Completed);
 
     let mut faults = Vec::new();
@@ -41,7 +41,7 @@ pub(in crate::import) fn lookup_faults(task: &Task, baseline: &Scenario) -> Vec<
                 // A lookup with a lag sees the ledger as it was that long ago. This lag goes back to the first call,
                 // and one second further, because the simulation's times differ from the log's.
                 let lag = rounded_duration((lookup.at + latency_ns + SECOND_NS).saturating_sub(task.calls[0].sent_at));
-                if lag > baseline.contract.reads.lag {
+                if lag > scenario_without_faults.contract.reads.lag {
                     faults.push(LookupFault { service: LookupOutcome::Lag(lag), ..no_fault });
                 }
             }
@@ -53,8 +53,8 @@ pub(in crate::import) fn lookup_faults(task: &Task, baseline: &Scenario) -> Vec<
 
 /// Makes lookups stale, one at a time, until the simulation has as many attempts as the log.
 ///
-/// [`lookup_faults`] finds a stale lookup by the time of the effect, which a client's log does not have. Without a
-/// fault, the simulated lookup would find the effect, and the simulated client would stop too early.
+/// [`lookup_faults`] finds a stale lookup by the time of the effect, which some logs lack. Without a fault, the
+/// simulated lookup would find the effect, and the simulated client would stop too early.
 pub(in crate::import) fn add_stale_lookups(task: &Task, scenario: &mut Scenario) {
     if task.lookups.is_empty() || task.lookups.iter().any(|lookup| lookup.found == Found::Something) {
         return;

@@ -28,7 +28,7 @@ pub(super) enum LoggedTime {
         /// Whether the logged number was too large for milliseconds, and was read as nanoseconds.
         is_nanoseconds: bool,
     },
-    /// A number such as 1772366400, with the result of each way to read it.
+    /// A number such as 1772366400.
     Ambiguous { ns_if_milliseconds: u64, ns_if_seconds: u64 },
 }
 

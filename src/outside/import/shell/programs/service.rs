@@ -28,13 +28,13 @@ const CLIENT_MANAGEMENT: &str = "auth config configure extension alias component
 pub(super) fn service_write(program: &str, arguments: &[String], subcommand_words_max: usize) -> Option<ProgramWrite> {
     let after_context = skip_options(arguments, |option| words::list_contains(CONTEXT_OPTIONS, option));
     let context = &arguments[..arguments.len() - after_context.len()];
-    let length = after_context.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();
-    let (subcommand, options) = after_context.split_at(length);
+    let word_count = after_context.iter().take(subcommand_words_max).take_while(|word| may_be_subcommand(word)).count();
+    let (subcommand, options) = after_context.split_at(word_count);
 
     let access = subcommand_access(subcommand)?;
-    // The identity holds the arguments by which a retry of this command is recognised.
-    let identity = ComparedArguments::of_arguments(&[options, context].concat());
-    Some(ProgramWrite { subcommand: subcommand.join(" "), ..ProgramWrite::new(program, access, identity) })
+    // With the context last, the example compares equal to `gh issue create --title a -R shop`.
+    let compared = ComparedArguments::of_arguments(&[options, context].concat());
+    Some(ProgramWrite { subcommand: subcommand.join(" "), ..ProgramWrite::new(program, access, compared) })
 }
 
 fn may_be_subcommand(word: &str) -> bool {
