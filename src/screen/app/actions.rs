@@ -13,11 +13,10 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        // Esc on a lesson page opens the page's run. In case that was an accident, PgDn returns to the page, until the
-        // speaker does something with the run, such as playing it.
-        self.end_return_to_page_if_run_is_used(action);
+        // PgDn can undo the Esc that opened a lesson page's run, but only until the speaker uses that run.
+        self.cancel_escape_undo_if_run_is_used(action);
 
-        // A run that is observed from a real client gives some keys another meaning.
+        // Some keys differ in a run from `retryscope lab`. For example, `End` follows the live traffic.
         if self.act_on_observed(action) {
             return;
         }
@@ -31,13 +30,14 @@ impl App {
             self.finish_playback();
         }
 
+        // The screen gets the action first. If it is the game, the action may advance the game's time.
         let game_time_before = self.current_game().map(Game::now);
         let is_handled = self.offer_to_layer(Layer::Screen(self.active_view()), action);
         if !is_handled {
             return self.apply_shared_action(action);
         }
 
-        // In the game, a move makes the clock jump ahead. Animate the time that the move has skipped.
+        // If a move has taken the game from 0 s to 30 s, play those 30 s as an animation.
         let may_be_game_move = matches!(action, Action::Open | Action::Nth(_) | Action::JumpToEvent(_));
         if may_be_game_move && let Some(start) = game_time_before {
             self.animate_game_move(start);
@@ -48,21 +48,23 @@ impl App {
     fn apply_shared_action(&mut self, action: Action) {
         let at = self.time_on_screen();
         match action {
-            // `played_runs` are the runs that share the clock: all 16 on the summary, and the visible runs elsewhere.
-            Action::StepClock(StepDirection::Forward) => self.seek(clock::next_stop(&self.played_runs(), at)),
-            Action::StepClock(StepDirection::Back) => self.seek(clock::stop_before(&self.played_runs(), at)),
+            // A step goes to the nearest *stop*, which is a whole second or an event.
+            Action::StepClock(StepDirection::Forward) => self.seek(clock::next_stop(&self.runs_on_clock(), at)),
+            Action::StepClock(StepDirection::Back) => self.seek(clock::stop_before(&self.runs_on_clock(), at)),
+            // A jump goes straight to the nearest event, however many seconds away it is.
             Action::JumpToEvent(StepDirection::Forward) => {
-                self.seek(clock::next_event(&self.played_runs(), at).unwrap_or(at));
+                self.seek(clock::next_event(&self.runs_on_clock(), at).unwrap_or(at));
             }
             Action::JumpToEvent(StepDirection::Back) => {
-                self.seek(clock::event_before(&self.played_runs(), at).unwrap_or(at));
+                self.seek(clock::event_before(&self.runs_on_clock(), at).unwrap_or(at));
             }
             Action::Start => self.seek(Time::ZERO),
             Action::End => self.seek(self.end_of_visible_runs()),
             Action::Play => self.toggle_playback(),
             Action::Replay => self.replay(),
             Action::Speed(direction) => self.change_speed(direction),
-            // Shows or hides the events after the time on the clock.
+
+            // Shows or hides the events that the clock has not reached yet.
             Action::Future => self.future = !self.future,
             Action::Code => self.place.run.shows_code = !self.place.run.shows_code,
             Action::Contract(direction) => self.cycle_contract(direction),
@@ -71,7 +73,8 @@ impl App {
             Action::Notes => self.notes = !self.notes,
             Action::LargeType => self.toggle_letter_size(),
             Action::Save => self.save_request = Some(SaveRequest::Page),
-            // This does nothing if the action names no screen.
+
+            // An action such as `WhatIf` opens its screen. Any other action does nothing.
             _ => self.open_screen(action),
         }
     }

@@ -17,21 +17,21 @@ use crate::screens::{audience_questions, details, menu};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Command {
-    /// A key that has no action here, or whose action is ignored. Like any key, it stops autoplay, and closes the
-    /// blank screen or the join screen for phones.
-    UnboundKey,
+    /// The key has no meaning of its own right now. It only does what any key does: it stops autoplay, and closes the
+    /// blank screen or the *join screen*, which shows the address for phones.
+    NoAction,
     /// Removes a prompt, a message or the presenter's notes.
     DismissNotice,
     /// An action that stays within a popup, such as moving down the menu.
     InPopup(Action),
     /// An action for the screen, or for the app as a whole.
     Perform(Action),
-    /// An entry of the menu or of the list of *prepared answers*: advanced chapters, for the audience's questions.
+    /// Opens the screen or the chapter that the user has picked from a list, such as the menu.
     OpenTarget(NavigationTarget),
     /// Closes the screens that were opened over a lesson page.
     ReturnToLesson,
-    /// Clears the answers of the open lesson or quiz. The first such command only asks, and the second confirms.
-    RestartLesson,
+    /// Clears the answers of the open lesson or quiz, but only after the prompt "Press Home again".
+    RestartOnceConfirmed,
     /// Discards a workshop that has just resumed.
     DiscardWorkshop,
     /// Saves the quizzes of a workshop.
@@ -41,7 +41,7 @@ pub(super) enum Command {
 }
 
 impl Command {
-    /// The action that decides whether the command is available.
+    /// The action that this command amounts to, if any. For example, opening a chapter counts as opening the lesson.
     pub(super) const fn action(self) -> Option<Action> {
         match self {
             Self::Perform(action) | Self::OpenTarget(NavigationTarget::Screen(action)) => Some(action),
@@ -52,9 +52,11 @@ impl Command {
 }
 
 impl App {
-    /// `action` is `None` for an unbound key. A popup that passes the action on is closed here.
+    /// Returns the command that `action` means now. `action` is `None` for an unbound key.
+    ///
+    /// The only side effect is that a popup may close, to make way for the action.
     pub(super) fn resolve_command(&mut self, action: Option<Action>) -> Command {
-        let Some(action) = action else { return Command::UnboundKey };
+        let Some(action) = action else { return Command::NoAction };
         // Quitting, interrupting and suspending work under any popup, and during autoplay.
         if action.control_flow() != ControlFlow::Continue {
             return Command::Perform(action);
@@ -63,11 +65,11 @@ impl App {
             return Command::DismissNotice;
         }
         if self.is_autoplaying() {
-            return Command::UnboundKey;
+            return Command::NoAction;
         }
 
         match self.top_layer() {
-            Layer::Blank => Command::UnboundKey,
+            Layer::Blank => Command::NoAction,
             Layer::Join => self.resolve_on_join_screen(action),
             Layer::Screen(PlaceView::LessonPage) => match self.meaning_on_lesson_page(action) {
                 Action::FirstPage => self.resolve_home_key(),
@@ -88,27 +90,27 @@ impl App {
             Action::ShowJoinAddress if self.has_address_choice() => Command::Perform(action),
             // `r` usually replays a run. On the join screen of a resumed workshop, it means "start afresh".
             Action::Replay if self.has_workshop_just_resumed() => Command::DiscardWorkshop,
-            _ => Command::UnboundKey,
+            _ => Command::NoAction,
         }
     }
 
-    /// On a lesson page, the first press of Home is usually `FirstPage`, which jumps to that page, and offers to
-    /// restart the lesson. A second press accepts the offer.
+    /// Pressing Home twice restarts the lesson. The first press also jumps to the first page, unless that would disturb
+    /// an audience's vote.
     fn resolve_home_key(&self) -> Command {
-        if self.is_awaiting_confirmation_of(Command::RestartLesson) {
-            return Command::RestartLesson;
+        let is_first_press = !self.is_awaiting_confirmation_of(Command::RestartOnceConfirmed);
+        if is_first_press && !self.jump_to_first_page_disturbs_vote() {
+            // This action jumps, and then waits for the second press.
+            Command::Perform(Action::FirstPage)
+        } else {
+            Command::RestartOnceConfirmed
         }
-
-        // A jump happens at once, whereas `RestartLesson` does nothing until the user confirms. A stray press must not
-        // disturb an audience's vote, so leave out the jump, and only offer the restart.
-        if self.has_voting_audience() && self.jump_to_first_page_disturbs_vote() {
-            return Command::RestartLesson;
-        }
-        Command::Perform(Action::FirstPage)
     }
 
     fn jump_to_first_page_disturbs_vote(&self) -> bool {
-        let is_quiz = self.lesson_or_quiz.is_quiz_hiding_answers();
+        if !self.has_voting_audience() {
+            return false;
+        }
+        let is_quiz = self.lesson_or_quiz.is_taking_quiz();
         match self.lesson_or_quiz.page().kind {
             // Leaving a lesson's question closes its vote. In a quiz, the host may move freely among the questions.
             PageKind::Question => !is_quiz,
@@ -118,10 +120,8 @@ impl App {
         }
     }
 
-    /// Asks the popup what it would do with the action. This is a dry run on a copy of the popup. The real popup gets
-    /// the action later, when the app executes `Command::InPopup`.
-    ///
-    /// One reply takes effect at once: a popup that passes the action on to the screen is closed here.
+    /// Tries the action on a copy of the popup, and turns the reply into a command. In the menu, `↓` becomes `InPopup`,
+    /// and Enter becomes `OpenTarget`. The real menu's selection moves only when the command is executed.
     fn resolve_in_popup(&mut self, popup: Layer, action: Action) -> Command {
         let reply = match popup {
             Layer::Details { mut first_paragraph } => {
@@ -130,6 +130,7 @@ impl App {
             Layer::Modal(Modal::Menu { mut selected }) => {
                 menu::actions::act(&mut selected, action, &self.menu_contents())
             }
+            // This popup lists the optional chapters that answer an audience's questions.
             Layer::Modal(Modal::PreparedAnswers { mut selected }) => {
                 audience_questions::actions::act(&mut selected, action, &self.lesson_or_quiz)
             }
@@ -139,6 +140,7 @@ impl App {
 
         match reply {
             ScreenReply::Go(target) => Command::OpenTarget(target),
+            // The popup stays open, and leaves the action to the app.
             ScreenReply::Ignored => Command::Perform(action),
             ScreenReply::CloseAndPassOn => {
                 self.close_popup();

@@ -10,17 +10,26 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn execute(&mut self, command: Command) -> ControlFlow {
-        // A second forward press soon after a page turn *skims*: it skips the new page's animation. Any other command
-        // ends that chance.
-        if command != Command::Perform(Action::PageForward) {
-            self.talk.skim_time_left = None;
+        // A speaker *skims* by turning pages in quick succession, which skips their animations. Only a forward press
+        // continues the skimming.
+        if command == Command::Perform(Action::PageForward) {
+            self.clear_transient_state_except_skimming();
+        } else {
+            self.clear_transient_state();
         }
-        self.clear_transient_state_except_skimming();
 
-        // `End`, for example, jumps to another page. Note the current page first, so that Esc can return to it.
+        // If the command jumps to another page, as `End` does, Esc can undo that jump.
         let earlier_position = self.position_before_jump(command);
+        self.apply_command(command);
+        self.remember_for_undo_if_page_changed(earlier_position);
+
+        // Tell the event loop whether to continue, quit or suspend.
+        command.action().map_or(ControlFlow::Continue, Action::control_flow)
+    }
+
+    fn apply_command(&mut self, command: Command) {
         match command {
-            Command::UnboundKey => {
+            Command::NoAction => {
                 // Any key closes the blank screen and the address for phones, even a key without a binding.
                 self.overlay.take_if(|overlay| matches!(overlay, Overlay::Blank | Overlay::Join));
             }
@@ -32,23 +41,22 @@ impl App {
             }
             Command::Perform(Action::Interrupt) => {
                 self.save_before_interrupt();
-                self.exit = Some(Exit::Interrupt { saves_quiz: self.save_request == Some(SaveRequest::Quiz) });
+                let saves_quiz = self.save_request == Some(SaveRequest::Quiz);
+                self.exit = Some(Exit::Interrupt { saves_quiz });
             }
             // Callers do these: the event loop suspends the program, and `submit_command` dismisses a notice.
             Command::Perform(Action::Suspend) | Command::DismissNotice => {}
             Command::Perform(action) => self.act(action),
+            // The target is a screen or a chapter that was picked from a list.
             Command::OpenTarget(target) => self.go_to(target),
             // Close every screen that is open over the lesson's page.
             Command::ReturnToLesson => self.close_screens_above(self.stack_depth_after(command)),
-            Command::RestartLesson => self.restart_lesson(),
+            Command::RestartOnceConfirmed => self.restart_lesson(),
             Command::DiscardWorkshop => self.discard_workshop(),
             Command::SaveResults => self.save_results(),
             Command::Seek(at) => self.seek(at),
             Command::OpenRun(cell) => self.open_clicked_run(cell),
         }
-        self.talk.lesson_before_jump = earlier_position.and_then(|position| self.lesson_for_jump_undo(position));
-
-        command.action().map_or(ControlFlow::Continue, Action::control_flow)
     }
 
     /// Clears what the previous input has left behind, such as the prompt "Press q again", and stops autoplay.

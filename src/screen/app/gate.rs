@@ -32,6 +32,15 @@ use crate::frame::input::StatusMessage;
 use crate::keys::step::StepDirection::{Back, Forward};
 use crate::keys::{self, Action, Context};
 
+// A held key first repeats after a delay: 500 ms on macOS and GNOME, and 660 ms on X11. Fast repeats follow.
+
+/// The fast repeats of a held key are less than this apart.
+const FAST_REPEAT_WITHIN: Duration = Duration::from_millis(140);
+/// A *double press* is quicker than this, and so quicker than a held key's first repeat.
+const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
+/// A gap this long is a *pause*. It is too long for any repeat, so the key has been released.
+const PAUSE_MIN: Duration = Duration::from_millis(700);
+
 const TOO_SOON: &str = "That press came too soon, so wait a second.";
 
 /// How a command was given.
@@ -43,8 +52,7 @@ pub(super) enum CommandSource {
         repeated_after: Option<Duration>,
     },
     Click,
-    /// A call of the library.
-    Program,
+    Library,
 }
 
 impl CommandSource {
@@ -70,6 +78,15 @@ impl Prompt {
     pub(super) const fn new(command: Command, confirmation: ConfirmationTiming) -> Self {
         Self { command, confirmation, has_shown_reminder: false }
     }
+
+    fn is_confirmed_by(self, source: CommandSource) -> bool {
+        let follows_pause = !source.repeats_within(PAUSE_MIN);
+        match self.confirmation {
+            ConfirmationTiming::AnyPress => true,
+            ConfirmationTiming::DoublePressOrPause => source.repeats_within(DOUBLE_PRESS_WITHIN) || follows_pause,
+            ConfirmationTiming::AfterPause => follows_pause,
+        }
+    }
 }
 
 /// Which second press of a key confirms a prompt.
@@ -88,14 +105,6 @@ pub(super) enum ConfirmationTiming {
     AfterPause,
 }
 
-/// A double press is quicker than this. The first repeat of a held key is slower: it takes 500 ms on macOS and GNOME,
-/// and 660 ms on X11.
-const DOUBLE_PRESS_WITHIN: Duration = Duration::from_millis(400);
-/// A gap this long is a pause. It is too long for any repeat, so the key has been released.
-const PAUSE_MIN: Duration = Duration::from_millis(700);
-/// The fast repeats of a held key are less than this apart.
-const FAST_REPEAT_WITHIN: Duration = Duration::from_millis(140);
-
 #[derive(Debug)]
 pub(super) enum GateDecision {
     Run,
@@ -110,12 +119,12 @@ pub(super) enum GateDecision {
 
 impl App {
     pub(super) fn gate_decision(&self, command: Command, source: CommandSource) -> GateDecision {
-        if self.is_repeated_too_soon(command, source) {
-            return if self.is_awaiting_confirmation_of(command) {
-                GateDecision::SayTooSoon
-            } else {
-                GateDecision::Ignore
-            };
+        if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
+            if !prompt.is_confirmed_by(source) {
+                return GateDecision::SayTooSoon;
+            }
+        } else if self.is_rushing(command, source) {
+            return GateDecision::Ignore;
         }
         if self.is_locked() && !self.works_while_locked(command) {
             return GateDecision::TreatAsUnboundKey;
@@ -145,14 +154,14 @@ impl App {
         self.is_awaiting_confirmation_of(Command::Perform(Action::Quit))
     }
 
-    /// Adds the reason for an ignored press to the prompt, once.
-    pub(super) fn say_press_came_too_soon(&mut self) {
+    /// Makes the open prompt accept only a press after a pause, and tells the user to wait.
+    pub(super) fn require_pause_before_confirming(&mut self) {
         let Some(prompt) = &mut self.prompt else { return };
         if prompt.has_shown_reminder {
             return;
         }
         prompt.has_shown_reminder = true;
-        // From now on, only a pause confirms. Otherwise the fast repeats of a held key would pass for a double press.
+        // If the key is being held, its fast repeats come next. They must not pass for a double press.
         prompt.confirmation = ConfirmationTiming::AfterPause;
 
         let reminder = match self.status_message() {
@@ -162,19 +171,10 @@ impl App {
         self.show_hint(reminder);
     }
 
-    /// Whether the input repeats a key so soon that the user cannot have read the prompt or the page that it would
-    /// skip.
-    fn is_repeated_too_soon(&self, command: Command, source: CommandSource) -> bool {
+    /// Whether a held key or quick presses would rush past a question or the end of a run.
+    fn is_rushing(&self, command: Command, source: CommandSource) -> bool {
         if !source.repeats_within(PAUSE_MIN) {
             return false;
-        }
-        if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
-            let confirms = match prompt.confirmation {
-                ConfirmationTiming::AnyPress => true,
-                ConfirmationTiming::DoublePressOrPause => source.repeats_within(DOUBLE_PRESS_WITHIN),
-                ConfirmationTiming::AfterPause => false,
-            };
-            return !confirms;
         }
 
         let is_held = source.repeats_within(FAST_REPEAT_WITHIN);
@@ -186,7 +186,7 @@ impl App {
             }
             // A step past the end of a run opens another screen, so a held key has to stop at that end.
             Command::Perform(Action::StepClock(Forward) | Action::JumpToEvent(Forward)) => {
-                is_held && self.layer_key_context() == Context::Run && self.clock_time() >= self.end_of_run()
+                is_held && self.context_ignoring_help() == Context::Run && self.clock_time() >= self.end_of_run()
             }
             // Likewise, a held key stops before it closes the screen and returns to the lesson.
             Command::ReturnToLesson => is_held,
@@ -200,9 +200,10 @@ impl App {
         if self.is_page_unfinished() {
             return false;
         }
-        // A workshop's quiz is protected on its results page too, and not only on its questions.
-        let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.is_quiz_hiding_answers();
-        self.awaits_answers() || is_taking_workshop_quiz
+        // Taking a quiz includes its questions and its results, but not the review of the answers that follows.
+        let is_taking_workshop_quiz = self.is_on_workshop_quiz() && self.lesson_or_quiz.is_taking_quiz();
+        let is_on_open_question = self.awaits_answers();
+        is_on_open_question || is_taking_workshop_quiz
     }
 
     fn works_while_locked(&self, command: Command) -> bool {
@@ -215,14 +216,11 @@ impl App {
             }
             // `InPopup` is an action within the help, the details or a list.
             Command::Perform(action) | Command::InPopup(action) => action.works_while_locked(),
-            Command::RestartLesson | Command::OpenRun(_) => false,
-            Command::UnboundKey
-            | Command::DismissNotice
-            | Command::OpenTarget(_)
-            | Command::ReturnToLesson
-            | Command::DiscardWorkshop
-            | Command::SaveResults
-            | Command::Seek(_) => true,
+            Command::RestartOnceConfirmed | Command::OpenRun(_) => false,
+            // These are part of presenting.
+            Command::NoAction | Command::DismissNotice | Command::ReturnToLesson | Command::Seek(_)
+            // These are deliberate: picking from a list, starting a resumed workshop afresh, and pressing Ctrl-S.
+            | Command::OpenTarget(_) | Command::DiscardWorkshop | Command::SaveResults => true,
         }
     }
 
@@ -230,7 +228,7 @@ impl App {
         let key = match source {
             // A seat's buttons send keys, whose names a phone does not show.
             CommandSource::Key { key, .. } if !self.is_seat() => keys::display_name(&key, self.appearance().ascii),
-            CommandSource::Key { .. } | CommandSource::Click | CommandSource::Program => None,
+            CommandSource::Key { .. } | CommandSource::Click | CommandSource::Library => None,
         };
         let again = key.map_or_else(|| "Do it again".to_owned(), |key| format!("Press {key} again"));
         let prompt = Prompt::new(command, self.confirmation_for(risk));

@@ -26,9 +26,13 @@ impl App {
         Some(PositionBeforeJump { lesson: self.lesson_on_screen()?.clone(), return_page })
     }
 
-    /// Called after the command. Returns the new value of `talk.lesson_before_jump`: `None` if there is nothing to
-    /// undo.
-    pub(super) fn lesson_for_jump_undo(&self, start: PositionBeforeJump) -> Option<Box<LessonState>> {
+    /// Called after every command. Any earlier jump can no longer be undone.
+    pub(super) fn remember_for_undo_if_page_changed(&mut self, start: Option<PositionBeforeJump>) {
+        self.talk.lesson_before_jump = start.and_then(|start| self.lesson_for_jump_undo(start));
+    }
+
+    /// The lesson as Esc would restore it. `None` if there is nothing to undo.
+    fn lesson_for_jump_undo(&self, start: PositionBeforeJump) -> Option<Box<LessonState>> {
         let now = self.lesson_on_screen()?;
         let mut before = start.lesson;
 
@@ -44,7 +48,7 @@ impl App {
     pub(super) fn undo_jump(&mut self) {
         if let Some(lesson) = self.talk.lesson_before_jump.take() {
             self.lesson_or_quiz = *lesson;
-            self.load_page_at_end();
+            self.show_page_as_finished();
         }
     }
 }

@@ -3,19 +3,19 @@
 //! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the screen. For
 //! example, the help can cover the menu, which covers a lesson page. Overlays and modals are both *popups*.
 //!
-//! A [`Context`] names a set of key bindings. Three methods return a context, and they usually agree:
+//! A [`Context`] names a set of key bindings. The keys that work are usually those that the key bar and the help list:
 //!
-//! - `layer_key_context` says what the user is working with. If the help covers the menu, that is still the menu.
-//! - `context_of_listed_keys` says which keys the key bar and the help list. It differs only on the
-//!   lesson's title page, which has extra keys.
-//! - `context_for_input` says which keys work right now. If the help is open, those are the help's own keys.
+//! | On screen | Keys that work (`context_for_input`) | Keys that are listed (`context_of_listed_keys`) |
+//! |---|---|---|
+//! | The menu | `Menu` | `Menu` |
+//! | The help, over the menu | `Help` | `Menu` |
 
 mod routes;
 
 use super::{App, Overlay, PlaceView};
 use crate::keys::Context;
 
-/// A copy of one layer, so that a single `match` can cover overlays, modals and screens.
+/// Any overlay, modal or screen, so that a single `match` can cover all three.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Layer {
     /// An empty screen, which any key closes.
@@ -65,20 +65,29 @@ impl App {
         self.overlay.is_some() || self.modal.is_some()
     }
 
-    /// The context of the highest layer, not counting the help, the blank screen and the join screen.
-    pub(crate) fn layer_key_context(&self) -> Context {
-        self.context_of(self.top_layer())
-    }
-
-    /// The context in which the key table looks up a layer's keys.
+    /// The context that the user is working in while `layer` is on top.
     pub(super) fn context_of(&self, layer: Layer) -> Context {
         match layer {
-            // The help is about the layer below it. `Blank` and `Join` have no context of their own.
+            // These overlays only hide what the user is working with, so use the layer below them.
             Layer::Help { .. } | Layer::Blank | Layer::Join => self.context_of(self.layer_below_overlay()),
             Layer::Details { .. } => Context::Details,
             Layer::Modal(Modal::Menu { .. }) => Context::Menu,
             Layer::Modal(Modal::PreparedAnswers { .. }) => Context::PreparedAnswers,
             Layer::Screen(view) => self.context_of_view(view),
+        }
+    }
+
+    /// The context of the top layer. If the help covers the menu, this is still `Menu`.
+    pub(crate) fn context_ignoring_help(&self) -> Context {
+        self.context_of(self.top_layer())
+    }
+
+    /// The context whose keys appear in the key bar and the help.
+    pub(super) fn context_of_listed_keys(&self) -> Context {
+        match self.context_ignoring_help() {
+            // The title page also offers the digits, which pick a strategy, unless the speaker has locked the keyboard.
+            Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,
+            context => context,
         }
     }
 
@@ -89,16 +98,6 @@ impl App {
             // The join screen's keys, such as `k` for another address, are among the lesson's bindings.
             Layer::Join => Context::Lesson,
             _ => self.context_of_listed_keys(),
-        }
-    }
-
-    /// The context whose keys appear in the key bar and the help.
-    pub(super) fn context_of_listed_keys(&self) -> Context {
-        match self.layer_key_context() {
-            // `FirstPage` adds the digits, which pick a strategy, to the lesson's keys. A *locked* lesson (Ctrl-L)
-            // accepts only the presenter's keys, so it does not offer the digits.
-            Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,
-            context => context,
         }
     }
 
@@ -116,8 +115,8 @@ impl App {
     }
 
     fn pause_for_popup(&mut self) {
-        // No playback advances while a popup is open, so this only decides what happens after the popup closes. A
-        // lesson page plays on by itself. Any other screen stays paused.
+        // Pause, so that the run does not play on when the popup closes. A lesson page should play on, so it is only
+        // held up while the popup is open.
         if !self.is_on_lesson_page() {
             self.player.pause();
         }

@@ -140,7 +140,7 @@ impl App {
 
         let is_jump = matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary);
         if is_jump || action == Action::Autoplay {
-            self.load_page_at_end();
+            self.show_page_as_finished();
         }
         self.close_prepared_answer_if_exited(action);
         true
@@ -171,7 +171,7 @@ impl App {
     fn go_to_first_page(&mut self) {
         self.lesson_or_quiz.go_to_first_page();
         let risk = Risk::ClearsVotes;
-        self.prompt = Some(Prompt::new(Command::RestartLesson, self.confirmation_for(risk)));
+        self.prompt = Some(Prompt::new(Command::RestartOnceConfirmed, self.confirmation_for(risk)));
         if self.lesson_or_quiz.has_any_vote() {
             self.show_hint(risk.confirmation_prompt("Press Home again"));
         }
@@ -187,7 +187,7 @@ impl App {
         if !self.quiz_covers_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
-        self.load_page_at_end();
+        self.show_page_as_finished();
         self.close_prepared_answer_if_exited(Action::FirstPage);
     }
 

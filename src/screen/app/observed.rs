@@ -47,7 +47,7 @@ impl App {
             && self.escape_effect() == Some(EscapeEffect::BackToFindings)
     }
 
-    /// Whether the open run was observed rather than simulated.
+    /// Whether the open run was observed rather than simulated. The grid calls such a run "seen" or "recorded".
     pub const fn is_observed(&self) -> bool {
         self.place.grid.shows_seen
     }
@@ -138,7 +138,7 @@ impl App {
                 live.follows_traffic = true;
                 self.catch_up_with_lab();
             }
-            // Moving the clock stops following the run. The usual handler then moves it.
+            // Moving the clock, or pressing Enter, stops following the run. The usual handler then gets the action.
             Action::StepClock(_) | Action::JumpToEvent(_) | Action::Start | Action::Open => {
                 live.follows_traffic = false;
                 return false;

@@ -40,12 +40,12 @@ impl App {
             open.view() == view && (is_same_for_any_run || open.grid.current_spec() == grid.current_spec())
         })?;
 
-        // Returning closes the places above, so do not return if they have edits. The list of levels is the exception,
-        // because it must never be open twice. In that case, the user has already confirmed the loss of the edits.
-        if view != PlaceView::Levels && self.has_edits_above(depth) {
-            return None;
+        // The list of levels must never be open twice. The user has already agreed to lose any edits above it.
+        if view == PlaceView::Levels {
+            return Some(depth);
         }
-        Some(depth)
+        // Reusing a place closes the places above it, which would lose their edits.
+        if self.has_edits_above(depth) { None } else { Some(depth) }
     }
 
     /// Opens a screen, or closes it if it is on top.
@@ -55,11 +55,11 @@ impl App {
 
     /// Opens a run from a list, paused at its start.
     pub(super) fn open_run(&mut self, view: PlaceView, run: &RunSpec) {
-        // The new place starts with a copy of the current grid.
         self.push_place(Place::new(view, self.grid().clone(), Time::ZERO));
+
+        // Reuse the current grid if it has the run, and the user has not switched its contract. After such a switch,
+        // the key "reset the contract" would lead to the old grid's contract instead of this run's.
         match self.grid().cell_of(run) {
-            // Keep the copy if it has the run. The exception is a contract that the user has picked with `p`: the copy
-            // treats that contract as a temporary change, whereas a new grid starts from it.
             Some(cell) if !self.grid().is_contract_switched() => self.switch_run_keeping_clock(cell),
             _ => self.replace_grid_and_rewind(Grid::with_presets_adapted_to(run)),
         }
@@ -68,15 +68,17 @@ impl App {
 
     /// Opens the run under the cursor of the "Compare" screen or the summary.
     pub(super) fn open_run_under_cursor(&mut self) {
-        // A run from the summary starts at zero, unless the user returns to the run that they left midway.
-        let last_opened_cell = self.grid().chosen;
-        let was_left_midway = self.grid().cursor() == last_opened_cell && self.clock_time() < self.end_of_run();
-        let restarts = self.shows_summary() && !was_left_midway;
-
         // A cell has no run if its simulation has exceeded the event limit.
         if self.cell_under_cursor().is_some_and(|cell| self.grid().run(cell).is_none()) {
             return self.report_too_many_events();
         }
+
+        // The summary keeps the clock of the run that was open last. If the user left that run midway, at 30 s, it
+        // reopens at 30 s. Any other run of the summary restarts. "Compare" never restarts a run.
+        let last_opened_cell = self.grid().chosen;
+        let was_left_midway = self.grid().cursor() == last_opened_cell && self.clock_time() < self.end_of_run();
+        let restarts = self.shows_summary() && !was_left_midway;
+
         self.push_place(self.new_place_for_focused_run(PlaceView::Run));
         if restarts {
             self.pause_at(Time::ZERO);
@@ -93,7 +95,7 @@ impl App {
     pub(super) fn open_page_as_screen(&mut self) {
         let summary_has_cursor = self.is_on_selectable_summary();
         let opens_summary = self.shows_summary() && !summary_has_cursor;
-        // The title page and a summary show runs at their end, where the user would have nothing left to step through.
+        // These two pages show finished runs. Rewind the run, so that the user can step through it.
         let restarts = self.lesson_or_quiz.is_title_page() || summary_has_cursor;
 
         let place = self.new_place_for_focused_run(if opens_summary { PlaceView::Summary } else { PlaceView::Run });

@@ -10,7 +10,8 @@
 //! | opens the "Why" screen | `push_place` | `LessonPage, Run` | `Why` |
 //! | presses Esc | `close_screen` | `LessonPage` | `Run` |
 //!
-//! A covered [`Place`] keeps its fields. Some state of a screen is outside its place: see [`SavedPublicFields`].
+//! Most of a screen's state is in its [`Place`]. The rest is in public fields of [`App`], which are saved while the
+//! place is covered.
 
 mod released;
 
@@ -175,10 +176,12 @@ impl App {
     /// Opens a place over the top one.
     pub(super) fn push_place(&mut self, mut place: Place) {
         let public_fields = self.save_public_fields();
-        // A question page hides the events after its clock, which would give the answer away. A screen that opens over
-        // a page must hide the same events, so the page's choice replaces the user's setting for now.
+
+        // A question page hides the *future*, the events after its clock, which would give the answer away. A screen
+        // that opens over a page must hide the same events. `close_screen` restores the setting that was saved above.
         if self.place.view == PlaceView::LessonPage {
-            self.future = self.shows_future();
+            let page_shows_future = self.shows_future();
+            self.future = page_shows_future;
         }
 
         // The app may be showing a run that `retryscope lab` is still recording. Only the top place receives the new
@@ -245,8 +248,7 @@ impl App {
 
     fn on_top_place_changed(&mut self) {
         self.player.pause();
-        // Just after a page turn, a second `→` *skims*: it turns the page again, without waiting for the animation.
-        // Skimming must not carry over to another screen.
+        // A speaker who was *skimming*, or turning pages in quick succession, has now stopped.
         self.talk.skim_time_left = None;
         self.update_public_screen_field();
     }
@@ -261,7 +263,7 @@ struct SavedPublicFields {
     /// Whether to draw the events that the clock has not reached yet.
     shows_future: bool,
     why: Option<Why>,
-    /// The faults of a single message, if the "What if" screen lists those instead of its questions.
+    /// The "What if" screen's list of faults for one message, if that list is open.
     message_faults: Option<MessageFaults>,
     compare: Option<Compare>,
     /// The player's unfinished edit. It is saved only if the covered place is a challenge.
@@ -269,7 +271,8 @@ struct SavedPublicFields {
 }
 
 impl App {
-    /// Called before the top place is covered. The next place inherits a copied field, and starts without a taken one.
+    /// Called before the top place is covered. The new screen starts without the state of "Why" and without a
+    /// challenge's edit. It inherits the other fields.
     fn save_public_fields(&mut self) -> SavedPublicFields {
         let is_challenge = matches!(self.place.view, PlaceView::Game | PlaceView::Fix);
         SavedPublicFields {
@@ -291,8 +294,8 @@ impl App {
         if saved.challenge_edit.is_some() {
             self.analysis.edit = saved.challenge_edit;
         } else if self.place.view == PlaceView::Editor {
-            // Challenges use `analysis.edit` too, so in the stack `Editor, Levels, Fix` the editor has lost its state.
-            // This call rebuilds that state if necessary.
+            // The editor shares `analysis.edit` with the challenges. If a challenge was opened over the editor, the
+            // editor's state is lost, and has to be rebuilt.
             self.prepare_editor();
         }
     }

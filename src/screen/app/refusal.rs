@@ -9,7 +9,7 @@
 //! |---|---|---|
 //! | `active_view()` | Which screen is open | `PlaceView::LessonPage` |
 //! | `drawn_view()` | What the screen looks like | `PlaceView::Run` |
-//! | `layer_key_context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
+//! | `context_ignoring_help()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
 
 mod spoilers;
 
@@ -38,7 +38,7 @@ impl App {
             // The action stays inside a popup, such as the help, so the rules of the covered screen do not apply.
             // A seat's limits still do. For example, a player in a seat may not save a file.
             Command::InPopup(action) => return self.refusal_of_seat(action).map(key_bar_message),
-            Command::RestartLesson | Command::Perform(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
+            Command::RestartOnceConfirmed | Command::Perform(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
                 // Pressing Home twice restarts a quiz, which erases its answers. They must be saved first, because the
                 // audience cannot retake the first quiz once it has seen the lesson.
                 return Some(key_bar_message("To start this quiz again, first save it with Ctrl-S."));
@@ -50,11 +50,15 @@ impl App {
         };
 
         if let Some(reason) = self.refusal_reason(action) {
-            // A message can appear in two places: `News` replaces the caption of a run, and a hint replaces the key
-            // bar. A page or a popup must keep its text, so it gets a hint. An action that is forbidden in a seat
-            // always gets a hint.
-            let is_hint = self.is_on_lesson_page() || self.has_popup() || self.refusal_of_seat(action).is_some();
-            return Some(if is_hint { key_bar_message(reason) } else { StatusMessage::News(reason.to_owned()) });
+            // The reason usually replaces the run's caption, as `News`. It goes in the key bar if a page or a popup
+            // must keep its text, or if the action is forbidden in a seat.
+            let goes_in_key_bar =
+                self.is_on_lesson_page() || self.has_popup() || self.refusal_of_seat(action).is_some();
+            return Some(if goes_in_key_bar {
+                key_bar_message(reason)
+            } else {
+                StatusMessage::News(reason.to_owned())
+            });
         }
 
         // A digit must name an item: `5` is refused if there are four strategies.
@@ -71,7 +75,7 @@ impl App {
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(reason);
         }
-        if matches!(self.layer_key_context(), Context::Game | Context::GameOver)
+        if matches!(self.context_ignoring_help(), Context::Game | Context::GameOver)
             && let Some(reason) = challenges::refusal_reason(self.challenges(), action)
         {
             return Some(reason);
@@ -89,15 +93,15 @@ impl App {
                 Some("This lesson has no prepared questions.")
             }
             // The keys act on the list of prepared answers, so the rules for the covered page do not apply.
-            PageBack | PageForward if self.layer_key_context() == Context::PreparedAnswers => None,
+            PageBack | PageForward if self.context_ignoring_help() == Context::PreparedAnswers => None,
             // The arrows scroll the details.
-            Move(_) if self.layer_key_context() == Context::Details => None,
+            Move(_) if self.context_ignoring_help() == Context::Details => None,
             Code if !self.has_code() => Some("This screen has no code to show."),
             // Phones can vote only on the lesson or the quizzes that the room started with. The menu cannot add a
             // quiz.
             Quiz if self.has_phone_voting() => Some("This room has no other quiz. retryscope --room has both quizzes."),
             // In the menu, this key saves the results of a workshop's quizzes.
-            Save if self.layer_key_context() == Context::Menu => self.reason_not_to_save(),
+            Save if self.context_ignoring_help() == Context::Menu => self.reason_not_to_save(),
             Save if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
             _ => match self.lesson_on_screen() {
                 Some(lesson) => self.refusal_on_page(lesson, action),
@@ -116,9 +120,7 @@ impl App {
             Replay if !self.can_page_play() => Some("This page has no run to play."),
             StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
             // A quiz is exempt, because from its results this key goes on to the answers, or to the lesson.
-            PageForward if lesson.next_index().is_none() && !lesson.is_quiz_hiding_answers() => {
-                Some("This is the last page.")
-            }
+            PageForward if lesson.next_index().is_none() && !lesson.is_taking_quiz() => Some("This is the last page."),
             Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
                 Some("This is the last chapter.")
             }
@@ -159,7 +161,7 @@ impl App {
             Notes | LargeType if !matches!(drawn_view, PlaceView::Run | PlaceView::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary.")
             }
-            Open if self.layer_key_context() == Context::Why => self.reason_not_to_play_fix(),
+            Open if self.context_ignoring_help() == Context::Why => self.reason_not_to_play_fix(),
             Move(_) | Open => self.empty_list_reason(action),
             _ if self.is_observed() => self.refusal_on_observed_run(action),
             _ => None,
@@ -182,7 +184,7 @@ impl App {
     /// The reason if a list is empty, or has no other item to move to.
     fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
-        let item_count = match self.layer_key_context() {
+        let item_count = match self.context_ignoring_help() {
             Context::Why => why::selectable_count(why.as_ref()?, action),
             Context::WhatIf => what_if.as_ref()?.alternative_count(),
             Context::Search | Context::Map if action == Open => {
@@ -200,7 +202,7 @@ impl App {
 
     /// The rules for the run of a real client, which was recorded earlier or is `live` in the lab.
     fn refusal_on_observed_run(&self, action: Action) -> Option<&'static str> {
-        let changes_run = action.resimulates_run() && self.layer_key_context() == Context::Recorded;
+        let changes_run = action.resimulates_run() && self.context_ignoring_help() == Context::Recorded;
         let needs_simulation =
             changes_run || matches!(action, PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_));
         let opens_other_run =
@@ -219,6 +221,6 @@ impl App {
     }
 
     fn is_on_uniform_map(&self) -> bool {
-        self.layer_key_context() == Context::Map && self.search_screen().heat.uniform_outcomes().is_some()
+        self.context_ignoring_help() == Context::Map && self.search_screen().heat.uniform_outcomes().is_some()
     }
 }

@@ -53,7 +53,7 @@ impl App {
     pub(super) fn risk_to_confirm(&self, command: Command) -> Option<Risk> {
         match command {
             Command::Perform(Action::Quit) => return self.quit_warning().map(Risk::Quits),
-            Command::RestartLesson => return Some(Risk::ClearsVotes),
+            Command::RestartOnceConfirmed => return Some(Risk::ClearsVotes),
             Command::DiscardWorkshop => return Some(Risk::DiscardsWorkshop),
             _ => {}
         }
@@ -71,15 +71,14 @@ impl App {
         if command.action() == Some(Action::Autoplay) && self.has_voting_audience() && lesson.has_any_vote() {
             return Some(Risk::AutoplayClearsVotes);
         }
-        let hides_right_answer =
-            lesson.is_quiz_hiding_answers() || (self.has_voting_audience() && lesson.has_open_question());
+        let hides_right_answer = lesson.is_taking_quiz() || (self.has_voting_audience() && lesson.has_open_question());
         if hides_right_answer { self.risk_to_hidden_answer(lesson, command) } else { None }
     }
 
     fn risk_of_closing_quiz(&self, command: Command) -> Option<Risk> {
         let quiz = &self.lesson_or_quiz;
         if quiz.workshop_quiz.is_none() {
-            let has_answers_left_to_show = quiz.is_quiz_hiding_answers() || !quiz.is_at_end();
+            let has_answers_left_to_show = quiz.is_taking_quiz() || !quiz.is_at_end();
             return (quiz.has_any_vote() && has_answers_left_to_show).then_some(Risk::DiscardsQuiz);
         }
 
@@ -115,7 +114,7 @@ impl App {
             // A quiz opens over the question, and returns to it afterwards.
             Action::PageForward | Action::PageBack | Action::Quiz | Action::QuizBefore | Action::QuizAfter => true,
             // In a lesson, a jump may land after the answer. A quiz has no answer pages to land on yet.
-            Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_quiz_hiding_answers(),
+            Action::Chapter(Forward | Back) | Action::FirstPage | Action::End => lesson.is_taking_quiz(),
             // The key that opens the lesson is safe if the lesson is already open.
             Action::Lesson => self.is_on_screen_of(action),
             // This action toggles the speaker's note, which may state the answer. Hiding the note is safe.

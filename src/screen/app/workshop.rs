@@ -86,8 +86,7 @@ impl App {
         self.sync_phones();
     }
 
-    /// Sends any changes to the server, clears the join screen's notice once that screen is closed, and shows any
-    /// problem that the server reports. `sync_phones` calls this after it has exchanged the votes and results.
+    /// Sends any changes to the server, and shows any problem that it reports. This is part of `sync_phones`.
     pub(super) fn sync_workshop(&mut self) {
         if self.workshop.is_none() {
             return;
@@ -95,13 +94,19 @@ impl App {
         self.send_broadcast_if_changed();
         self.send_checkpoint_if_changed();
 
-        // Wait while a message or an overlay is on screen. A problem must not replace a message such as "Press q
-        // again", or be hidden by an overlay. The join screen is an overlay too, and needs its notice while it is open.
-        if self.status_message().is_some() || self.overlay.is_some() {
-            return;
+        let is_screen_clear = self.status_message().is_none() && self.overlay.is_none();
+        if is_screen_clear {
+            self.update_notices_for_host();
         }
+    }
+
+    /// Call this only while no message or overlay, such as the help or the address for phones, is on screen.
+    fn update_notices_for_host(&mut self) {
         let Some(workshop) = &mut self.workshop else { return };
+        // The screen with the address is closed, so its note has expired.
         workshop.join_notice = JoinNotice::default();
+
+        // A problem can now appear without replacing a prompt or being hidden.
         if let Some(problem) = workshop.server.take_problem() {
             self.show_hint(problem);
         }
@@ -130,8 +135,8 @@ impl App {
             return;
         }
 
-        // Open the seats before the phones are first sent to the levels. If that fails, the phones are sent there
-        // anyway, and the host sees the error.
+        // A phone needs a seat to play the levels, so open the seats before publishing. If opening fails, publish
+        // anyway, and show the error to the host.
         let needs_seats = broadcast.activity == Activity::Levels && !self.is_hosting_seats();
         let Some(workshop) = &mut self.workshop else { return };
         let new_seats = if needs_seats { Some(workshop.server.open_seats(&self.analysis.challenges)) } else { None };
@@ -170,7 +175,8 @@ impl App {
         if is_page_visible { Some(self.current_still_id()) } else { previous }
     }
 
-    /// Names the picture of the current page: at the start of its run, at its pause for the speaker, or at its end.
+    /// Identifies the still picture that matches the projector. A page has up to three: the start of its run, the
+    /// planned stop at which it waits for the speaker, and the end.
     pub(crate) fn current_still_id(&self) -> StillId {
         let has_finished = !self.is_page_unfinished();
         let moment = if has_finished {
@@ -183,7 +189,8 @@ impl App {
         StillId { page: self.lesson_or_quiz.page_index(), moment }
     }
 
-    /// Phones can download the lesson, but not during a quiz, because the lesson contains the answers.
+    /// Whether phones are barred from downloading the lesson, which contains the answers to the quizzes. They are
+    /// barred on every page of a quiz, except for the second quiz's results.
     fn withholds_lesson_from_phones(&self) -> bool {
         match self.lesson_or_quiz.workshop_quiz {
             Some(WorkshopQuiz::Before) => true,
@@ -192,11 +199,15 @@ impl App {
         }
     }
 
-    /// The right answers of both quizzes, from which each phone gets its score. They are secret until the second quiz
-    /// is past its questions. They are also secret while the lesson is withheld.
+    /// The right answers of both quizzes, from which each phone gets its score. `None` while they are secret.
     fn revealed_quiz_answers(&self) -> Option<[Vec<CorrectAnswer>; 2]> {
+        // The second quiz must be past its questions. It is not enough that the host has closed it midway.
         let second_quiz = self.workshop_quiz(WorkshopQuiz::After)?;
-        if second_quiz.page().kind == PageKind::Question || self.withholds_lesson_from_phones() {
+        if second_quiz.page().kind == PageKind::Question {
+            return None;
+        }
+        // Later, the answers are hidden again whenever the lesson is, for example if the host reopens the first quiz.
+        if self.withholds_lesson_from_phones() {
             return None;
         }
         Some(WorkshopQuiz::BOTH.map(|which| self.workshop_quiz(which).map(voting::correct_answers).unwrap_or_default()))
@@ -208,9 +219,9 @@ impl App {
             return 0;
         }
 
-        let has_begun = self.workshop_quiz(WorkshopQuiz::Before).is_some() || self.is_talk_timer_running();
+        let has_workshop_begun = self.workshop_quiz(WorkshopQuiz::Before).is_some() || self.is_talk_timer_running();
         let action = match self.current_part() {
-            Part::Lesson if has_begun => Action::Lesson,
+            Part::Lesson if has_workshop_begun => Action::Lesson,
             // The program opens on the lesson, but a workshop should begin with the first quiz.
             Part::Lesson | Part::Quiz(WorkshopQuiz::Before) => Action::QuizBefore,
             Part::Levels => Action::Challenges,

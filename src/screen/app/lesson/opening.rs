@@ -1,6 +1,6 @@
 //! Opens the lesson, or returns to it.
 //!
-//! The lesson has one place for all its pages. `place_at(0)` is the screen on which the program started.
+//! The lesson takes one place on the stack of open screens, whichever page it is on.
 
 use crate::app::{App, Place, PlaceOrigin, PlaceView};
 
@@ -9,11 +9,12 @@ impl App {
     pub(crate) fn start_talk(&mut self) {
         self.reset_stack_to(PlaceView::LessonPage);
         self.begin_lesson();
-        self.load_page_at_end();
+        self.show_page_as_finished();
     }
 
     pub(in crate::app) fn started_with_lesson(&self) -> bool {
-        self.place_at(0).view() == PlaceView::LessonPage
+        let startup_place = self.place_at(0);
+        startup_place.view() == PlaceView::LessonPage
     }
 
     fn begin_lesson(&mut self) {
@@ -22,11 +23,13 @@ impl App {
         self.lesson_or_quiz.begun = true;
     }
 
+    /// Opens the lesson's current page over the screen that the user is on.
     pub(super) fn open_lesson_screen(&mut self, origin: PlaceOrigin) {
-        let runs_of_current_screen = self.grid().clone();
-        self.push_place(Place::new(PlaceView::LessonPage, runs_of_current_screen, self.clock_time()).opened_by(origin));
+        // A place needs a grid from the start. Showing the page then replaces that grid with the page's own runs.
+        let placeholder_grid = self.grid().clone();
+        self.push_place(Place::new(PlaceView::LessonPage, placeholder_grid, self.clock_time()).opened_by(origin));
         self.begin_lesson();
-        self.load_page_at_end();
+        self.show_page_as_finished();
     }
 
     /// Closes any quiz, and returns to the lesson's page. Opens the lesson if it is not open yet.
@@ -34,24 +37,19 @@ impl App {
         let was_on_workshop_quiz = self.is_on_workshop_quiz();
         self.close_quiz();
 
-        // A workshop begins with a quiz, which is drawn over the lesson's title page. The audience has yet to see that
-        // page's run, so play it now. Any other page reappears as the host left it.
-        if was_on_workshop_quiz {
-            self.uncover_or_open_page();
-            if self.is_on_title_page_with_run() {
-                self.play_page();
-            }
-            return;
+        match self.depth_of(PlaceView::LessonPage) {
+            None => self.open_lesson_screen(PlaceOrigin::Ordinary),
+            // Other screens cover the page. Closing them shows it as the user left it.
+            Some(depth) if depth < self.stack_depth() => self.close_screens_above(depth),
+            // Closing a workshop's quiz has already uncovered the page, which stays as the host left it.
+            Some(_) if was_on_workshop_quiz => {}
+            // The page is already on top, so reset it to the end of its animation.
+            Some(_) => self.show_page_as_finished(),
         }
 
-        if self.is_on_lesson_page() { self.load_page_at_end() } else { self.uncover_or_open_page() }
-    }
-
-    /// If other screens cover the lesson, this closes them, and the page reappears as the user left it.
-    fn uncover_or_open_page(&mut self) {
-        match self.depth_of(PlaceView::LessonPage) {
-            Some(depth) => self.close_screens_above(depth),
-            None => self.open_lesson_screen(PlaceOrigin::Ordinary),
+        // A workshop begins with a quiz, so the audience has not seen the title page's run yet. Play that run now.
+        if was_on_workshop_quiz && self.is_on_title_page_with_run() {
+            self.play_page();
         }
     }
 }

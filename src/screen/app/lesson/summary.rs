@@ -1,8 +1,10 @@
 //! Keyboard handling in the summary, the table of runs with a column for each strategy and a row for each fault.
 //!
-//! The table appears on the *summary screen*, which `s` opens, and on some lesson pages. The screen always has a
-//! cursor. A page has a cursor only if it is the last summary of the talk, or of the optional chapters after the talk.
-//! Such a page is *selectable*.
+//! The table has a cursor in two places:
+//!
+//! - The *summary screen*, which `s` opens.
+//! - A *selectable page* of the lesson. The talk's last summary is such a page, and so is the last summary of the
+//!   optional chapters after the talk. Earlier summaries are only pictures.
 //!
 //! Some speakers have a remote control that sends only arrows. So on a selectable page, the arrows must also be able
 //! to turn the page:
@@ -14,8 +16,7 @@
 //! | `↑` | back | is in a top corner |
 //! | `↓` | forward | is in the last row |
 //!
-//! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor. The corners are enough for a remote
-//! with only `↑` and `↓`, provided that the cursor starts in an outer column, as it does in the built-in lesson.
+//! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor.
 
 use super::Progress;
 use crate::app::{App, Layer, Place, PlaceOrigin, PlaceView};
@@ -30,10 +31,11 @@ impl App {
         self.lesson_on_screen().is_some_and(LessonState::is_on_last_summary)
     }
 
-    /// Whether `←` goes back instead of moving the cursor.
+    /// Whether `←` turns the page back or closes the summary screen, instead of moving the cursor.
     pub(in crate::app) fn left_arrow_leaves_summary(&self) -> bool {
         let is_unmoved = !self.place.has_moved_summary_cursor;
-        let is_leftmost = self.grid().cursor().strategy == 0;
+        let column = self.grid().cursor().strategy;
+        let is_leftmost = column == 0;
         let can_go_back = self.is_on_lesson_page() || self.can_left_arrow_close_summary_screen();
         can_go_back && (is_unmoved || is_leftmost)
     }
@@ -43,19 +45,16 @@ impl App {
         if matches!(self.place.origin, PlaceOrigin::EndOfRun) {
             return true;
         }
-        match self.place_below().map(Place::view) {
-            // The page below has the table too, and the user has opened the screen by changing that table, for example
-            // by adding strategies. It looks as if they never left the page, so there is nothing to go back to.
-            Some(PlaceView::LessonPage) if self.lesson_or_quiz.is_on_last_summary() => false,
-            // The user has come from another page, for example with `s`, so `←` returns there.
-            Some(PlaceView::LessonPage) => true,
-            _ => false,
-        }
+        // `←` also returns to a lesson page, unless that page shows the same table with a cursor. In that case, the
+        // user seems never to have left the page.
+        let covers_page = self.place_below().map(Place::view) == Some(PlaceView::LessonPage);
+        covers_page && !self.lesson_or_quiz.is_on_last_summary()
     }
 
     /// Handles an action on the summary screen, or one that the selectable page has passed on to its table.
     pub(in crate::app) fn act_on_summary_table(&mut self, action: Action) -> ScreenReply {
-        if action == Action::Move(Direction::Left) && !self.is_on_lesson_page() && self.left_arrow_leaves_summary() {
+        let is_summary_screen = !self.is_on_lesson_page();
+        if action == Action::Move(Direction::Left) && is_summary_screen && self.left_arrow_leaves_summary() {
             return ScreenReply::Close;
         }
         let before = self.grid().cursor();
@@ -66,11 +65,11 @@ impl App {
 
     /// Handles an action on the selectable page. Returns whether it had a use.
     pub(in crate::app) fn act_on_summary_page(&mut self, action: Action) -> bool {
-        let Cell { strategy, fault } = self.place.grid.cursor();
+        let Cell { strategy: column, fault: row } = self.place.grid.cursor();
         let is_unmoved = !self.place.has_moved_summary_cursor;
-        let is_rightmost = strategy + 1 == self.place.grid.strategies.len();
-        let is_lowest = fault + 1 == self.place.grid.faults.len();
-        let is_in_top_corner = fault == 0 && (strategy == 0 || is_rightmost);
+        let is_rightmost = column + 1 == self.place.grid.strategies.len();
+        let is_lowest = row + 1 == self.place.grid.faults.len();
+        let is_in_top_corner = row == 0 && (column == 0 || is_rightmost);
         let has_next_page = self.lesson_or_quiz.next_index().is_some();
 
         match action {
@@ -83,16 +82,19 @@ impl App {
             Action::Move(Direction::Right) if has_next_page && (is_unmoved || is_rightmost) => {
                 self.act(Action::PageForward);
             }
+            // In the built-in lesson, the cursor starts in an outer column, so `↑` alone can reach a corner.
             Action::Move(Direction::Up) if is_in_top_corner => self.act(Action::PageBack),
             Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
 
+            // The table moves its cursor, in `act_on_summary_table`.
             Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Screen(PlaceView::Summary), action),
             Action::Open => self.open_run_under_cursor(),
-            // The user is already on the page that `s` opens.
-            Action::Summary if self.lesson_or_quiz.is_on_main_summary() => {
+            // `s` leads to the talk's last summary, and the user is already there.
+            Action::Summary if self.lesson_or_quiz.is_on_last_summary_of_talk() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");
             }
-            // These change the runs, so the page's text would be wrong. They open the summary screen over the page.
+            // More strategies, more faults or another contract would make the page's text wrong. So open the summary
+            // screen over the page, and change the table there.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
                 self.push_place(Place::new(PlaceView::Summary, self.grid().clone(), self.clock_time()));
                 return self.offer_to_layer(Layer::Screen(PlaceView::Summary), action);

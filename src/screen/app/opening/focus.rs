@@ -1,10 +1,7 @@
 //! Finds the *focused* run, the one that the user is looking at. Screens such as "Why" open on that run.
 //!
 //! Usually the grid's current run, `trace()`, is focused. On a screen with a cursor, such as the summary, the run under
-//! the cursor is focused instead.
-//!
-//! A lesson page can embed the summary. `active_view()` then returns `LessonPage`, and `drawn_view()` returns
-//! `Summary`.
+//! the cursor is focused instead. The game and the list of incidents have runs of their own.
 
 use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::HasSpec as _;
@@ -24,29 +21,30 @@ impl App {
         selected.unwrap_or_else(|| self.trace())
     }
 
+    /// `None` if the screen has no cursor on a cell of the grid.
     pub(super) fn cell_under_cursor(&self) -> Option<Cell> {
         match self.active_view() {
             PlaceView::Summary => Some(self.grid().cursor()),
-            // An embedded summary does not always have a cursor.
+            // A lesson page can show the summary too, with or without a cursor.
             PlaceView::LessonPage if self.is_on_selectable_summary() => Some(self.grid().cursor()),
-            PlaceView::Compare => self.compared_runs().and_then(|runs| runs.rows[runs.row].cell),
+            PlaceView::Compare => {
+                let comparison = self.compared_runs()?;
+                let selected_row = &comparison.rows[comparison.row];
+                selected_row.cell
+            }
             _ => None,
         }
     }
 
-    /// A game's run is not in the game screen's own grid, so use the grid that a screen opened from the game would get.
-    pub(super) fn grid_for_game_run(&self) -> Grid {
-        self.new_place_for_focused_run(PlaceView::Summary).grid
-    }
-
-    /// A new place whose current run is the focused run.
+    /// A new place whose current run is the focused run, except during an unfinished game.
     pub(super) fn new_place_for_focused_run(&self, view: PlaceView) -> Place {
         if self.current_game().is_some_and(|game| !game.is_over()) {
             // A game in progress has no finished run, so use the runs of the screen from which it was opened.
-            return Place::new(view, self.place_below().unwrap_or(&self.place).grid.clone(), Time::ZERO);
+            let previous_place = self.place_below().unwrap_or(&self.place);
+            return Place::new(view, previous_place.grid.clone(), Time::ZERO);
         }
         let focused = self.focused_run();
-        // A game or an incident keeps its run outside the place's grid, so that run needs a grid of its own.
+        // The run of a finished game or of an incident is in no grid yet, so build a grid around it.
         if matches!(self.active_view(), PlaceView::Game | PlaceView::Incidents) {
             return Place::new(view, Grid::with_presets_adapted_to(focused.spec()), focused.end());
         }

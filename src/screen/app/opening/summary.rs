@@ -14,8 +14,10 @@ use crate::runs::grid::{Cell, Grid, Sets};
 impl App {
     /// Opens the summary, with its cursor on the run that the user was looking at.
     pub(in crate::app) fn open_summary(&mut self, origin: PlaceOrigin) {
+        // A game keeps its run outside its screen's grid, so that grid cannot simply be copied.
         let is_in_game = self.active_view() == PlaceView::Game;
-        let previous_grid = if is_in_game { self.grid_for_game_run() } else { self.grid().clone() };
+        let previous_grid =
+            if is_in_game { self.new_place_for_focused_run(PlaceView::Summary).grid } else { self.grid().clone() };
         let talk_spec = self.spec_of_talk_summary();
 
         // Going back closes every place above the summary, which would discard any edits in those places.
@@ -61,7 +63,7 @@ impl App {
         }
 
         // The lesson also counts as an open summary if it is on its summary page.
-        if self.lesson_or_quiz.is_on_main_summary() { self.depth_of(PlaceView::LessonPage) } else { None }
+        if self.lesson_or_quiz.is_on_last_summary_of_talk() { self.depth_of(PlaceView::LessonPage) } else { None }
     }
 
     /// Highlights a cell of the summary on screen, without opening its run.

@@ -3,7 +3,7 @@
 //! If all their titles are questions, such as "Does my SDK retry?", they are presented as questions from the audience.
 //!
 //! The speaker can go through them in order, or pick one from a list. A picked chapter is a *detour*: paging out of it,
-//! in either direction, returns to the main lesson's summary.
+//! in either direction, returns to the main lesson's *summary*, its page with the table of all runs.
 
 use std::ops::Range;
 
@@ -15,7 +15,7 @@ impl LessonState {
         self.first_advanced_page.is_some_and(|first| self.page_index >= first)
     }
 
-    /// The indices of the advanced chapters.
+    /// The indices of the advanced chapters. The range is empty if the lesson has none.
     pub(crate) fn advanced_chapters(&self) -> Range<usize> {
         let chapter_count = self.lesson.chapters.len();
         let Some(first_page) = self.first_advanced_page else { return chapter_count..chapter_count };
@@ -42,17 +42,21 @@ impl LessonState {
         }
     }
 
-    /// Whether this page leads on to the advanced chapters. That is so in the main lesson's last chapter, and on
-    /// its closing page, which is the summary if it has one.
+    /// Whether `]`, the key for the next chapter, offers the advanced chapters here.
+    ///
+    /// It does so throughout the main lesson's last chapter. It also does so on the summary, even if another chapter,
+    /// such as "Further reading", follows the summary.
     pub(crate) fn leads_to_advanced_chapters(&self) -> bool {
         let is_last_main_chapter = self.beat().chapter + 1 == self.advanced_chapters().start;
-        self.first_advanced_page.is_some() && (is_last_main_chapter || self.is_on_closing_page())
+        let has_advanced_chapters = self.first_advanced_page.is_some();
+        has_advanced_chapters && (is_last_main_chapter || self.page_index == self.summary_index())
     }
 
     /// The keyboard shortcuts that the page offers. Only the last page of the main lesson has one, which lists
     /// the advanced chapters.
     pub fn links(&self) -> Vec<Link> {
-        if self.is_at_end() && self.leads_to_advanced_chapters() {
+        let is_last_main_page = self.page_index + 1 == self.main_page_count();
+        if is_last_main_page && self.leads_to_advanced_chapters() {
             vec![Link { key: "]", label: self.advanced_heading() }]
         } else {
             Vec::new()
@@ -73,7 +77,7 @@ impl LessonState {
         if self.has_questions_as_advanced_titles() { "Q&A" } else { "Advanced" }
     }
 
-    /// `Q&A: Does my SDK retry?  1/2`. The pages are counted within the chapter.
+    /// The title of an advanced page, such as `Q&A: Does my SDK retry?  1/2`. The pages are counted within the chapter.
     pub(super) fn advanced_title(&self) -> String {
         let title = format!("{}: {}", self.advanced_label(), self.beat().title);
         let pages = self.pages_of_current_chapter();

@@ -1,31 +1,33 @@
 //! Jumps between the chapters of a lesson, and describes each chapter for the menu.
 //!
-//! The *advanced chapters* follow the main lesson. An advanced chapter that was picked from a list is a *detour*:
-//! paging out of it returns to the summary.
+//! The optional *advanced chapters* follow the main lesson. If the speaker picks one from a list, it is a *detour*,
+//! after which the lesson returns to its summary page. If the speaker gets there with "next chapter", the advanced
+//! chapters follow each other in order.
 
 use std::ops::Range;
 
 use super::{LessonState, Page, PageKind};
 
 impl LessonState {
-    /// Goes to a chapter that was picked from a list. Any questions that this jumps over stay open.
+    /// Goes to a chapter that was picked from a list. Any questions that this skips can still be answered.
     pub(crate) fn open_chapter(&mut self, chapter: usize) {
         self.page_index = self.first_page_of(chapter).unwrap_or(self.page_index);
         self.has_started_detour = self.is_advanced();
     }
 
-    /// Goes to the start of the next chapter, if there is one. Any questions that this jumps over are closed.
+    /// Goes to the start of the next chapter, if there is one. Voting ends on any questions that this skips.
     pub fn chapter_forward(&mut self) {
-        // Leaving a detour does not clear its flag. Clear it now, because this jump may reach an advanced chapter.
-        if !self.is_advanced() {
+        // Going on from the main lesson is never a detour, even if the speaker took one earlier.
+        let is_in_main_lesson = !self.is_advanced();
+        if is_in_main_lesson {
             self.has_started_detour = false;
         }
 
         let chapter = self.beat().chapter;
-        let next = self.pages.iter().position(|page| self.chapter_of(*page).is_some_and(|other| other > chapter));
-        self.page_index = next.unwrap_or(self.page_index);
+        let is_in_later_chapter = |page: &Page| self.chapter_of(*page).is_some_and(|other| other > chapter);
+        self.page_index = self.pages.iter().position(is_in_later_chapter).unwrap_or(self.page_index);
 
-        // Close every question whose answer page now lies before the current page.
+        // End the voting on every question whose answer page now lies before the current page.
         for page in self.pages[..self.page_index].iter().filter(|page| page.kind == PageKind::Answer) {
             self.polls[page.beat].is_closed = true;
         }

@@ -41,20 +41,26 @@ impl QuestionBeats {
     /// `[5]`, beat 5 would be mistaken for the first question.
     pub(crate) fn has_every_asked_question(&self, checkpoint: &LessonCheckpoint) -> bool {
         let Self(beats) = self;
-        if beats.len() == checkpoint.question_count() {
+        let lists_all_questions_of_lesson = beats.len() == checkpoint.question_count();
+        if lists_all_questions_of_lesson {
             return true;
         }
 
-        // The checkpoint does not say whether a vote was open, so test whether its page is that of the last listed
-        // question. With `[2, 5]` and one revealed answer, that page is 5 + 1 = 6, and two questions were asked.
-        let revealed_answers = checkpoint.revealed_question_count();
-        let may_be_mid_vote = beats.last().is_some_and(|last_beat| checkpoint.page == last_beat + revealed_answers);
-        if may_be_mid_vote {
-            // This also rejects a complete list that was saved on an answer's page, which looks the same. Accepting
-            // both could move votes to the wrong question.
-            return beats.len() == revealed_answers + 1;
-        }
-        beats.len() == revealed_answers
+        // The asked questions are those with a revealed answer, plus one if a vote was in progress.
+        let revealed_count = checkpoint.revealed_question_count();
+        let asked_count = if self.may_have_been_mid_vote(checkpoint) { revealed_count + 1 } else { revealed_count };
+        beats.len() == asked_count
+    }
+
+    /// Whether the checkpoint may have been saved during the vote on the last listed question.
+    ///
+    /// The only evidence is the saved page. A question at beat 5, after one revealed answer, is on page 6. So a
+    /// checkpoint on page 6 may be from that vote. A mistaken "yes" rejects a complete list, which is safer than
+    /// misplacing votes.
+    fn may_have_been_mid_vote(&self, checkpoint: &LessonCheckpoint) -> bool {
+        let Some(last_beat) = self.0.last() else { return false };
+        let question_page = last_beat + checkpoint.revealed_question_count();
+        checkpoint.page == question_page
     }
 
     /// A round's new number after the questions have moved from `self` to `new_beats`. `None` if either list lacks
@@ -64,8 +70,8 @@ impl QuestionBeats {
         let Some((old_beat, before_or_after_discussion)) = beat_of_round(old_number) else { return Some(old_number) };
         let question_index = self.0.binary_search(&old_beat).ok()?;
         let new_beat = *new_beats.0.get(question_index)?;
-        let quiz = None;
-        Some(round_number(quiz, new_beat, before_or_after_discussion))
+        let no_quiz = None;
+        Some(round_number(no_quiz, new_beat, before_or_after_discussion))
     }
 
     /// The index of each question's page. Every earlier question adds the page of its answer.
@@ -79,7 +85,8 @@ impl LessonCheckpoint {
     pub(crate) fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
         let current = QuestionBeats::of(lesson);
 
-        // Keep the distance from the latest question, or from the first page if no question had been reached.
+        // Keep the distance from the latest question, or from the first page if no question had been reached. If
+        // that question has moved from page 15 to page 14, a checkpoint on page 17 moves to page 16.
         let reached_questions = saved.pages().zip(current.pages()).take_while(|(old_page, _)| *old_page <= self.page);
         let (old_landmark, new_landmark) = reached_questions.last().unwrap_or((0, 0));
         let moved_page = new_landmark.saturating_add(self.page - old_landmark);
@@ -120,7 +127,8 @@ mod tests {
 
     #[test]
     fn votes_that_could_belong_to_either_question_do_not_match() {
-        // Page 3 shows either the first answer, or the second question after a first question without votes.
+        // If beat 2 is the first question, page 3 is its answer. But beat 2 may also be the second question, if nobody
+        // voted on the first. Page 3 is then that second question.
         assert!(!QuestionBeats(vec![2]).has_every_asked_question(&checkpoint(3, [true, false])));
     }
 }

@@ -51,7 +51,7 @@ impl LessonState {
     pub(crate) fn page_start(&self) -> Time {
         let (previous_run, previous_end) = if self.page().kind == PageKind::Answer {
             // An answer continues from the end of its question. The question is not always on the previous page,
-            // because a quiz asks all its questions first.
+            // because a quiz asks all its questions first. But both pages share a beat, whose `at` ends the question.
             let question_end = self.beat().at;
             (self.current_beat_run(), question_end)
         } else if self.is_first_page() {

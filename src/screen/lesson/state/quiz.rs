@@ -61,8 +61,8 @@ impl LessonState {
         pages
     }
 
-    /// Whether this is a quiz whose answers are still hidden. It is `false` during the review of the answers.
-    pub(crate) fn is_quiz_hiding_answers(&self) -> bool {
+    /// Whether this is a quiz on its questions or its results, before the review of the answers has started.
+    pub(crate) fn is_taking_quiz(&self) -> bool {
         matches!(self.pages[..], [Page { kind: PageKind::Question, .. }, .., Page { kind: PageKind::Results, .. }])
     }
 
@@ -71,7 +71,7 @@ impl LessonState {
     }
 
     pub(crate) fn is_quiz_in_any_phase(&self) -> bool {
-        self.is_quiz_hiding_answers() || self.is_reviewing_quiz()
+        self.is_taking_quiz() || self.is_reviewing_quiz()
     }
 
     /// Whether a quiz has reached its results. Reaching them closes the poll of every question, so the quiz stays

@@ -42,7 +42,7 @@ impl LessonState {
     }
 
     /// Whether this is the last summary of the main lesson. In a lesson without a summary, this is never true.
-    pub(crate) fn is_on_main_summary(&self) -> bool {
+    pub(crate) fn is_on_last_summary_of_talk(&self) -> bool {
         self.is_on_last_summary() && !self.is_advanced()
     }
 

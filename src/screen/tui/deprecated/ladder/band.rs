@@ -41,8 +41,7 @@ pub struct Band {
     cells: Vec<Cell>,
 }
 
-/// One character of the band. If several lines cross in it, a strong line takes priority for the colour. Among lines of
-/// equal strength, the last one drawn sets the colour.
+/// One character of the band.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cell {
     /// The Braille dots, as in U+2800.
@@ -59,7 +58,7 @@ pub struct Cell {
     pub end: Option<Glyph>,
 }
 
-/// The properties that decide how a line looks.
+/// A line's position, colour and direction. Two lines with the same shape look alike, so one of them is enough.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Shape {
     start_x: u64,
@@ -111,9 +110,9 @@ impl Band {
         let offsets: &[u64] = if is_copy { &[0, COPY_OFFSET] } else { &[0] };
         for offset in offsets {
             line.for_each_point(axis, until, |point| {
-                // A line is dashed if only one end of its message was observed. `x + y` stands in for the distance
-                // along the line.
-                let is_between_dashes = line.is_dashed && (point.x + point.y) % (2 * DASH_LENGTH) >= DASH_LENGTH;
+                // A line is dashed if only one end of its message was observed.
+                let rough_distance_along_line = point.x + point.y;
+                let is_between_dashes = line.is_dashed && rough_distance_along_line % (2 * DASH_LENGTH) >= DASH_LENGTH;
                 if !is_between_dashes {
                     self.draw_point(line, Point { x: point.x + offset, ..point });
                 }
@@ -127,14 +126,14 @@ impl Band {
     fn draw_point(&mut self, line: &Line, point: Point) {
         let Some(cell) = self.cell(point.x, point.y) else { return };
 
-        // A cell can show many dots, but has only one time, slope and colour. A weak line leaves those three to any
-        // strong line in the cell.
+        // A cell can show many dots, but has only one time, slope and colour. A weak line may set them only if
+        // the cell has no strong line.
         let has_strong_line = cell.strong != 0;
         if line.is_strong() || !has_strong_line {
             cell.set_time_slope_and_colour(line, &point);
         }
 
-        // One point of a vertical line can stand for the cell's whole column of dots.
+        // A point is usually one dot. To save steps, a vertical line sets a column of four dots at once.
         let new_dots = if point.fills_cell_height { column_bits(&point).iter().sum() } else { dot_bit(&point) };
         cell.dots |= new_dots;
         if line.is_strong() {
@@ -156,17 +155,18 @@ impl Band {
 impl Cell {
     /// Updates the cell for a point that is about to be drawn in it.
     fn set_time_slope_and_colour(&mut self, line: &Line, point: &Point) {
-        // A strong line overrides whatever weak lines have set, so only dots of the line's own strength count.
+        // Compare the point with the cell's other dots of the same strength.
         let weak_dots = self.dots & !self.strong;
         let dots_of_same_strength = if line.is_strong() { self.strong } else { weak_dots };
-        // A dot that is drawn a second time still counts as the first, if the cell has no other.
-        let is_first_dot = dots_of_same_strength == 0 || dots_of_same_strength == dot_bit(point);
+        let other_dots = dots_of_same_strength & !dot_bit(point);
+        let is_only_dot = other_dots == 0;
 
         // A cell with several dots has the time of the earliest.
-        self.at = if is_first_dot { point.at } else { self.at.min(point.at) };
+        self.at = if is_only_dot { point.at } else { self.at.min(point.at) };
 
-        // The first dot sets the slope and the colour. A line of another colour replaces both.
-        if is_first_dot || self.role != Some(line.role) {
+        // Further dots of the same colour leave the slope as it is.
+        let changes_colour = self.role != Some(line.role);
+        if is_only_dot || changes_colour {
             self.slope = line.ascii_symbol(point.y % CELL_HEIGHT);
             self.role = Some(line.role);
         }
