@@ -28,14 +28,14 @@ use crate::evidence::Source;
 pub(super) struct LogCoverage {
     /// Whether every effect is in the log, as in a run that retryscope exported.
     pub shows_every_effect: bool,
-    /// Whether sampling keeps all of the task's entries or none, as it does if they are in one OpenTelemetry trace. A
-    /// call that timed out without a logged delivery then never arrived.
-    pub is_sampled_as_whole: bool,
+    /// Whether sampling may have dropped a part of the task, as when its entries are in several OpenTelemetry traces.
+    /// If not, a call that timed out without a logged delivery never arrived.
+    pub may_have_sampling_gaps: bool,
 }
 
 impl LogCoverage {
     /// An event log may omit effects. It is not sampled, so no part of it is dropped.
-    pub(super) const EVENT_LOG: Self = Self { shows_every_effect: false, is_sampled_as_whole: true };
+    pub(super) const EVENT_LOG: Self = Self { shows_every_effect: false, may_have_sampling_gaps: false };
     /// The same is true of an agent's transcript.
     pub(super) const TRANSCRIPT: Self = Self::EVENT_LOG;
 }
@@ -57,6 +57,7 @@ pub(super) fn count_effects_unless_read_only(task: &mut Task, coverage: LogCover
         task.effect_source = Some(Source::Observed);
         task.uncertain_effects = task.uncertain_effects_of_deliveries();
     } else if task.deliveries().next().is_none() {
+        // This leaves `effect_source` unset if the responses prove too little.
         client::count_from_client(task);
     } else {
         let source = if log_shows_writes { Source::Observed } else { Source::Inferred };

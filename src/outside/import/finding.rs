@@ -129,11 +129,11 @@ impl FindingKind {
             return Some(Self::Duplicate);
         }
 
-        let allows_several_effects = effects + task.uncertain_effects > 1;
-        let has_unsafe_repeat = !task.is_safe_to_repeat() && task.calls.iter().any(gives_reason_to_report);
-        // A shared key does not excuse a second object, because the service may ignore the key.
-        let may_have_created_two = task.access != Access::Idempotent && may_name_two_objects(task);
-        if allows_several_effects && (has_unsafe_repeat || may_have_created_two) {
+        let may_have_several_effects = effects + task.uncertain_effects > 1;
+        let has_unsafe_repeat = !task.is_safe_to_repeat() && task.calls.iter().any(makes_repeat_suspicious);
+        // Even calls that share a key may create two objects, such as two comments, if the service ignores the key.
+        let may_have_created_two = task.access != Access::Idempotent && responses_suggest_two_objects(task);
+        if may_have_several_effects && (has_unsafe_repeat || may_have_created_two) {
             return Some(Self::PossibleDuplicate);
         }
 
@@ -146,10 +146,11 @@ impl FindingKind {
     }
 }
 
-/// Clients repeat successful requests on purpose, for example to poll. So two equal successes in a client's log are no
-/// reason to report their task.
-fn gives_reason_to_report(call: &Call) -> bool {
-    // The log shows what the call did at the service, so the finding does not rest on the client's successes alone.
+/// Whether this call suggests that the repeats in its task may be duplicates.
+///
+/// A repeat alone is not suspicious, because clients also repeat successful requests on purpose, for example to poll.
+fn makes_repeat_suspicious(call: &Call) -> bool {
+    // There is evidence of what the call did at the service, and not only of a repeat.
     if !call.deliveries.is_empty() {
         return true;
     }
@@ -162,16 +163,22 @@ fn gives_reason_to_report(call: &Call) -> bool {
         Some(LinkReason::SamePayloadWithoutFailure) => call.status() == Some(201),
         // The call followed a failure, or shares a name, key or job with an earlier call.
         Some(_) => true,
-        // The first call has no link to judge by.
+        // This is the task's first call, so it repeats nothing.
         None => false,
     }
 }
 
-/// Whether two successes share one id and differ in another, as two comments by one author do.
-fn may_name_two_objects(task: &Task) -> bool {
+/// Whether two successful responses in a row seem to describe different objects, although their main id is equal.
+///
+/// For example, `{"authorId": 7, "commentId": 1}` and `{"authorId": 7, "commentId": 2}` suggest two comments. But if a
+/// `paymentId` is null at first and is filled in later, both responses are taken for the same object.
+fn responses_suggest_two_objects(task: &Task) -> bool {
     let successes: Vec<_> =
         task.calls.iter().map(Call::client_view).filter(|view| view.outcome == ClientOutcome::Success).collect();
-    successes.windows(2).any(|pair| pair[0].suggests_second_object(&pair[1]) && !pair[0].has_id_filled_in_by(&pair[1]))
+    successes.windows(2).any(|pair| {
+        let (earlier, later) = (&pair[0], &pair[1]);
+        earlier.suggests_second_object(later) && !earlier.has_id_filled_in_by(later)
+    })
 }
 
 impl KeyBehavior {
@@ -191,7 +198,7 @@ impl KeyBehavior {
 
 impl Finding {
     pub(super) fn new(kind: FindingKind, task: &Task, file: &Text) -> Self {
-        // Links are ordered from the strongest to the weakest.
+        // The grouping is only as certain as its weakest `LinkReason`. The weakest sorts last, so `max` finds it.
         let weakest_link = task.calls.iter().filter_map(|call| call.grouping_reason).max();
         let calls: Vec<FindingCall> =
             task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(|call| FindingCall::new(call, task)).collect();
@@ -245,7 +252,7 @@ fn distinct_lookups(task: &Task) -> Vec<Text> {
 
 impl FindingCall {
     fn new(call: &Call, task: &Task) -> Self {
-        // A tool's result is given the nearest HTTP status internally. Only a status from the log is shown.
+        // The import makes up a status for a tool's result, such as 200 for a success. Such a status is not shown.
         let has_status = task.has_logged_statuses();
         let outcome = match call.outcome() {
             None if call.is_logged_by_client => "no result logged".to_owned(),

@@ -31,7 +31,7 @@ pub(super) const SPAN_DEPTH_MAX: usize = 16;
 pub(super) const ATTRIBUTES_MAX: usize = 40;
 /// If a server's span has no parent in the log, the import looks for the call that caused the span. This is the most
 /// candidates that it compares.
-pub(super) const CALLERS_MAX: usize = 32;
+pub(super) const CANDIDATE_CALLS_MAX: usize = 32;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Limit {
@@ -88,7 +88,7 @@ impl Display for Limit {
             Self::ResultDepth => write!(f, "{RESULT_DEPTH_MAX} wrappers around a result"),
             Self::SpanDepth => write!(f, "{SPAN_DEPTH_MAX} nested spans around one request"),
             Self::Attributes => write!(f, "{ATTRIBUTES_MAX} identifying attributes on one span"),
-            Self::Callers => write!(f, "{CALLERS_MAX} possible callers of a span without a parent"),
+            Self::Callers => write!(f, "{CANDIDATE_CALLS_MAX} possible callers of a span without a parent"),
             Self::Comparisons => f.write_str("the search for a retry"),
         }
     }

@@ -28,7 +28,7 @@ use self::arguments::ComparedArguments;
 pub(super) use self::code::string_literals;
 pub(super) use self::preconditions::Preconditions;
 use self::syntax::Parser;
-pub(super) use self::visibility::Visibility;
+pub(super) use self::visibility::OutputVisibility;
 pub(super) use self::write_list::WriteList;
 use super::access::Access;
 use super::failure::command::PlaceInCommand;

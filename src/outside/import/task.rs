@@ -18,7 +18,7 @@ pub(super) struct Task {
     pub format: LogFormat,
     /// The index of the file that has the first call.
     pub file_index: usize,
-    /// In a log without traces or sessions, this is the name of the task.
+    /// The trace or session that contains the task. In a log that has neither, this is the name of the task.
     pub trace_or_session_id: Option<Arc<str>>,
     /// Tells apart the conversations of one session, such as an agent's and its subagent's. `None` without a session.
     pub conversation: Option<Fingerprint>,
@@ -32,20 +32,21 @@ pub(super) struct Task {
     pub report: Option<TimedReport>,
     /// The agent's last message to the user in the turn of the last call.
     pub last_message: Option<Box<str>>,
+    /// Whether the log shows enough of the task's effects for a verdict.
     pub effect_visibility: EffectVisibility,
-    /// Whether the counted effects were observed, as an `INSERT` is, or inferred from a response such as 201. `None` if
-    /// the log does not show any. Unlike `effect_visibility`, this also describes a `Partial` count.
+    /// What the effects were counted from: the writes themselves, such as an `INSERT`, or responses, such as a 201.
+    /// `None` if the log has nothing to count from.
     pub effect_source: Option<Source>,
-    /// How many more effects the task may have had. This adds up the uncertain effects of its deliveries, and the calls
-    /// that may have arrived without being logged.
+    /// How many effects the task may have had beyond the counted ones. For example, a call that timed out may have
+    /// taken effect without that being logged.
     pub uncertain_effects: usize,
     /// Whether the times are real timestamps. Otherwise they only give the order.
     pub has_timestamps: bool,
     /// Whether an agent made its calls through a tool.
     pub is_tool: bool,
-    /// Whether the log shows its calls as HTTP requests, also if a tool sent them.
+    /// Whether the log shows its calls as HTTP requests, even if a tool sent them.
     pub is_http: bool,
-    /// Decides which fix is recommended.
+    /// How the tool reaches its service, such as by HTTP or SQL. This decides which fix is recommended.
     pub tool_kind: ToolKind,
     /// Assumptions and gaps, one sentence each.
     pub notes: Vec<String>,
@@ -54,12 +55,13 @@ pub(super) struct Task {
 /// How much the log shows of a task's effects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EffectVisibility {
-    /// The log has the effects themselves.
+    /// The log shows enough for a verdict, and has the effects themselves.
     Observed,
-    /// The effects follow from the responses.
+    /// The log shows enough for a verdict, but only through the responses.
     Inferred,
     /// One effect is known, and there may be more.
     Partial,
+    /// The log does not show whether there was any effect.
     Unobserved,
 }
 
@@ -181,11 +183,11 @@ impl Task {
     }
 }
 
-/// Sorts calls into their tasks, and copies each call's [`TaskMembership`] into it. `items` are in sending order.
-/// Each is a call with whatever its log format keeps beside it, such as its span.
+/// Sorts `items` into tasks, and stores in each call why it belongs to its task. An *item* is any value that contains a
+/// call, such as a call with its span. The items must be in sending order.
 ///
-/// `memberships` has one entry for each item, which names the first item of its task. For example, the entries 0, 1, 0
-/// put the first and the third item in one task, and the second in another.
+/// For each item, `memberships` gives the index of the first item of its task. For example, the items `[a, b, c]` with
+/// the indices `[0, 1, 0]` give the tasks `[a, c]` and `[b]`.
 pub(super) fn split_into_tasks<T>(
     items: Vec<T>,
     memberships: &[TaskMembership],
@@ -197,12 +199,14 @@ pub(super) fn split_into_tasks<T>(
     for (mut item, membership) in items.into_iter().zip(memberships) {
         call_of(&mut item).set_membership(membership);
 
-        // An item that names itself is not in `task_of_item` yet, and starts a new task.
         let first_item = membership.task;
-        let task = task_of_item.get(first_item).copied().unwrap_or(tasks.len());
-        if task == tasks.len() {
+        let task = if let Some(&existing_task) = task_of_item.get(first_item) {
+            existing_task
+        } else {
+            // This item is the first of its task.
             tasks.push(Vec::new());
-        }
+            tasks.len() - 1
+        };
         tasks[task].push(item);
         task_of_item.push(task);
     }

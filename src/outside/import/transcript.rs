@@ -146,7 +146,7 @@ impl Transcripts {
             if options.selects_trace(&conversation.session_name) {
                 let reached = conversation.limits_reached.iter();
                 limit_hits.extend(reached.map(|&(limit, line)| LimitHit { limit, file_index, line }));
-                tool_calls += conversation.analyze(ConversationId { file_index, position }, owners, emit);
+                tool_calls += conversation.emit_tasks(ConversationId { file_index, position }, owners, emit);
             }
         }
         tool_calls

@@ -117,7 +117,7 @@ fn judge_success(
     // Without another effect, there is nothing to replay.
     if !known_effects.has_any {
         return match source {
-            // The log would show a write, and no delivery is known to have taken effect.
+            // The log would show a write, but has none. The handler may have found nothing to do.
             Source::Observed => AssumedEffect::NoEffect,
             Source::Inferred => AssumedEffect::Effect,
         };
@@ -163,7 +163,7 @@ fn may_have_arrived_unlogged(call: &Call, coverage: LogCoverage) -> bool {
     }
     match call.client_view().outcome {
         // The call timed out, for example. If only a part of the log was sampled, its delivery may have been dropped.
-        Outcome::Ambiguous => !coverage.is_sampled_as_whole,
+        Outcome::Ambiguous => coverage.may_have_sampling_gaps,
         outcome => outcome.looks_successful(),
     }
 }

@@ -7,8 +7,10 @@
 //! | Outcome | Meaning | May the write have had an effect? |
 //! |---|---|---|
 //! | `NotSent`, `DEFINITE_REJECTION` (status 400) | It never started, or was refused. | No |
-//! | `UnexplainedError` | It reported an error of unknown cause. | No, unless the agent goes on to repeat it |
+//! | `UnexplainedError` | It reported an error of unknown cause. | Assumed not |
 //! | `TimedOut`, `AmbiguousError` | Its result is unknown. | Yes: the outcome is *ambiguous* |
+//!
+//! If the agent repeats a write after an `UnexplainedError`, a later pass may still report a possible duplicate.
 
 mod curl;
 mod output;
@@ -19,10 +21,10 @@ use super::error_lines::{
 };
 use super::{classify_error, outcome_of_text, to_outcome};
 use crate::evidence::reader::Reason;
-use crate::import::shell::{Preconditions, ProgramKind, Visibility};
+use crate::import::shell::{OutputVisibility, Preconditions, ProgramKind};
 use crate::import::task::CallOutcome;
 
-/// The place of a write within a command line.
+/// How a command line runs one write, and what it runs before and after that write.
 #[derive(Clone, Debug)]
 pub(in crate::import) struct PlaceInCommand {
     /// What must happen before the write can run, such as `cd app` in `cd app && curl ...`.
@@ -31,38 +33,37 @@ pub(in crate::import) struct PlaceInCommand {
     /// Whether the shell left it running, with `&`.
     pub is_detached: bool,
     /// How much of its standard output the line prints. `curl URL > out` prints none, unless `cat out` follows.
-    pub visibility: Visibility,
+    pub visibility: OutputVisibility,
     /// Whether nothing that can fail runs after it. Otherwise an error may be a later command's.
     pub is_last_fallible_step: bool,
-    /// Whether curl runs again after it.
+    /// Whether a later command runs curl. If so, an error message from curl may be about that later request.
     pub is_followed_by_curl: bool,
 }
 
 impl PlaceInCommand {
-    /// The only command of its command line.
+    /// Describes a write that is the only command in its line.
     pub(in crate::import) fn new(program_kind: ProgramKind) -> Self {
         Self {
             preconditions: Preconditions::default(),
             program_kind,
             is_detached: false,
-            visibility: Visibility::End,
+            visibility: OutputVisibility::PrintedToEnd,
             is_last_fallible_step: true,
             is_followed_by_curl: false,
         }
     }
 
     /// How this write ended, judging by the output of the whole command line.
-    ///
-    /// A log may have an `exit_code`, its own flag `is_error`, or both.
     pub(in crate::import) fn outcome(&self, output: ShellOutput<'_>) -> CallOutcome {
         // After `curl ...; echo exit=$?`, the exit code that matters is in the printed text.
         let output = output.with_echoed_exit_code();
+        // A command that is still running may yet take effect, just like one that timed out.
         let is_still_running = output.running_handle().is_some();
         if is_still_running || output.has_timed_out() {
             return CallOutcome::TimedOut;
         }
-        // If `cd app && curl ...` finds no such directory, the write never runs. Judging that takes the whole output,
-        // and an agent that polls a running command gets only the latest part.
+        // If `cd app && curl ...` finds no such directory, the write never runs. This check needs the
+        // whole output, so it is skipped if the result has only the latest part.
         let exited_with_error = output.exit_code.is_some_and(|code| code != 0);
         if exited_with_error && output.is_whole && self.preconditions.are_unmet(output.text) {
             return CallOutcome::NotSent;
@@ -83,7 +84,8 @@ impl PlaceInCommand {
         if output.is_error { self.outcome_after_error(output) } else { self.outcome_without_error_flag(output) }
     }
 
-    /// The log flags no error, but it may have no exit code, or only that of a later `tail`. So the text decides.
+    /// Looks for a failure in the printed text, although the log does not flag the result as an error. For example,
+    /// `curl ... | tail` exits with 0 even if curl fails.
     fn outcome_without_error_flag(&self, output: ShellOutput<'_>) -> CallOutcome {
         let printed = output.text_without_header();
         let outcome = outcome_of_text(printed.trim());
@@ -98,11 +100,11 @@ impl PlaceInCommand {
     /// Something in the command line failed, which need not be this write.
     fn outcome_after_error(&self, output: ShellOutput<'_>) -> CallOutcome {
         let printed = output.text_without_header();
-        // The agent's harness refused to run anything. With an exit code, the same words would be a command's output.
+        // The agent's harness may refuse to run the line at all. There is then a message, but no exit code.
         if output.exit_code.is_none() && classify_error(printed).reason == Reason::NotRunByHarness {
             return CallOutcome::DEFINITE_REJECTION;
         }
-        // A failure such as a timeout leaves the effect open, whichever command reported it.
+        // After a failure such as a timeout, the write may have had an effect, whichever command reported the failure.
         let request_failure = request_failure_in(printed);
         if let Some(outcome) = request_failure
             && outcome.is_ambiguous()
@@ -133,8 +135,10 @@ impl PlaceInCommand {
     }
 }
 
-/// Finds a JSON error response that follows other commands' output. A refusal there is ignored, because it may be
-/// another command's, and so cannot rule out this write's effect.
+/// Finds a JSON error in the last line of an output that otherwise looks successful.
+///
+/// The error may be another command's. So it is returned only if a repeat of this write can then still be reported as a
+/// possible duplicate. That is true of an ambiguous or unexplained error, but a refusal would rule out the effect.
 fn failure_in_trailing_json(printed: &str) -> Option<CallOutcome> {
     let json = printed.trim_end().lines().next_back().filter(|line| line.starts_with('{'))?;
     let outcome = outcome_of_text(json);

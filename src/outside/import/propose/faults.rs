@@ -33,7 +33,8 @@ pub(super) fn call_faults(task: &Task, scenario_without_faults: &Scenario) -> Ve
     let may_be_duplicate =
         matches!(FindingKind::of(task), Some(FindingKind::Duplicate | FindingKind::PossibleDuplicate));
     let faults = task.calls.iter().enumerate().filter_map(|(index, call)| {
-        let no_fault = CallFault::none(fault::Call::try_from(index as u64 + 1).ok()?);
+        let call_number = fault::Call::try_from(index as u64 + 1).ok()?;
+        let no_fault = CallFault::none(call_number);
         let evidence = CallEvidence {
             task,
             call,
@@ -142,7 +143,7 @@ impl CallEvidence<'_> {
         if self.lacks_service_log() {
             return RequestDelivery::Once(MessageDelivery::Delivered);
         }
-        // The service has a log, and this request is not in it. Unless a response came back, it failed on its way.
+        // Unless a response came back, the request is simulated as failing on its way.
         RequestDelivery::Once(match self.call.outcome() {
             Some(CallOutcome::ConnectionReset) => MessageDelivery::Reset,
             Some(CallOutcome::TimedOut) | None => MessageDelivery::Lost,
@@ -180,8 +181,8 @@ impl CallEvidence<'_> {
             && received.outcome.status().is_some()
             && let Some(delivery) = self.logged_arrival
         {
-            let sent_at = delivery.responded_at.or(self.effect_at).unwrap_or(delivery.arrived_at);
-            let delay = self.unusual_latency(received.at.saturating_sub(sent_at));
+            let response_sent_at = delivery.responded_at.or(self.effect_at).unwrap_or(delivery.arrived_at);
+            let delay = self.unusual_latency(received.at.saturating_sub(response_sent_at));
             return delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed);
         }
 

@@ -183,7 +183,7 @@ impl EventLog {
 
     /// The line numbers of results whose call is missing from the log, such as a `timed-out` without a `sent`.
     pub(in crate::import) fn orphan_result_lines(&self, options: &TrackedOptions) -> Vec<usize> {
-        // A missing call belongs to no named task.
+        // A missing call belongs to no named task, so there is nothing to report if the user selected one.
         if selected_task_name(options).is_some() {
             return Vec::new();
         }

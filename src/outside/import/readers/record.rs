@@ -30,8 +30,8 @@ pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<T
     let one_per_agent: Vec<Task> = agents.filter_map(|agent| read_agent(trace, agent)).collect();
     let mut tasks: Vec<Task> = one_per_agent.iter().flat_map(|task| split_by_operation(trace, task.clone())).collect();
 
-    // The grouping can hide the record's duplicate, as when two agents each charged the same invoice once, or when the
-    // lab knew more about the calls than it saved. All calls then count as one task.
+    // If the record's verdict is "duplicate" but no task has two effects, merge all calls into one task. That happens,
+    // for example, if two agents each charged the same invoice once.
     let hides_duplicate = trace.verdict() == Verdict::Duplicate && tasks.iter().all(|task| task.effect_count() <= 1);
     if hides_duplicate && selected_agent.is_none() {
         tasks = merged(one_per_agent).into_iter().collect();
@@ -73,17 +73,19 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
 
     let calls = std::mem::take(&mut agent_task.calls);
     let route = Fingerprint::of(&agent_task.operation);
+    // The lab knows the contract only of its own mock service.
+    let used_mock_service = trace.knows_contract();
     let logged = calls.iter().map(|call| LoggedCall {
-        // The contract is known if the client called the lab's own service. There, each customer is one task.
-        task_name: trace.knows_contract().then(|| Fingerprint::of(payee(&call.argument_map()))),
+        // At the mock service, all calls that charge the same customer are one task.
+        task_name: used_mock_service.then(|| Fingerprint::of(payee(&call.argument_map()))),
         ..call.grouping_facts(route)
     });
     let memberships = history::group_into_tasks(&logged.collect::<Vec<_>>());
 
     let mut tasks: Vec<Task> = Vec::new();
     for calls in split_into_tasks(calls, &memberships, |call| call) {
-        // Unless the verdict is a duplicate, each effect needs its own task. So the calls "lost, charged, charged,
-        // replayed" are split after the first charge.
+        // A task with two effects would be a duplicate. If the record has another verdict, start a new task after each
+        // effect but the last. So "lost, charged, charged, replayed" becomes "lost, charged" and "charged, replayed".
         let last_with_effect = calls.iter().rposition(|call| call.effect_count() > 0);
         let mut current = Vec::new();
         for (index, call) in calls.into_iter().enumerate() {
@@ -152,6 +154,7 @@ impl Reader<'_> {
                     delivery.effect_times.push(at);
                 }
             }
+            // If the transport resends a call that has no outcome yet, that call counts as timed out too.
             EventKind::TimedOut { attempt } | EventKind::Resending { attempt, .. } => {
                 self.end_attempt(attempt, TimedOutcome { at, outcome: CallOutcome::TimedOut });
             }
@@ -175,7 +178,8 @@ impl Reader<'_> {
                     self.task.calls[index.call].deliveries.pop();
                 }
             }
-            // These events add nothing to the calls. The macros expand to patterns for several kinds.
+            // These events add nothing to the calls. `agent_event!` matches events such as the agent's pauses and
+            // crashes, and `any_event!` matches the listed kinds, whatever their fields.
             agent_event!()
             | any_event!(Refused | Began | Held | Failed | ServiceCrashed | Read)
             | EventKind::Stood { .. }
@@ -197,6 +201,7 @@ impl Reader<'_> {
         }
     }
 
+    /// Gives the attempt's latest call its outcome, unless that call already has one.
     fn end_attempt(&mut self, attempt: u32, end: TimedOutcome) {
         if let Some(index) = self.last_call_by_attempt.get(&attempt) {
             self.task.calls[*index].end.get_or_insert(end);
@@ -206,6 +211,7 @@ impl Reader<'_> {
     fn read_sent(&mut self, at: u64, message: &Message) {
         let is_lost = message.delivery == trace::Delivery::Lost;
         match message.payload {
+            // Each request is a new call, unless it is a copy that the network made.
             Payload::Request { copy_of: None, attempt, call: number, key, args } => {
                 let index = self.task.calls.len();
                 let previous = self.last_call_by_attempt.insert(attempt, index);
@@ -218,8 +224,8 @@ impl Reader<'_> {
                     arguments: (!arguments.is_empty()).then(|| Arc::new(Arguments::from_payload(arguments.clone()))),
                     // Two calls in a row within one attempt mean that the HTTP library sent the request again.
                     is_transport_retry: previous.is_some_and(|previous| previous + 1 == index),
-                    // A simulated agent has only one task, which is as certain as if the log had named the task. For a
-                    // real client, `split_by_operation` replaces this reason.
+                    // All calls of a simulated agent belong together, so they get the strongest reason that there is.
+                    // For a real client, `split_by_operation` replaces it.
                     grouping_reason: (index > 0).then_some(LinkReason::SameTaskName),
                     ..Call::default()
                 });

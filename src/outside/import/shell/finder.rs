@@ -13,7 +13,7 @@ use super::budget::ExpansionBudget;
 use super::preconditions::{self, Preconditions};
 use super::programs::{self, ProgramWrite};
 use super::syntax::{Command, Parser, StandardInput};
-use super::visibility::{PrintedFile, Visibility};
+use super::visibility::{OutputVisibility, PrintedFile};
 use super::wrappers::{self, InnerSource, WrappedCommand};
 use super::{SourceText, WriteList, code};
 use crate::evidence::words;
@@ -43,7 +43,7 @@ pub(super) fn find_writes(source: &SourceText) -> WriteList {
     finder.list
 }
 
-/// Where a command runs.
+/// Where and how a command runs.
 #[derive(Clone, Debug, Default)]
 struct Scope {
     /// The hosts and containers that its wrappers name, joined. Empty if they name none.
@@ -52,7 +52,8 @@ struct Scope {
     depth: usize,
     /// Whether the command runs in the background, and the shell does not wait for it.
     is_detached: bool,
-    visibility: Visibility,
+    /// How much of the command's output reaches the log. None does after `curl ... > out`, unless `cat out` follows.
+    visibility: OutputVisibility,
     /// What must happen before the command can run, such as entering `app` in `cd app && curl ...`.
     /// If the line's output says `cd: app: No such file or directory`, then curl never ran.
     preconditions: Preconditions,
@@ -74,7 +75,7 @@ struct Finder {
     /// Limits the bytes that are read or copied, because a line may run the same text many times.
     budget: ExpansionBudget,
     list: WriteList,
-    /// The files that the line has written, by name.
+    /// The contents of the files that the line has written, by name. The line may go on to run one as a script.
     written_files: HashMap<String, Rc<str>>,
 }
 
@@ -88,15 +89,18 @@ impl Finder {
         // After `curl ... & wait`, the shell does wait for the background command.
         let waits = commands.iter().any(|command| command.words[0] == "wait");
         let preconditions = preconditions::of_commands(&commands);
-        let printed_file = PrintedFile::at_end_of(&commands);
+        // In `curl ... > out; cat out`, this file is `out`. Output that was sent there still reaches the log.
+        let file_printed_last = PrintedFile::at_end_of(&commands);
 
         for (mut command, own_preconditions) in commands.into_iter().zip(preconditions) {
-            // A command inside a wrapper gets the wrapper's preconditions, because the wrapper may hide errors from
-            // inside it. For example, `sh -c 'cd app && curl ...' 2>/dev/null` prints no error from `cd`.
-            let preconditions = if scope.depth == 0 { own_preconditions } else { scope.preconditions.clone() };
+            // Only the outermost line's preconditions are used, because a wrapper may hide the errors inside it.
+            // For example, `sh -c 'cd app && curl ...' 2>/dev/null` prints no error from `cd`.
+            let is_outermost_line = scope.depth == 0;
+            let preconditions = if is_outermost_line { own_preconditions } else { scope.preconditions.clone() };
             command.input = command.input.or(input.take());
             let is_detached = scope.is_detached || (command.is_detached && !waits);
-            let visibility = scope.visibility.min(Visibility::of(&command, printed_file.as_ref()));
+            // A wrapper can hide the output too, as in `sh -c 'curl ...' > out`. So the lower visibility applies.
+            let visibility = scope.visibility.min(OutputVisibility::of(&command, file_printed_last.as_ref()));
             self.search_command(command, &Scope { is_detached, visibility, preconditions, ..scope.clone() });
         }
     }
@@ -144,7 +148,7 @@ impl Finder {
             }
         } else {
             // An unknown program may be a wrapper too, as in `retry curl ...`.
-            match wrappers::client_in_arguments(&command) {
+            match wrappers::known_program_in_arguments(&command) {
                 Ok(Some(inner)) => self.search_inner(inner, command.input, &scope.nested()),
                 Ok(None) => {}
                 Err(limit) => _ = self.list.limits_reached.insert(limit),
@@ -180,7 +184,7 @@ impl Finder {
         for line in code::shell_lines(code, &literals) {
             self.search_line(&line, None, &scope.nested());
         }
-        // The code goes on after a command, and may fail there.
+        // The code itself may fail after the shell lines that it runs, so an error need not be theirs.
         self.list.note_fallible_step();
         if let Some(write) = code::direct_write(code, &literals, interpreter) {
             self.add_write(write, scope);

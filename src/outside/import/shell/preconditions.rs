@@ -52,7 +52,7 @@ pub(super) fn of_commands(commands: &[Command]) -> Vec<Preconditions> {
         }
         // An assignment is not a command, so in `A=1 && curl ...`, curl starts the chain.
         let starts_chain =
-            matches!(command.separator_before, Separator::Sequence | Separator::AndAfterAssignment | Separator::Or);
+            matches!(command.separator_before, Separator::Sequence | Separator::SequenceButMayNotRun | Separator::Or);
         if starts_chain {
             for_rest_of_chain = for_rest_of_line.clone();
             chain_follows_or = command.separator_before == Separator::Or;

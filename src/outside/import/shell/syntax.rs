@@ -26,8 +26,9 @@ pub(super) enum Separator {
     /// `;`, `&`, a line break or nothing.
     Sequence,
     And,
-    /// An `&&` that has only an assignment on its left, as in `A=1 && curl`.
-    AndAfterAssignment,
+    /// The command does not depend on the previous one, but is not certain to run. In `make; A=$(date) && curl`, curl
+    /// depends only on the assignment.
+    SequenceButMayNotRun,
     /// `||`. An unknown separator is treated as `||` too, which assumes the least about which commands ran.
     #[default]
     Or,
@@ -82,7 +83,7 @@ pub(super) struct Command {
     pub is_detached: bool,
 }
 
-/// A *group* is a subshell, a loop, a branch or `{ ... }`.
+/// The line as parsed so far.
 #[derive(Default)]
 struct PartialLine {
     finished: Vec<Command>,
@@ -91,14 +92,15 @@ struct PartialLine {
     pending_redirection: Option<&'static str>,
     /// The index in `finished` at which the current pipeline starts.
     pipeline_start: usize,
-    /// The innermost group comes last.
+    /// The subshells, loops, branches and `{ ... }` blocks that have not ended yet. The innermost comes last.
     open_groups: Vec<OpenGroup>,
-    /// Needed for a redirection after a group, as in `(a; b) > file`.
+    /// The `start` of the group that ended last. In `(a; b) > file`, the redirection applies from there on.
     last_closed_group_start: usize,
 }
 
+/// A *group* is a subshell, a loop, a branch or `{ ... }`.
 struct OpenGroup {
-    /// The index of its first command in `PartialLine::finished`.
+    /// The index in `PartialLine::finished` at which the group's pipeline starts. In `a | { b; }`, that is at `a`.
     start: usize,
     closing_token: &'static str,
 }
@@ -213,7 +215,8 @@ impl Parser {
         }
         match command.words.as_slice() {
             [] => {}
-            // After `for id in 1 2`, `$id` becomes `${1,2}`, so loops over different values give different commands.
+            // A loop's body is listed only once. After `for id in 1 2`, `$id` expands to the placeholder `${1,2}`, so
+            // that loops over different values do not look like repeats of each other.
             [keyword, name, _in, values @ ..] if keyword == "for" => {
                 self.variables.insert(name.clone(), format!("${{{}}}", values.join(",")));
             }
@@ -268,9 +271,9 @@ impl PartialLine {
             "for" | "while" | "until" => self.open_group("done"),
             "case" => self.open_group("esac"),
             ")" | "}" | "fi" | "done" | "esac" => {
-                // The token must match, because the `)` in `case x in a) b;; esac` only ends a pattern.
+                // A group ends only at its own closing token. The `)` in `case x in a) b;; esac` closes nothing.
                 let closed = self.open_groups.pop_if(|group| group.closing_token == token);
-                // Without a match, the whole line so far counts as the group.
+                // If nothing was closed, a redirection after this token applies to the whole line so far.
                 self.last_closed_group_start = closed.map_or(0, |group| group.start);
             }
             _ => {}
@@ -285,7 +288,7 @@ impl PartialLine {
         // In `mail < <(render)`, `mail` reads the output of `render`. The tokenizer yields two `<` in a row for that.
         let is_process_substitution = self.pending_redirection == Some("<");
         if is_process_substitution {
-            // Known limit: the command is not hashed, so `< <(render)` and `< <(date)` count as the same input.
+            // The hash is only a placeholder. As a known limit, `< <(render)` and `< <(date)` count as the same input.
             self.current.input = Some(StandardInput::Piped(Fingerprint::of(operator)));
         }
         self.pending_redirection = Some(operator);
@@ -310,7 +313,7 @@ impl PartialLine {
 
     /// Notes `file` in the current command, and in the earlier commands whose output also ends up there.
     fn set_final_output_file(&mut self, file: &str) {
-        /// Keeps the time linear in the length of the line.
+        /// Without this limit, a long line with many redirections would take quadratic time.
         const EARLIER_COMMANDS_MAX: usize = 64;
 
         let may_follow_group = match self.current.words.first() {
@@ -339,12 +342,11 @@ impl Command {
             return separator;
         }
 
-        // This is an assignment followed by `&&`. An assignment is not listed as a command, so `make; A=1 && curl`
-        // gives the list `[make, curl]`. Those two commands need a single separator.
+        // This is an assignment followed by `&&`. An assignment is not listed as a command, so the separators on its
+        // two sides must be combined into one.
         match self.separator_before {
-            // `And` would say that curl depends on make. `Sequence` would say that curl always runs, but some
-            // assignments can fail.
-            Separator::Sequence => Separator::AndAfterAssignment,
+            // In `make; A=1 && curl`, curl does not depend on make, but runs only if the assignment succeeds.
+            Separator::Sequence => Separator::SequenceButMayNotRun,
             // `make || A=1 && curl` is treated as `make || curl`.
             before_assignment => before_assignment,
         }

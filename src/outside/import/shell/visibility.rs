@@ -6,23 +6,23 @@ const HEAD_DEFAULT_LINES: usize = 10;
 
 /// How much of a command's output the line prints, from least to most.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::import) enum Visibility {
+pub(in crate::import) enum OutputVisibility {
     /// `curl ... > out`
     Hidden,
     /// `curl ... > out; head -5 out`
     FirstLines(usize),
     /// `curl ...`, or `curl ... > out; cat out`
     #[default]
-    End,
+    PrintedToEnd,
 }
 
-impl Visibility {
+impl OutputVisibility {
     pub(super) fn of(command: &Command, printed_file: Option<&PrintedFile>) -> Self {
         // curl can also redirect by itself, with `-w '%output{file}%{http_code}'`.
         if command.words.iter().any(|word| word.contains("%output{")) {
             return Self::Hidden;
         }
-        let Some(output_file) = &command.final_output_file else { return Self::End };
+        let Some(output_file) = &command.final_output_file else { return Self::PrintedToEnd };
         match printed_file {
             Some(file) if file.name == output_file.trim_start_matches("./") => file.visibility,
             _ => Self::Hidden,
@@ -40,7 +40,7 @@ impl Visibility {
                 let ends_with_number = printed.trim_end().lines().next_back().is_some_and(is_number);
                 is_number(printed) || (ends_with_number && printed.lines().count() < limit)
             }
-            Self::End => true,
+            Self::PrintedToEnd => true,
         }
     }
 }
@@ -48,7 +48,7 @@ impl Visibility {
 /// The file that a line prints last, such as `out` in `curl ... > out; cat out | head`.
 pub(super) struct PrintedFile {
     name: String,
-    visibility: Visibility,
+    visibility: OutputVisibility,
 }
 
 impl PrintedFile {
@@ -62,7 +62,7 @@ impl PrintedFile {
 
         // In `cat out | head`, the command before the pipe names the file.
         let source = from_end.next()?;
-        if last.separator_before != Separator::Pipe || visibility_through(source)? != Visibility::End {
+        if last.separator_before != Separator::Pipe || visibility_through(source)? != OutputVisibility::PrintedToEnd {
             return None;
         }
         Some(Self { name: file_argument(source)?, visibility })
@@ -70,10 +70,10 @@ impl PrintedFile {
 }
 
 /// How much of its input a command prints. `None` if that is unknown.
-fn visibility_through(command: &Command) -> Option<Visibility> {
+fn visibility_through(command: &Command) -> Option<OutputVisibility> {
     let words: Vec<&str> = command.words.iter().map(String::as_str).collect();
     let lines = match words[..] {
-        ["cat" | "tail", ..] => return Some(Visibility::End),
+        ["cat" | "tail", ..] => return Some(OutputVisibility::PrintedToEnd),
         // A second option, such as `-c 29`, may cut the output sooner.
         ["head", _, ref rest @ ..] if rest.iter().any(|word| word.starts_with('-')) => return None,
         ["head", "-n", lines, ..] => lines.parse().ok()?,
@@ -81,7 +81,7 @@ fn visibility_through(command: &Command) -> Option<Visibility> {
         ["head"] | ["head", _] => HEAD_DEFAULT_LINES,
         _ => return None,
     };
-    Some(Visibility::FirstLines(lines))
+    Some(OutputVisibility::FirstLines(lines))
 }
 
 /// The last argument, unless it is an option or an option's value.

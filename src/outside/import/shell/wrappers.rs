@@ -142,7 +142,7 @@ fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
 
 /// Treats an unknown program as a wrapper if its arguments hold a client that writes, as in `retry curl ...`.
 /// A *client* is a program that is known to call a server, such as `curl`, `psql` or `gh`.
-pub(super) fn client_in_arguments(command: &Command) -> Result<Option<InnerSource>, Limit> {
+pub(super) fn known_program_in_arguments(command: &Command) -> Result<Option<InnerSource>, Limit> {
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };
     // `find . -exec curl ...` runs the client, but `grep curl ...` only searches for its name.
     let start = match arguments.iter().position(|word| word == "-exec") {

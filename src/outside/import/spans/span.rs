@@ -113,8 +113,8 @@ impl Span {
             activity: activity(record, options, strings),
             start: record.start,
             end: record.end,
-            // A failed span that never ended has no outcome. It counts as a lost connection, which leaves its effect
-            // open.
+            // A failed span that never ended has no outcome. It counts as a lost connection, so it may have had an
+            // effect.
             failure: has_failed.then(|| record.outcome_for_caller().unwrap_or(CallOutcome::ConnectionReset)),
             annotations: (annotations != Annotations::default()).then(|| Box::new(annotations)),
             format: source.format,

@@ -192,7 +192,7 @@ impl TaskBuilder<'_> {
         // Counting needs to know whether spans may be missing. Sampling keeps or drops each trace as a whole.
         let coverage = count::LogCoverage {
             shows_every_effect: self.surroundings.shows_every_effect(first.span),
-            is_sampled_as_whole: nodes.iter().all(|node| self.tree.spans[node.span].trace_id == span.trace_id),
+            may_have_sampling_gaps: nodes.iter().any(|node| self.tree.spans[node.span].trace_id != span.trace_id),
         };
 
         let enclosing_deliveries: Vec<Option<DeliveryRef>> = nodes.iter().map(|node| node.enclosing_delivery).collect();

@@ -177,7 +177,7 @@ enum WaitingCall {
     Poll(WriteIndices),
     Read(usize),
     /// A local edit, or a write that the user's `--match` filter excludes from the check.
-    UncheckedChange,
+    OtherChange,
     /// A call with which the agent only keeps notes, such as `TodoWrite`.
     NoteTaking,
 }

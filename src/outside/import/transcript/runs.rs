@@ -34,13 +34,13 @@ enum StepKind {
     MarkedTool,
     /// A general span that is named like a write, such as `create_order`.
     WriteSpan,
-    /// Any other general span that could be a tool. [`TracedSteps::tool_names`] considers it only if a model asked for
-    /// it, or if it failed.
+    /// Any other general span that could be a tool, such as `sync_ledger`. It can count as a tool only if a model asked
+    /// for it, or if it failed.
     FunctionSpan,
     Model,
     Other,
-    /// Only a patch has been read so far, and a patch has no type.
-    PatchOnly,
+    /// No record has given the step's type yet. A patch has no type, so a step with only a patch stays unknown.
+    Unknown,
 }
 
 #[derive(Debug)]
@@ -79,15 +79,15 @@ impl TracedSteps {
             // A record without any type is a patch.
             (None, None) => (LogFormat::LangSmith, None),
         };
-        let kind = run_type.map_or(StepKind::PatchOnly, |run_type| StepKind::of(run_type, &record, options));
+        let kind = run_type.map_or(StepKind::Unknown, |run_type| StepKind::of(run_type, &record, options));
 
         let index = self.find_or_insert(record["id"].as_str(), format, line);
         let step = &mut self.all[index];
-        if step.kind == StepKind::PatchOnly {
+        if step.kind == StepKind::Unknown {
             step.kind = kind;
         }
 
-        // Of a model's output, only the requested calls and the text are kept.
+        // Keep the whole output of a step that may be a tool. Of a model's output, keep the text and requested calls.
         let output = take_field(&mut record, &["output", "outputs"]);
         match (step.kind, output) {
             (StepKind::Model, Some(output)) => {
@@ -141,7 +141,7 @@ impl TracedSteps {
         !self.tool_names().is_empty()
     }
 
-    /// How many calls a model asked for, of tools that have no step.
+    /// Counts the calls that a model asked for, but whose tool has no step anywhere in the export.
     pub(super) fn untraced_call_count(&self) -> usize {
         let names = self.tool_names();
         let is_traced = |tool: &str| names.iter().any(|name| is_named_after(name, tool));
@@ -156,17 +156,19 @@ impl TracedSteps {
     /// The line of each patch that ends a step whose start is missing. Nothing shows whether that step was a tool's.
     pub(super) fn orphan_result_lines(&self, options: &TrackedOptions) -> Vec<usize> {
         let has_result = |step: &TracedStep| step.is_error() || !step.output.is_empty();
-        let patches = self.all.iter().filter(|step| step.kind == StepKind::PatchOnly && has_result(step));
+        let patches = self.all.iter().filter(|step| step.kind == StepKind::Unknown && has_result(step));
         patches.filter(|step| options.selects_trace(&content::identifier(&step.trace))).map(|step| step.line).collect()
     }
 
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
-        // If the tool `pay` has marked steps, the general spans named `pay` are dropped, so that no call counts twice.
-        // If `pay` has no marked steps, those general spans are its calls.
-        let marked = self.marked_tool_names();
-        let unmarked: HashSet<String> = self.tool_names().difference(&marked).map(|name| (*name).to_owned()).collect();
-        self.all.retain(|step| {
-            matches!(step.kind, StepKind::MarkedTool | StepKind::Model) || unmarked.contains(step.name())
+        let marked_tools = self.marked_tool_names();
+        let tools_without_marked_steps: HashSet<String> =
+            self.tool_names().difference(&marked_tools).map(|name| (*name).to_owned()).collect();
+        self.all.retain(|step| match step.kind {
+            StepKind::MarkedTool | StepKind::Model => true,
+            // Keep a general span named `pay` only if `pay` is a tool that has no marked steps. If it has some, they
+            // already show its calls, which would then count twice.
+            _ => tools_without_marked_steps.contains(step.name()),
         });
 
         let mut traces: BTreeMap<String, Vec<EntrySlot>> = BTreeMap::new();
@@ -198,9 +200,9 @@ enum EntryKind {
     Reply,
 }
 
-/// The place of one entry in a conversation. The entry itself is built after sorting.
+/// Stands for a call, a result or a model's reply while they are sorted by time. The [`Entry`] is built afterwards.
 struct EntrySlot {
-    /// Never earlier than `step_start`.
+    /// The step's start for a call, and its end otherwise. If the end is missing or too early, the start is used.
     time: Option<u64>,
     /// Orders the entries that have the same time.
     step_start: Option<u64>,
@@ -212,7 +214,7 @@ impl TracedStep {
     fn new(format: LogFormat, line: usize) -> Self {
         Self {
             format,
-            kind: StepKind::PatchOnly,
+            kind: StepKind::Unknown,
             line,
             name: Value::Null,
             trace: Value::Null,
@@ -287,7 +289,7 @@ impl TracedStep {
                 let call = slot(self.start, EntryKind::Call);
                 if has_ended { vec![call, slot(self.end, EntryKind::Result)] } else { vec![call] }
             }
-            StepKind::Other | StepKind::PatchOnly => Vec::new(),
+            StepKind::Other | StepKind::Unknown => Vec::new(),
         }
     }
 
@@ -298,7 +300,7 @@ impl TracedStep {
             EntryKind::Reply => Entry::AssistantMessage(message_text(&self.output.value())),
             EntryKind::Call => {
                 let input = self.input.value();
-                // LangSmith wraps a single input in an object.
+                // LangSmith wraps a single input in an object: `{"input": ...}`.
                 let is_wrapped =
                     self.format == LogFormat::LangSmith && input.as_object().is_some_and(|input| input.len() == 1);
                 Entry::call(&id, &self.name, if is_wrapped { input.get("input").unwrap_or(&input) } else { &input })

@@ -6,13 +6,15 @@
 //! 2. It has the same *content*: the same idempotency key, or else exactly the same payload. This is needed if the
 //!    client passed on no trace context, or if a span in between is missing.
 //! 3. It is not in the log, so a call is made from the server span alone.
+//!
+//! A *node* holds one call together with the indices of its spans.
 
 use std::collections::HashMap;
 
 use super::{CallNode, CallsBuilder, NodeIndex, is_logged_payload};
 use crate::evidence::Fingerprint;
 use crate::import::access::Access;
-use crate::import::limit::{CALLERS_MAX, Limit};
+use crate::import::limit::{CANDIDATE_CALLS_MAX, Limit};
 use crate::import::spans::request::{Protocol, Request};
 use crate::import::spans::roles::SpanRole;
 use crate::import::spans::span::Span;
@@ -48,7 +50,8 @@ impl CallsBuilder<'_> {
                 continue;
             }
 
-            let has_untried_calls = candidates.len() > CALLERS_MAX;
+            // `choose_call` tries a limited number of candidates. Warn the user if that may have hidden a duplicate.
+            let has_untried_calls = candidates.len() > CANDIDATE_CALLS_MAX;
             if has_untried_calls && request.access.may_duplicate() {
                 self.calls.limit_hits.push(span.limit_hit_here(Limit::Callers));
             }
@@ -64,8 +67,8 @@ impl CallsBuilder<'_> {
             return Some(node);
         }
 
-        // The server may name a tool or SDK span as its parent, and not the request inside that wrapper. Take the last
-        // call that the wrapper sent before the server's span began, or else its first.
+        // The enclosing span is not a call, but it may be a *wrapper*: a tool's or an SDK's span with calls inside.
+        // Take the last call that the wrapper sent before the request arrived, or else its first call.
         let nodes = self.nodes_by_wrapper.get(&enclosing)?;
         let arrived_at = self.tree.spans[server].start;
         let sent_count = nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= arrived_at);
@@ -93,27 +96,29 @@ impl CallsBuilder<'_> {
         let nodes = &self.calls.nodes;
         let sent_count = candidates.partition_point(|node| nodes[*node].call.sent_at <= server.start);
 
-        // To bound the time, only a window of `CALLERS_MAX` calls is tried. It is centred on the request's arrival,
-        // but moved back if it would reach past the last candidate.
-        let centred_start = sent_count.saturating_sub(CALLERS_MAX / 2);
-        let latest_start = candidates.len().saturating_sub(CALLERS_MAX);
-        let window = candidates.iter().skip(centred_start.min(latest_start)).take(CALLERS_MAX).copied();
+        // To stay fast, try only a window of the candidates: half sent before the request arrived, and half after.
+        // Near either end of the list, the window is shifted to fit.
+        let centred_start = sent_count.saturating_sub(CANDIDATE_CALLS_MAX / 2);
+        let latest_start = candidates.len().saturating_sub(CANDIDATE_CALLS_MAX);
+        let window = candidates.iter().skip(centred_start.min(latest_start)).take(CANDIDATE_CALLS_MAX).copied();
         let mut undelivered = window.filter(|node| nodes[*node].call.deliveries.is_empty());
 
         // If the span names no parent, the client passed on no trace context. The call may then be in any trace.
         if server.is_root() {
-            // If all calls have been delivered, the last one that was sent has arrived again.
-            return undelivered.next().or(candidates[..sent_count].last().copied());
+            // If every call already has a delivery, this span is taken for a redelivery of the last one sent.
+            let last_sent = candidates[..sent_count].last().copied();
+            return undelivered.next().or(last_sent);
         }
-        // The span names a parent, so its call is in the same trace. If no call there fits, the client was killed
-        // before it exported its span.
+        // The client did pass on its trace context, but a span above the server's is missing from the log. The call
+        // must still be in the same trace.
         undelivered.find(|node| self.tree.spans[nodes[*node].span].trace_id == server.trace_id)
     }
 
     /// Adds a call of which the log has only the server's span.
     fn add_call_without_client(&mut self, index: SpanIndex, span: &Span, request: &Request) -> NodeIndex {
         let mut node = CallNode::new(index, span, request);
-        // A consumed message, or a child span of unknown protocol, might not be a write.
+        // Some spans do not show whether the call writes: those that consume a queue's message, and child spans whose
+        // protocol is unknown.
         let is_unknown_child_span = request.protocol == Protocol::Unknown && !span.is_root();
         if request.protocol == Protocol::Message || is_unknown_child_span {
             node.presume_read_unless_it_had_effect();
@@ -129,8 +134,8 @@ impl CallsBuilder<'_> {
         node.server_span.get_or_insert(index);
         node.task_field_hash = node.task_field_hash.or(request.task_field_hash);
         node.call.key.fill_if_missing(&request.key);
-        // If the server logged no payload, its arguments are only attributes of its span. Those are not taken, because
-        // they may differ between duplicates, as a new order's ID does.
+        // Take the server's arguments only if they are the request's payload. Otherwise they are attributes of its
+        // span, such as a new order's ID, which may differ between duplicates.
         if node.call.arguments.is_none() && is_logged_payload(request.arguments.as_deref()) {
             node.call.arguments.clone_from(&request.arguments);
         }
@@ -145,7 +150,7 @@ impl CallsBuilder<'_> {
             responded_at: span.end,
             status: request.outcome.and_then(CallOutcome::status),
             is_replay: request.is_replay,
-            // Two direct deliveries show that the client's library resent the request, since no proxy could copy it.
+            // A request is direct if the log shows nothing, such as a proxy, between the client and the server.
             is_direct_http: request.protocol == Protocol::Http && !has_span_in_between,
             // Deliveries of one message to different consumers are not duplicates.
             consumer: is_message.then(|| Fingerprint::of((&span.service_name, span.name_hash, request.message_id))),

@@ -13,9 +13,9 @@ use crate::import::spans::tree::SpanIndex;
 
 /// Equal for all spans with one logged route in one trace, such as all runs of `pay`.
 #[derive(PartialEq, Eq, Hash)]
-struct NameInTrace(Fingerprint);
+struct LoggedRouteInTrace(Fingerprint);
 
-impl NameInTrace {
+impl LoggedRouteInTrace {
     fn of(span: &Span) -> Self {
         Self(Fingerprint::of((&span.trace_id, span.logged_route())))
     }
@@ -24,12 +24,13 @@ impl NameInTrace {
 impl CallsBuilder<'_> {
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
         let first_route_by_wrapper = self.separate_requests_of_different_tasks();
-        self.join_calls_named_like_wrappers(&first_route_by_wrapper);
+        self.join_calls_with_route_of_wrapper(&first_route_by_wrapper);
     }
 
-    /// Equal requests are different tasks if different tools sent them. And if a tool sends its request again after a
-    /// success, it is assumed to want a second charge. So the grouping route includes the wrapper, and the number of
-    /// earlier successes:
+    /// The first pass adds two things to a request's grouping route:
+    ///
+    /// - The logged route of its wrapper, because equal requests from different tools are different tasks.
+    /// - The number of earlier successes, because a tool that charges again after a success is assumed to mean it.
     ///
     /// ```text
     /// pay                     the grouping route
@@ -38,8 +39,9 @@ impl CallsBuilder<'_> {
     /// └ POST /charges  201    (pay, POST /charges, 1)    another task
     /// ```
     ///
-    /// Returns the grouping route of the first request under each wrapper's name: here `(pay, POST /charges, 0)`.
-    fn separate_requests_of_different_tasks(&mut self) -> HashMap<NameInTrace, Fingerprint> {
+    /// Returns a map from each wrapper's logged route to the grouping route of its first request. Here, it maps `pay`
+    /// to `(pay, POST /charges, 0)`.
+    fn separate_requests_of_different_tasks(&mut self) -> HashMap<LoggedRouteInTrace, Fingerprint> {
         let spans = &self.tree.spans;
         // The number of successful requests so far, by wrapper and logged route.
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
@@ -61,36 +63,38 @@ impl CallsBuilder<'_> {
             if node.call.succeeded() {
                 *earlier_successes += 1;
             }
-            first_route_by_wrapper.entry(NameInTrace::of(&spans[wrapper])).or_insert(node.grouping_route);
+            first_route_by_wrapper.entry(LoggedRouteInTrace::of(&spans[wrapper])).or_insert(node.grouping_route);
         }
         first_route_by_wrapper
     }
 
-    /// If a call has the name of a wrapper, it is taken for another attempt at that wrapper's first request.
+    /// The second pass finds each call that has the same logged route as a wrapper. That call gets the grouping route
+    /// of the wrapper's first request, so that the two can be one task. This matters in two cases.
     ///
-    /// For example, a tool times out with no request in the log, and the agent runs the tool again:
-    ///
-    /// ```text
-    /// pay  timed out             is named like the wrapper `pay`, so it joins A
-    /// pay
-    /// └ POST /charges  201       A
-    /// ```
-    ///
-    /// The rule also tells an SDK from a tool. A tool may charge twice on purpose, but an SDK that was asked for one
-    /// charge must not. If the SDK's span is named after its request, the second charge is joined as a duplicate:
+    /// In the first case, a tool times out with no request in the log, and the agent runs the tool again:
     ///
     /// ```text
+    ///                          before this pass           after it
+    /// pay  timed out           pay                        (pay, POST /charges, 0)
     /// pay
-    /// └ POST /charges            the SDK's span
-    ///   ├ POST /charges  201     B
-    ///   └ POST /charges  201     is named like the SDK's span, so it joins B
+    /// └ POST /charges  201     (pay, POST /charges, 0)    unchanged
     /// ```
-    fn join_calls_named_like_wrappers(&mut self, first_route_by_wrapper: &HashMap<NameInTrace, Fingerprint>) {
+    ///
+    /// In the second case, an SDK is asked for one charge, but makes two. The first pass took the second 201 for
+    /// another task. That request has the same logged route as the SDK's span, so this pass joins the two again:
+    ///
+    /// ```text
+    /// pay                      before this pass           after it
+    /// └ POST /charges (SDK)
+    ///   ├ POST /charges  201   (SDK, POST /charges, 0)    unchanged
+    ///   └ POST /charges  201   (SDK, POST /charges, 1)    (SDK, POST /charges, 0)
+    /// ```
+    fn join_calls_with_route_of_wrapper(&mut self, first_route_by_wrapper: &HashMap<LoggedRouteInTrace, Fingerprint>) {
         let spans = &self.tree.spans;
         for node in &mut self.calls.nodes {
             // Known limit: if an SDK charges twice outside any tool, its requests stay separate tasks.
             if node.is_tool_or_inside_tool
-                && let Some(&route) = first_route_by_wrapper.get(&NameInTrace::of(&spans[node.span]))
+                && let Some(&route) = first_route_by_wrapper.get(&LoggedRouteInTrace::of(&spans[node.span]))
             {
                 node.grouping_route = route;
             }

@@ -22,7 +22,8 @@ use crate::import::spans::request::{Protocol, Request};
 use crate::import::spans::tree::{SpanIndex, SpanTree};
 use crate::import::task::{Call, LoggedKey};
 
-/// The span directly inside a wrapper, on the way to the call.
+/// The span directly inside a wrapper. In the picture above, that is a `Tool` for `shop_pay`, the `Sdk` for `pay`, and
+/// the `Call` for `charges.create`.
 #[derive(Clone, Copy)]
 enum InnerSpan<'a> {
     Tool { name: &'a str },
@@ -56,14 +57,15 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     node.outermost_span = wrapper_index;
     node.is_tool_or_inside_tool |= wrapper.protocol == Protocol::Tool;
 
-    // A call inherits nothing from a sub-agent, whose arguments are not the call's. Only the name tells a sub-agent
-    // from a tool that is logged twice: `shop_pay` ends with the name of the tool inside, and `billing_agent` does not.
+    // A call inherits nothing from a sub-agent, whose arguments are not the call's. A wrapper around a tool is taken
+    // for a sub-agent unless its name ends with that tool's name. So `billing_agent` is one, and `shop_pay` is not.
     let wrapper_is_agent = matches!(inner, InnerSpan::Tool { name } if !wrapper.operation.ends_with(name));
     if wrapper_is_agent {
         return;
     }
 
     inherit_arguments_and_key(&mut node.call, wrapper, inner);
+    // The task field is an argument that names the task, as the user declares with `--task-field order_id`.
     node.task_field_hash = node.task_field_hash.or(wrapper.task_field_hash);
 
     // A tool's name helps to decide the call's `access`: whether it reads or writes.
@@ -79,7 +81,7 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
 }
 
 fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpan<'_>) {
-    // Without a payload, a call has at most its span's attributes, such as `order.id`. The wrapper's arguments win.
+    // The call takes the wrapper's arguments, unless it logged a payload of its own.
     let call_has_payload = is_logged_payload(call.arguments.as_deref());
     let takes_arguments = wrapper.arguments.is_some() && !call_has_payload;
     if takes_arguments {
@@ -92,18 +94,21 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpa
     }
     match wrapper.key {
         LoggedKey::Known(_) => call.key.clone_from(&wrapper.key),
-        // The wrapper may hide a key: the key was redacted, or the tool logged no arguments. The POST may have sent
-        // that key in an unlogged header. But if only the POST logged what it sent, its span is the better evidence.
+        // `Unknown` means that the wrapper may hide a key: the key was redacted, or the tool logged no arguments.
+        // The call may have sent that key, so its own key becomes unknown too.
         LoggedKey::Unknown => {
+            // But a call that logged its payload is better evidence than a wrapper that logged no arguments.
             let call_is_better_evidence = call_has_payload && wrapper.arguments.is_none();
             if !call_is_better_evidence {
                 call.key = LoggedKey::Unknown;
             }
         }
-        // The wrapper shows no key. That removes a doubt if a tool is logged twice: the inner `pay` lacks its
-        // arguments, but the outer `shop_pay` has them, and they contain no key.
+        // `Absent` means that the wrapper has no key. This matters only for a tool that is logged twice. If the inner
+        // `pay` logged no arguments, the arm above has set the call's key to `Unknown`. The outer `shop_pay` now
+        // supplies those arguments, and they contain no key, so set it back.
         LoggedKey::Absent => {
-            if takes_arguments && matches!(inner, InnerSpan::Tool { .. }) {
+            let is_tool_logged_twice = matches!(inner, InnerSpan::Tool { .. });
+            if is_tool_logged_twice && takes_arguments {
                 call.key = LoggedKey::Absent;
             }
         }

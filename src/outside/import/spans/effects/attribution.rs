@@ -13,7 +13,7 @@
 
 use std::collections::HashMap;
 
-use crate::import::limit::{CALLERS_MAX, Limit};
+use crate::import::limit::{CANDIDATE_CALLS_MAX, Limit};
 use crate::import::spans::calls::{CallNode, Calls, DeliveryRef, NodeIndex};
 use crate::import::spans::roles::{self, SpanRole};
 use crate::import::spans::tree::{NearestSpans, SpanIndex, SpanTree};
@@ -77,7 +77,7 @@ impl<'a> Attributor<'a> {
 
         // A span is exported when it ends. If a service is killed during a request, it may have exported the write's
         // span, but not the server's. So the write goes to the latest earlier call that has no server span.
-        let mut latest_calls = in_trace[..earlier_count].iter().rev().take(CALLERS_MAX);
+        let mut latest_calls = in_trace[..earlier_count].iter().rev().take(CANDIDATE_CALLS_MAX);
         if has_missing_ancestor && let Some(&node) = latest_calls.find(|node| nodes[**node].server_span.is_none()) {
             return Some(Attribution {
                 delivery: self.implied_delivery(node, write),
@@ -96,7 +96,7 @@ impl<'a> Attributor<'a> {
         }
 
         // `latest_calls` left out some of the earlier calls, so the user is warned.
-        if has_missing_ancestor && earlier_count > CALLERS_MAX {
+        if has_missing_ancestor && earlier_count > CANDIDATE_CALLS_MAX {
             self.calls.limit_hits.push(span.limit_hit_here(Limit::Callers));
         }
         None

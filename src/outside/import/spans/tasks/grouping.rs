@@ -26,7 +26,7 @@ const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
 const UNLIMITED_WINDOW_NS: u64 = u64::MAX;
 
 impl TaskBuilder<'_> {
-    /// Finds each call's task (`memberships`). The level `above` must already be grouped.
+    /// Stores each call's task in `level.memberships`. The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.facts_in_tree(node)).collect();
         match above {
@@ -58,11 +58,14 @@ impl TaskBuilder<'_> {
             host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
             client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service_name)),
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service_name)),
+            // A value that all attempts at one task share, such as an order number.
             task_name: node.task_field_hash.or_else(|| self.task_name_from_attributes(node)),
-            rerun_fingerprint: None, // Set afterwards, by `group`.
-            // The retry of a failed call is normally in the same scope.
+            // `group` sets this afterwards, to link the calls of work that ran twice, such as the two charges.
+            rerun_fingerprint: None,
+            // The scope is the part of the log in which a failed call's retry is expected.
             scope: conversation.unwrap_or(trace),
-            turn: self.turn(node, trace),
+            // A repeat after a success joins the same task only if this value is present, and equal for both calls.
+            turn: if is_harmless_tool_call(node) { None } else { Some(self.stretch_between_deletions(node, trace)) },
             repeat_window: if span.format == LogFormat::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
             retry_location: self.retry_location(node, conversation),
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
@@ -72,18 +75,10 @@ impl TaskBuilder<'_> {
         }
     }
 
-    /// After a success, an equal call joins the same task only if both calls are in one *turn*: a stretch of a trace in
-    /// which the client deleted nothing. "Order, cancel, order" has two turns, and therefore two tasks.
-    ///
-    /// `None` if an equal call after a success is always a new task.
-    fn turn(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
-        // Agents repeat harmless tools on purpose. A tool is suspect if its name suggests harm, as `create_order` does,
-        // or if the server's span is there to show its effect.
-        let is_suspect = node.access == Access::Create || node.server_span.is_some();
-        if node.is_tool_or_inside_tool && !is_suspect {
-            return None;
-        }
-        Some(Fingerprint::of((trace, self.surroundings.deletions_before(node))))
+    /// Identifies the stretch of a trace within which equal, successful calls are one task. Each deletion by the client
+    /// starts a new stretch, so the orders in "order, cancel, order" are two tasks.
+    fn stretch_between_deletions(&self, node: &CallNode, trace: Fingerprint) -> Fingerprint {
+        Fingerprint::of((trace, self.surroundings.deletions_before(node)))
     }
 
     fn task_name_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
@@ -107,25 +102,32 @@ impl TaskBuilder<'_> {
             return RetryLocation::Unknown;
         }
         let Some(parent) = self.tree.parent(node.outermost_span) else {
-            // A root span starts its own trace, so its retry would start another. Any other span has a parent that is
-            // missing from the log.
+            // If the span is a root, the client starts a trace for each call, so a retry would have its own trace.
+            // If it is not a root, its parent is missing from the log.
             return if span.is_root() { RetryLocation::OwnTrace } else { RetryLocation::Unknown };
         };
 
-        // Any parent span counts as a *job*. If a job such as `nightly-billing` fails, it is expected to run again, and
-        // to retry the call in a new trace. That is not expected of a server or a queue consumer, whose next span may
-        // be for somebody else's request.
+        // The parent is the *job* that made the call, such as `nightly-billing`. A failed job is expected to run again,
+        // and to retry the call in a new trace. A server or a queue consumer is not, because its next span may be for
+        // somebody else's request.
         let job = &self.tree.spans[parent];
         let is_expected_to_run_again = job.failure.is_some() && !job.kind.is_server_or_consumer();
         RetryLocation::Job { name: job.name_hash, is_expected_to_run_again }
     }
 }
 
+/// Whether the call comes from a tool that is presumed harmless. Agents repeat such tools on purpose.
+fn is_harmless_tool_call(node: &CallNode) -> bool {
+    let creates_something = node.access == Access::Create;
+    let server_may_show_effect = node.server_span.is_some();
+    node.is_tool_or_inside_tool && !creates_something && !server_may_show_effect
+}
+
 fn top_task_of(node: &CallNode, membership: &TaskMembership, above: Option<&Level>) -> TopTaskId {
     match (node.enclosing_delivery, above) {
         // A charge serves the same top task as the order that the shop was handling.
         (Some(delivery), Some(above)) => above.top_task_ids[delivery.node],
-        // The call is at the top level itself.
+        // The call is at the top level, so its own task is the top task.
         _ => membership.task,
     }
 }

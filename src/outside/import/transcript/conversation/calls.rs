@@ -6,7 +6,7 @@
 //! | `create_issue`, or `Bash` with `curl -d a=1 URL` | `Writes` | find duplicates |
 //! | `get_issue`, or `Bash` with no recognised write | `Read` | show whether the agent checked before a retry |
 //! | `TodoWrite` | `NoteTaking` | recognise its result, which is ignored |
-//! | `Edit`, which is safe to repeat | `UncheckedChange` | explain why the agent repeats a write |
+//! | `Edit`, which is safe to repeat | `OtherChange` | explain why the agent repeats a write |
 
 use serde_json::{Map, Value};
 
@@ -113,7 +113,7 @@ impl Conversation {
             WaitingCall::NoteTaking
         } else {
             // An edit, or a write that `--match` excludes.
-            WaitingCall::UncheckedChange
+            WaitingCall::OtherChange
         }
     }
 }

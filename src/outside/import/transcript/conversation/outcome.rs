@@ -1,7 +1,7 @@
 //! Reads how a write ended, from its result and its arguments.
 //!
 //! A *definite* rejection is certain, like a status of 400. An *apparent* rejection is inferred from an error message,
-//! and may be revised if the same call then succeeds.
+//! such as "Template not found". Both count as no effect, but a later pass may overrule an apparent rejection.
 
 use serde_json::Value;
 
@@ -21,8 +21,8 @@ impl Write {
         // A shell command has one output for all its steps. The write's place among those steps decides whether the
         // write caused an error in that output.
         if let Some(place_in_command) = &self.place_in_command {
-            // An agent may poll a long command for more output, and a poll's result lacks what was printed before. So
-            // only the first result is whole. `end` is unset until that result has been read.
+            // A long command has several results if the agent polls it. Only the first has the whole output so far,
+            // because each later result leaves out what was printed before.
             let is_first_result = self.call.end.is_none();
             return place_in_command.outcome(ShellOutput { is_whole: is_first_result, ..result.as_command_output() });
         }
@@ -32,7 +32,7 @@ impl Write {
             reader::classify(RawResponse::Logged { text, is_error: result.is_error }, call)
         };
 
-        // First read the text alone. That is cheap, and is enough to recognise a success.
+        // First classify the text alone. That is cheap, and is enough to recognise a success.
         match classify(&result.text, None).kind {
             ResponseKind::Success => return CallOutcome::SUCCESS,
             // For a tool such as `deployment_status`, "running" is a complete answer.
@@ -40,24 +40,31 @@ impl Write {
             _ => {}
         }
 
-        // Otherwise read it again, ignoring words that it quotes from the arguments. The error words may be the call's
-        // own, such as the title of a bug report.
+        // A successful result may look like an error because it echoes an argument, such as the title "Login failed".
+        // So classify it again with the arguments, which makes the classifier ignore the echoed words.
         let arguments = self.call.arguments.as_ref().map(|arguments| Value::from(arguments.to_shown_map()));
-        let reading = classify(&result.text, arguments.as_ref());
-        let first_sentence = result.text.split(". ").next().unwrap_or_default();
-        match reading.reason {
-            // An SQL statement fails as a whole, whatever words its error quotes from the data.
-            Reason::OtherError | Reason::PartialFailure if self.tool_kind == ToolKind::Sql => {
-                CallOutcome::ApparentRejection
-            }
-            // If the first sentence is a refusal, the rest is only advice to the model. That advice may mention the
-            // server or its response, which makes the whole text look like another kind of error.
-            Reason::OtherError
-                if classify(first_sentence, arguments.as_ref()).reason == Reason::RefusalAfterPossibleEffect =>
-            {
-                CallOutcome::ApparentRejection
-            }
-            _ => failure::to_outcome(reading),
+        let classification = classify(&result.text, arguments.as_ref());
+        let is_unrecognised_error = classification.reason == Reason::OtherError;
+        let sounds_partly_done = classification.reason == Reason::PartialFailure;
+
+        // An SQL statement fails as a whole, so it had no effect even if its error sounds as if a part was done.
+        if self.tool_kind == ToolKind::Sql && (is_unrecognised_error || sounds_partly_done) {
+            return CallOutcome::ApparentRejection;
         }
+
+        // A refusal may go unrecognised because advice follows it, as in "Template not found. Pick another to avoid an
+        // invalid response." So try the first sentence alone.
+        if is_unrecognised_error {
+            let first_sentence = result.text.split(". ").next().unwrap_or_default();
+            if sounds_like_refusal(classify(first_sentence, arguments.as_ref()).reason) {
+                return CallOutcome::ApparentRejection;
+            }
+        }
+        failure::to_outcome(classification)
     }
+}
+
+/// True for a message such as "Template not found". Its wording suggests that nothing happened, but cannot prove it.
+fn sounds_like_refusal(reason: Reason) -> bool {
+    reason == Reason::RefusalAfterPossibleEffect
 }

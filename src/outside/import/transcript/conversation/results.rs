@@ -1,7 +1,10 @@
 //! Adds a tool's result to a conversation. The result ends the latest call that waits under the same id.
 //!
 //! A result for which no call is waiting is an *orphan*. Its call may be missing from the log, so it is kept for a
-//! warning. In some formats, an id is empty or only the name of a tool, and so cannot tell calls apart.
+//! warning.
+//!
+//! A call normally has an id of its own, such as `call_7`. In some formats, the id is empty or only the name of a tool,
+//! such as `charge`, so several calls share it.
 
 use super::{Conversation, WaitingCall};
 use crate::evidence::Fingerprint;
@@ -11,7 +14,7 @@ use crate::import::transcript::{EntryOrigin, ToolResult};
 
 impl Conversation {
     pub(super) fn add_result(&mut self, result: &ToolResult, origin: EntryOrigin) {
-        // A result that `is_for_latest_call` has no id, and answers the call just before it.
+        // Some results are not matched by id, but simply answer the latest call. Those are never orphans.
         if !result.is_for_latest_call && self.is_orphan(&result.id) {
             return self.add_orphan(result, origin);
         }
@@ -28,8 +31,9 @@ impl Conversation {
             // A call that asks about a shell line that was still running. It may correct the outcome of those writes.
             WaitingCall::Poll(writes) => self.end_poll(writes, result, origin),
             WaitingCall::Read(index) => self.end_read(index, result),
-            // In "deploy, edit a file, deploy", the edit explains the second deploy, so its position is kept.
-            WaitingCall::UncheckedChange => {
+            // A change that is not examined for duplicates, such as a file edit. Its step (its position in the
+            // conversation) is kept, because the change may fix a failed write: "deploy fails, edit a file, deploy".
+            WaitingCall::OtherChange => {
                 if result.outcome().is_success() {
                     self.changes.success_steps.push(self.current_step);
                 }
@@ -42,7 +46,7 @@ impl Conversation {
     fn is_orphan(&self, id: &str) -> bool {
         let Some(waiting) = self.waiting_calls_by_id.get(id) else { return true };
         let is_already_answered = waiting.is_empty();
-        // A second result for `call_7` is only a repeated line. A second result for a tool's name, such as `charge`,
+        // A second result for `call_7` is only a repeated line. But a second result for a shared id, such as `charge`,
         // belongs to another call, which the log lacks.
         is_already_answered && self.is_empty_or_tool_name(id)
     }
@@ -53,8 +57,8 @@ impl Conversation {
 
     fn add_orphan(&mut self, result: &ToolResult, origin: EntryOrigin) {
         let is_ambiguous = result.outcome().is_ambiguous();
-        // When its context is full, an agent replaces its earlier messages with a summary, which explains the missing
-        // call. But a result such as a timeout is still kept, because the agent may repeat its call.
+        // An orphan is expected after a summary, with which an agent replaces its earlier messages when its context is
+        // full. Ignore such an orphan, unless it is ambiguous like a timeout: the agent may then repeat the call.
         if origin.follows_summary && !is_ambiguous {
             return;
         }

@@ -1,10 +1,10 @@
 //! Groups the writes of a finished conversation into tasks: a write and its retries.
 //!
 //! A resumed session copies earlier tool calls, so one call may be in several conversations. The longest such
-//! conversation *owns* the call. Three steps keep anything from being reported twice:
+//! conversation *owns* the call. Three rules keep anything from being reported twice:
 //!
 //! 1. A task is dropped if another conversation owns all its calls.
-//! 2. In the remaining tasks, a tool call adds to the import's totals only once, and only in its owner.
+//! 2. Only a call's owner counts it in the import's total number of calls.
 //! 3. Repeating a shell line with two writes gives two tasks, but is one mistake. [`overlaps`] drops the second task.
 
 use std::collections::HashSet;
@@ -25,13 +25,15 @@ use crate::import::transcript::copies::{CallOwners, ConversationId};
 impl Conversation {
     /// Passes each task to `emit`, except for copies of another conversation's tasks. Returns the number of tool calls
     /// that this conversation owns.
-    pub(in crate::import::transcript) fn analyze(
+    pub(in crate::import::transcript) fn emit_tasks(
         mut self,
         conversation_id: ConversationId,
         owners: &CallOwners,
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
+        // If the agent repeats a call after "something went wrong", the first call now counts as a possible effect.
+        // The exception is a repeat after one of the agent's `changes`, such as a file edit that may be a fix.
         repeats::revise_outcomes(&mut writes, &self.changes);
         let mut writes_by_task = group_by_task(writes);
 
@@ -90,14 +92,18 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
     let mut calls = Vec::with_capacity(writes.len());
     for write in &writes {
         let facts = write.call.grouping_facts(Fingerprint::of(&write.tool_name));
-        // With `--task-field order_id`, the user declares that the value of that argument names the task.
-        let mut call = LoggedCall { task_name: write.task_field_hash, turn: turn_for_grouping(write), ..facts };
+        let mut call = LoggedCall {
+            // With `--task-field order_id`, the user declares that the value of that argument names the task.
+            task_name: write.task_field_hash,
+            // A repeat after a success joins the same task only if this value is present, and equal for both calls.
+            turn: if is_usually_repeated_on_purpose(write) { None } else { Some(stretch_of_work(write)) },
+            ..facts
+        };
 
-        // Absent arguments normally mean that the log omits them, so they match any arguments. But suppose that the
-        // tool declines `pay()` with "amount is required". That call probably had no arguments at all. It gets an empty
-        // set of arguments, so that a later `pay(5)` is not taken for its retry.
-        if write.call.outcome() == Some(CallOutcome::ApparentRejection) {
-            call.arguments.get_or_insert(&empty_arguments);
+        // If `pay()` is rejected with "amount is required", a later `pay(5)` is not its retry. So give the rejected
+        // call empty arguments. `None` would mean that they were not logged, and would match any arguments.
+        if call.arguments.is_none() && write.call.outcome() == Some(CallOutcome::ApparentRejection) {
+            call.arguments = Some(&empty_arguments);
         }
         calls.push(call);
     }
@@ -107,15 +113,17 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
     split_into_tasks(writes, &memberships, |write| &mut write.call)
 }
 
-/// Two equal, successful calls are taken for one task if they are in the same *turn*. A new turn starts when the
-/// user speaks, because the user may have asked for the second call.
-fn turn_for_grouping(write: &Write) -> Option<Fingerprint> {
-    // If a tool creates nothing, a repeat is usually deliberate. With `None`, a repeat after a success is a new task.
-    if write.access != Access::Create {
-        return None;
-    }
-    // In "charge, refund, charge", the second charge is probably intended. So an undo also counts as a new turn.
-    Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
+/// True for a write that creates nothing new, such as `update_status`. False for one such as `create_order`.
+fn is_usually_repeated_on_purpose(write: &Write) -> bool {
+    write.access != Access::Create
+}
+
+/// Identifies the stretch of the conversation within which equal, successful calls are one task.
+///
+/// A new stretch starts with each turn of the user, who may have asked for the second call. One also starts after an
+/// undo, because the second charge in "charge, refund, charge" is probably intended.
+fn stretch_of_work(write: &Write) -> Fingerprint {
+    Fingerprint::of((write.turn, write.earlier_undo_count))
 }
 
 /// Whether a single other conversation owns every call of the task, and so reports the task itself.
@@ -125,7 +133,8 @@ fn is_copied_task(writes: &[Write], other_owner: impl Fn(ToolCallIndex) -> Optio
     writes.iter().all(|write| other_owner(write.tool_call_index) == Some(first_owner))
 }
 
-/// A shell line with several writes is one tool call, so it is counted at only one of those writes.
+/// Marks the writes that must not add to the total number of calls. Either another conversation owns their tool call,
+/// or another write of the same shell line has already been counted.
 fn mark_calls_counted_elsewhere(
     writes_by_task: &mut [Vec<Write>],
     other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>,

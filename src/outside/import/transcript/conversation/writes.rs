@@ -24,8 +24,8 @@ impl Conversation {
         origin: EntryOrigin,
         format: LogFormat,
     ) -> WriteIndices {
-        // The import shows the agent's last message as its report on the work. A message from before these writes says
-        // nothing about how they ended, so that message is dropped.
+        // Forget the agent's last message to the user. It would be shown as the agent's report on these writes,
+        // although it came before them.
         self.last_messages.remove(&self.turn);
         self.memory_usage.count_writes(&parsed_writes);
 
@@ -39,11 +39,11 @@ impl Conversation {
     fn add_write(&mut self, parsed: ToolUse, origin: EntryOrigin, format: LogFormat) {
         let tool_call_index = self.tool_call_count() - 1;
         let tool_name: Arc<str> = parsed.tool_name.into();
-        // When a background command finishes, this map shows whether the agent has already run the command again.
         self.latest_call_by_tool_name.insert(Arc::clone(&tool_name), tool_call_index);
 
-        // If two equal writes get different counts, something was undone between them, as in "charge, refund, charge".
-        // The repeat is then intended. A tool's own undos are left out, because "refund, refund" is still a duplicate.
+        // Count the calls so far that undid something, such as refunds. In "charge, refund, charge", the count rises
+        // between the charges, which shows that the second is intended. Calls of this write's own tool are not counted,
+        // because "refund, refund" is still a duplicate.
         let earlier_undo_count = self.undos.count_except(&tool_name);
         self.writes.push(Write {
             call: Call {
@@ -56,9 +56,11 @@ impl Conversation {
             },
             tool_call_index,
             tool_name,
-            // Only writes get here, and the calls that the user named with `--match`. A named call counts as `MayWrite`
-            // even if it looks like a `Read` or is `Idempotent`.
-            access: parsed.access.max(Access::MayWrite),
+            access: match parsed.access {
+                // Such a harmless call gets here only if the user asked to check it, with `--match`.
+                Access::Read | Access::Idempotent => Access::MayWrite,
+                Access::MayWrite | Access::Create => parsed.access,
+            },
             tool_kind: parsed.kind,
             place_in_command: parsed.place_in_command,
             confirmation: None,
@@ -90,18 +92,20 @@ impl Conversation {
                 continue;
             }
 
-            // The harness puts a header before a command's output.
-            let text =
-                if write.is_shell_or_code() { result.as_command_output().text_without_header() } else { &result.text };
+            // Keep the response if it has an id, as `{"id": 7}` does. But if a command has several writes, the id could
+            // come from any of them, so none keeps it.
             let response = response_with_object_id(&result.text);
             let has_object_id = response.is_some();
-            // A result such as `{"id": 7}` confirms the work, and `{}` does not.
-            write.confirmation = Some(ResultConfirmation::of(text, has_object_id));
-            // If a command has several writes, an id in its output could come from any of them.
             write.call.response = if is_only_write { response } else { None };
 
-            // For a script such as `exec "tools.pay(...)"`, a write is guessed from the source code. If the log also
-            // has the script's real calls, only those show what changed. A script can succeed although its calls fail.
+            // Note whether the result confirms the work, which an empty one does not. The header that a harness puts
+            // before a command's output is no confirmation, so it is left out.
+            let output =
+                if write.is_shell_or_code() { result.as_command_output().text_without_header() } else { &result.text };
+            write.confirmation = Some(ResultConfirmation::of(output, has_object_id));
+
+            // Skip a write that was only guessed from a script's source code, if the log also has the calls that the
+            // script really made. Those calls record their own changes.
             if write.is_superseded_guess {
                 continue;
             }
