@@ -87,7 +87,7 @@ impl<Message> PendingRequest<Message> {
     fn is_sender_of(&self, send_id: SendId) -> bool {
         self.binding.is_some_and(|binding| {
             binding.send_id == send_id
-                && matches!(binding.role, RequestRole::Sender | RequestRole::SenderAwaitingDecision)
+                && matches!(binding.role, RequestRole::Sender | RequestRole::ResentWithoutUsableResponse)
         })
     }
 
@@ -268,7 +268,7 @@ impl<Message: Clone> Coordinator<Message> {
     fn release_unanswered_senders(&mut self, send_id: SendId, state: State) {
         for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
             if binding.role == RequestRole::Sender && binding.is_wait_ended_by(send_id, state) {
-                binding.role = RequestRole::SenderAwaitingDecision;
+                binding.role = RequestRole::ResentWithoutUsableResponse;
             }
         }
     }

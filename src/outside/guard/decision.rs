@@ -27,11 +27,13 @@ mod sharing;
 mod tests;
 
 pub(super) use self::doubt::{WithheldUntil, WithholdReason};
+pub(super) use self::forward::Predecessors;
 pub(super) use self::sharing::AnswerDigests;
 use super::record::{CallId, Client, REPLAY_PERIOD, Record, State, Timestamp};
 
-/// If no client asks about a background job, the guard assumes that it ends this long (10 minutes) after its start.
-const PRESUMED_JOB_DURATION: i64 = REPLAY_PERIOD;
+/// A server can respond at once, and do the work in a *background task*. If no client asks for that task's result, the
+/// guard assumes that the task takes this long (10 minutes).
+const PRESUMED_TASK_DURATION: i64 = REPLAY_PERIOD;
 
 /// What the new request has in common with an earlier call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -73,14 +75,8 @@ impl ResultSharing {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Decision {
-    /// Send the request as a new write. Usually both fields are `None`.
-    SendAsNewWrite {
-        /// An earlier call of the same operation that had no effect. The new request inherits its key.
-        continued_call: Option<CallId>,
-        /// An identical call that returned "Still running", and which the model is now polling. If the model was warned
-        /// about that call, it is not warned again at the next poll.
-        previous_poll: Option<CallId>,
-    },
+    /// Send the request to the server as a write of its own.
+    SendAsNewWrite(Predecessors),
     /// Send the earlier call's arguments again, under its key.
     Resend(CallId, ResultSharing),
     /// Wait for the end of a running call.
@@ -111,7 +107,8 @@ pub(super) struct DecisionInput<'a> {
 impl DecisionInput<'_> {
     /// `earlier_calls` must be sorted from the oldest to the latest.
     pub(super) fn decide(&self, earlier_calls: &[EarlierCall]) -> Decision {
-        // A call of the same operation may have a result to share, or may forbid a repeat. Start with the latest.
+        // First look for a call of the same operation that leads to `Join`, `Replay`, `Resend` or a refusal.
+        // Start with the latest.
         let mut same_operation: Vec<_> = earlier_calls
             .iter()
             .rev()
@@ -146,11 +143,9 @@ impl DecisionInput<'_> {
     /// Returns `None` if the new request cannot be a retry of `earlier`.
     fn relation(&self, earlier: &EarlierCall) -> Option<RelationToEarlierCall> {
         let record = &earlier.record;
-        // If the earlier call's client is still waiting, it has no reason to retry. A new request from another
-        // environment is then someone else's. But with `--identity`, not even someone else may run the operation again.
-        let is_in_progress =
-            earlier.is_awaited_by_client && matches!(earlier.current_state, State::Running | State::BackgroundTask);
-        if is_in_progress && !self.new_request.may_run_only_once() && self.is_from_other_environment(record) {
+        // Two clients may each make the same write, unless `--identity` allows it only once.
+        let may_each_client_write = !self.new_request.may_run_only_once();
+        if may_each_client_write && self.is_from_someone_else(earlier) {
             return None;
         }
 
@@ -162,9 +157,20 @@ impl DecisionInput<'_> {
                 RelationToEarlierCall::RepeatInOtherDirectory
             });
         }
-        // Other arguments may be a rewording, unless `--identity` has told the two calls apart.
-        let has_other_identity = self.new_request.identity_digest.is_some() && record.identity_digest.is_some();
-        if is_same_directory && !has_other_identity { Some(RelationToEarlierCall::OtherArguments) } else { None }
+
+        // The arguments differ. If both calls have an `--identity`, such as invoices 1 and 2, they are certainly two
+        // operations. Otherwise the new request may be a rewording.
+        let both_have_identity = self.new_request.identity_digest.is_some() && record.identity_digest.is_some();
+        let may_be_rewording = is_same_directory && !both_have_identity;
+        if may_be_rewording { Some(RelationToEarlierCall::OtherArguments) } else { None }
+    }
+
+    /// Other environment variables alone do not show that `earlier` is another client's call, because a client may
+    /// restart with new ones. But a client that still waits for its call has not restarted.
+    fn is_from_someone_else(&self, earlier: &EarlierCall) -> bool {
+        let earlier_client_still_waits =
+            earlier.is_awaited_by_client && matches!(earlier.current_state, State::Running | State::BackgroundTask);
+        earlier_client_still_waits && self.is_from_other_environment(&earlier.record)
     }
 
     fn is_from_other_environment(&self, record: &Record) -> bool {
@@ -173,8 +179,7 @@ impl DecisionInput<'_> {
 
     /// Whether a request other than the new request waits for the result of `earlier`.
     fn is_other_request_waiting(&self, earlier: &EarlierCall) -> bool {
-        // `is_awaited_by_client` does not say which request waits. If the new request has itself waited for this call,
-        // as after a `Join`, assume that no other request does.
+        // After a `Join`, the request that waits for the call is the new request itself, which does not count.
         let is_awaited_by_new_request = self.already_awaited_call == Some(earlier.record.id);
         earlier.is_awaited_by_client && !is_awaited_by_new_request
     }
@@ -211,6 +216,7 @@ pub(super) struct NewRequest {
 }
 
 impl NewRequest {
+    /// Whether `--identity` applies to this request.
     const fn may_run_only_once(&self) -> bool {
         self.identity_digest.is_some()
     }
@@ -245,10 +251,10 @@ impl EarlierCall {
     fn is_server_still_working(&self, now: Timestamp) -> bool {
         match self.current_state {
             State::Running => true,
-            // The guard sees a background job end only if the client keeps asking for its result. So a job that nobody
-            // waits for counts as running only while it is recent.
+            // The guard sees a background task end only if the client keeps asking for its result. So a task that
+            // nobody waits for counts as running only while it is recent.
             State::BackgroundTask => {
-                let is_recent = now < self.record.started_at + PRESUMED_JOB_DURATION;
+                let is_recent = now < self.record.started_at + PRESUMED_TASK_DURATION;
                 (self.is_awaited_by_client || is_recent) && !self.record.has_dead_background_task(now)
             }
             _ => false,

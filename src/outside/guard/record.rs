@@ -82,15 +82,14 @@ pub(super) struct Record {
     pub(super) identity_digest: Option<String>,
     /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?".
     pub(super) answer_digests: Option<String>,
-    /// The idempotency key, as JSON. A resend under `--trust-keys` uses this key again.
+    /// The idempotency key, as JSON. If the guard resends the call, it uses this key again.
     pub(super) key: Option<String>,
-    /// If a person finds that call 1 had no effect, its repeat, call 2, inherits the key and has this flag. If call 2
-    /// has no effect either, call 3 gets a new key, because the service may be replaying an error under the old one.
-    pub(super) is_key_from_not_applied_call: bool,
-    /// `None` if the call was recorded in journal format 1. Such a call matches every directory.
+    /// Whether `key` was taken over from a call that a person found to have had no effect. A key gets only one such
+    /// second chance, because the service may be replaying an error that it has stored under the key.
+    pub(super) has_key_failed_before: bool,
+    /// The client's working directory. Old journals did not store it.
     pub(super) directory: Option<DirectoryId>,
-    /// A result is replayed only to a client with this environment. `None` matches no client. It occurs in journal
-    /// formats 1 to 3, and after [`Self::forbid_replay`].
+    /// The environment that a client must have to get this call's result. If it is `None`, no client gets the result.
     pub(super) environment: Option<Fingerprint>,
     pub(super) state: State,
     /// Whether the call was made with `--strict`, which makes a person check every outcome that is in doubt.
@@ -109,6 +108,7 @@ pub(super) struct Record {
     /// When the guard stops expecting the server's response. This is [`END_OF_TIME`] until the client stops waiting.
     pub(super) response_overdue_at: Timestamp,
 
+    /// The process that got the client's latest request.
     pub(super) latest_request_process: GuardProcessId,
     /// Only a reply to the latest request can mark the result as seen.
     pub(super) latest_request_number: u32,
@@ -125,11 +125,8 @@ pub(super) struct Record {
     /// The end of the *warning period*, in which a repeat first gets a warning. It starts when the client gets a reply
     /// that invites a retry, such as an error. See [`delivery`].
     pub(super) warning_period_ends_at: Option<Timestamp>,
-    /// Until when the result may answer a retry. `None` means that the result is out of date, as the result of "light
-    /// on" is after "light off".
-    ///
-    /// Another write can take effect at any moment while it runs. So this field is cleared when another write is sent,
-    /// and also when another write ends.
+    /// Until when the result may answer a retry. This is cleared whenever another write starts or ends, because that
+    /// write may undo this one, as "light off" undoes "light on".
     pub(super) replay_until: Option<Timestamp>,
     /// Whether a warning has quoted the result. A client that calls again after reading it wants a new write.
     pub(super) was_result_quoted_in_warning: bool,
@@ -138,26 +135,27 @@ pub(super) struct Record {
 impl Record {
     /// The stored state, or `Unknown` if nobody can expect a result any more.
     pub(super) fn state_at(&self, now: Timestamp, is_alive: impl Fn(GuardProcessId) -> bool) -> State {
-        let can_still_reply = || self.has_open_request() && is_alive(self.latest_request_process);
+        let has_recipient = || self.has_open_request() && is_alive(self.latest_request_process);
         match self.state {
             // Only the guard that sent the call can read the server's response.
             State::Running | State::BackgroundTask if !is_alive(self.sending_process) => State::Unknown,
             // The response is overdue, and no request is left to receive it.
-            State::Running | State::BackgroundTask if now >= self.response_overdue_at && !can_still_reply() => {
+            State::Running | State::BackgroundTask if now >= self.response_overdue_at && !has_recipient() => {
                 State::Unknown
             }
+            // The user has pressed the client's Stop button, perhaps after the effect. `Unknown` makes a person check.
             State::Stopped if self.needs_person_instead_of_warning() => State::Unknown,
             state => state,
         }
     }
 
-    /// Whether a person must check this call if it fails, or if the user presses the client's Stop button.
+    /// Whether a person must check this call before it is repeated, if it ends without a success.
     ///
     /// Normally the guard only warns once, and then lets a repeat through. That is not enough in three cases:
     ///
     /// - With `--strict`, the user has asked for a person to check.
     /// - With `--identity`, the operation must never run twice.
-    /// - After a resend, the failure says nothing about the first send, whose outcome is still unknown.
+    /// - After a resend, the outcome of the first send is still unknown.
     const fn needs_person_instead_of_warning(&self) -> bool {
         self.is_strict || self.identity_digest.is_some() || self.is_resent
     }
@@ -186,6 +184,7 @@ impl Record {
         self.replay_until = None;
     }
 
+    /// A call whose directory was not stored may be from any directory.
     pub(super) fn is_from_directory(&self, directory: DirectoryId) -> bool {
         self.directory.is_none_or(|recorded| recorded == directory)
     }
@@ -208,7 +207,9 @@ impl Record {
     pub(super) fn has_dead_background_task(&self, now: Timestamp) -> bool {
         match self.state {
             State::BackgroundTask => self.background_task_expires_at.is_some_and(|at| at <= now),
-            state => self.background_task_id.is_some() && matches!(state, State::Stopped | State::Unknown),
+            // A cancelled task leaves its call `Stopped`, and a task that the server has forgotten leaves it `Unknown`.
+            State::Stopped | State::Unknown => self.background_task_id.is_some(),
+            _ => false,
         }
     }
 

@@ -15,8 +15,8 @@
 //!
 //! The option `--trust-keys` says that the server honours idempotency keys.
 //!
-//! A request that waits for a call has a [`CallBinding`], which names that call. If the call ends without a response
-//! that the request can use, the guard decides on the request again.
+//! A request that has been sent, or has joined a call, has a [`CallBinding`], which names the call that it waits for.
+//! That call may end without a usable response, as when the server dies. The request then needs a second decision.
 
 mod new_write;
 mod obstacles;
@@ -28,9 +28,9 @@ use crate::guard::error::JournalError;
 use crate::guard::record::{CallId, State, Timestamp};
 use crate::guard::store::{JournalTable, RecordSelector, Result};
 
-/// What the coordinator must do with a request.
+/// What the guard must do with a request.
 pub(super) enum AdmissionStep {
-    /// Nothing yet. The coordinator asks again later.
+    /// Nothing yet. [`next_step`] is called again later.
     Wait,
     /// Let the request wait for a call that is running.
     Join(CallBinding),
@@ -57,12 +57,12 @@ pub(super) fn next_step<Message>(
     }
 
     let step = Admission { journal, request, settings, now }.decide_and_save()?;
-    if let Some(binding) = request.binding
-        && let AdmissionStep::Reply(answer, _) = &step
-        && matches!(answer, ReplyContent::RefusedUntilResolved(_) | ReplyContent::WithheldWithWarning(_))
-    {
-        // The request was waiting for a call, and has now been turned down. It no longer waits, which the journal
-        // records in the same way as a client that gives up.
+    let is_turned_down = matches!(
+        step,
+        AdmissionStep::Reply(ReplyContent::RefusedUntilResolved(_) | ReplyContent::WithheldWithWarning(_), _)
+    );
+    if is_turned_down && let Some(binding) = request.binding {
+        // The request stops waiting without its call's result. The journal records that as if the client had given up.
         journal.update(&binding.gave_up_update())?;
     }
     Ok(step)
@@ -91,10 +91,11 @@ fn check_awaited_call(journal: &dyn JournalTable, binding: CallBinding, now: Tim
     }
     // If a call had no effect, the next identical write reuses its record, and sets a new start time. The stored
     // response then belongs to that later write.
-    if record.started_at != binding.call_started_at {
+    let is_record_reused = record.started_at != binding.call_started_at;
+    if is_record_reused {
         return Ok(AwaitedCallStatus::NoUsableResponse);
     }
-    // The response is only the handle of a background task, and that task was cancelled or has expired.
+    // The response is only the ID of a background job on the server, and that job was cancelled or has expired.
     if record.has_dead_background_task(now) {
         return Ok(AwaitedCallStatus::NoUsableResponse);
     }
@@ -123,11 +124,7 @@ impl<Message> Admission<'_, Message> {
         let find = |id| find_call(&earlier_calls, id);
         match self.decision_input().decide(&earlier_calls) {
             Decision::Wait => Ok(AdmissionStep::Wait),
-            Decision::SendAsNewWrite { continued_call, previous_poll } => {
-                let continued_call = continued_call.map(find).transpose()?;
-                let previous_poll = previous_poll.map(find).transpose()?;
-                self.record_new_write(continued_call, previous_poll)
-            }
+            Decision::SendAsNewWrite(predecessors) => self.record_new_write(predecessors, &earlier_calls),
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing),
             Decision::Replay(id) => self.replay(find(id)?),
@@ -140,13 +137,12 @@ impl<Message> Admission<'_, Message> {
     fn decision_input(&self) -> DecisionInput<'_> {
         let new_request = &self.request.incoming;
         let mut safety = self.settings.safety;
-        // If a request has resent its call and cannot use the response, the guard decides again. With `--trust-keys`
-        // still on, the guard could choose another resend, and so on without end.
-        let has_already_resent = self.request.has_role(RequestRole::SenderAwaitingDecision);
-        if has_already_resent {
+        // A request gets at most one `Resend`. Otherwise each unusable response could lead to another, without end.
+        if self.request.has_role(RequestRole::ResentWithoutUsableResponse) {
             safety.trust_keys = false;
         }
 
+        // Before it warns, the guard may wait for a running call to end. It must stop before the client times out.
         let can_wait = self.now < new_request.arrived_at + self.settings.wait_max_micros();
         let already_awaited_call = self.request.binding.map(|binding| binding.send_id.call);
         DecisionInput { new_request, client: self.settings.client, safety, can_wait, already_awaited_call }

@@ -40,7 +40,7 @@ pub(super) enum RequestRole {
     /// The request was sent to the server, and waits for the response.
     Sender,
     /// The request was sent, but could not use the response. It waits for the guard to decide again (step 4 above).
-    SenderAwaitingDecision,
+    ResentWithoutUsableResponse,
     /// The request was not sent. It waits for a call that another request has sent, perhaps through another guard.
     Joiner,
 }

@@ -6,8 +6,7 @@
 //! cancellation. [`Coordinator::cancel`] then finds the reply's [`ReplyReceipt`], which says what the client would have
 //! learned, and marks the result as not seen again.
 //!
-//! A request's *binding* names the call that it waits for, and the *send*: the message that took this call to the
-//! server. A request's *deadline* is the time at which its client presumably times out.
+//! A request's *deadline* is the time at which its client presumably times out.
 //!
 //! "Not seen" must survive a power loss, or a retry could pass for a new write. Losing "seen" only makes the guard more
 //! cautious, so that needs only to survive a process crash.
@@ -94,7 +93,7 @@ impl<Message: Clone> Coordinator<Message> {
         reason: CancellationReason,
         now: Timestamp,
     ) -> Vec<JournalUpdate> {
-        // A request without a binding was never sent and has joined no call, so there is no call to update.
+        // The binding names the call that the request waits for. Without one, there is no call to update.
         let Some(binding) = cancelled.binding else { return Vec::new() };
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
@@ -110,7 +109,7 @@ impl<Message: Clone> Coordinator<Message> {
         }
 
         // The cancellation is not a timeout, so assume that a person has pressed the client's Stop button. The update
-        // names this request's send, so that it cannot end a later send of the same call.
+        // names this request's *send*, its message to the server, so that it cannot end a later send of the call.
         let stop = RecordChange::StopPressed {
             process: self.settings.client.process,
             send_number: binding.send_id.send_number,
@@ -214,6 +213,7 @@ fn must_mark_result_unseen(
     }
     match reason {
         // The reason, such as "timed out" or the Python SDK's "caller cancelled", shows that the reply was dropped.
+        // That holds even if "caller cancelled" stands for a Stop rather than a timeout.
         CancellationReason::TimeoutOrBrokenConnection | CancellationReason::CallerGotNoResult => true,
         // A reason such as "AbortError" proves nothing, because some clients send it even after reading the reply. But
         // after the deadline, the client may have timed out.

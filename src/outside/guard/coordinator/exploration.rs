@@ -143,11 +143,11 @@ const DEFAULT: Setup = Setup {
     planted_defect: None,
 };
 /// The user has told the guard the client's timeout, so a reply after that time counts as unread.
-const STATED_TIMEOUT: Setup = Setup { assumes_late_replies_are_read: false, ..DEFAULT };
+const KNOWS_CLIENT_TIMEOUT: Setup = Setup { assumes_late_replies_are_read: false, ..DEFAULT };
 /// `--trust-keys`: a call without a result may be resent under its first idempotency key.
 const TRUSTING_KEYS: Setup = Setup { safety: SafetyOptions { trust_keys: true, is_strict: false }, ..DEFAULT };
 /// `--strict`: a possible retry needs a person's decision, and not just a warning.
-const STRICT: Setup = Setup { safety: SafetyOptions { trust_keys: false, is_strict: true }, ..STATED_TIMEOUT };
+const STRICT: Setup = Setup { safety: SafetyOptions { trust_keys: false, is_strict: true }, ..KNOWS_CLIENT_TIMEOUT };
 
 fn assert_two_guards_keep_promises(setup: Setup) {
     let requests_max = if std::env::var_os("RETRYSCOPE_EXHAUSTIVE").is_some() { 3 } else { 2 };
@@ -176,7 +176,7 @@ fn no_order_of_events_breaks_a_promise() {
 
 #[test]
 fn with_a_stated_timeout_a_late_reply_counts_as_unread() {
-    assert_two_guards_keep_promises(STATED_TIMEOUT);
+    assert_two_guards_keep_promises(KNOWS_CLIENT_TIMEOUT);
 }
 
 #[test]

@@ -7,7 +7,16 @@
 //!   its warnings, so that a model that polls is warned only once.
 
 use super::{Decision, DecisionInput, EarlierCall};
-use crate::guard::record::State;
+use crate::guard::record::{CallId, State};
+
+/// The identical earlier calls from which a new write inherits something. Usually there are none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::guard) struct Predecessors {
+    /// The call that had no effect.
+    pub(in crate::guard) continued_call: Option<CallId>,
+    /// The call that returned "Still running".
+    pub(in crate::guard) previous_poll: Option<CallId>,
+}
 
 impl DecisionInput<'_> {
     /// `same_operation` holds the earlier calls that the request repeats, latest first. Calls that were made with other
@@ -18,10 +27,10 @@ impl DecisionInput<'_> {
         let previous_poll = latest.filter(|earlier| {
             earlier.current_state == State::RepliedStillRunning && self.is_in_warning_period(&earlier.record)
         });
-        Decision::SendAsNewWrite {
+        Decision::SendAsNewWrite(Predecessors {
             continued_call: continued_call.map(|earlier| earlier.record.id),
             previous_poll: previous_poll.map(|earlier| earlier.record.id),
-        }
+        })
     }
 
     fn continues_call(&self, earlier: &EarlierCall) -> bool {

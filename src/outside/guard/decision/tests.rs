@@ -1,7 +1,8 @@
 //! Tests what the guard does with a new request, given one earlier call to the same tool: call 7.
 //!
-//! Call 7 has the operation "same" and the key "1". The new request has the key "2". It is either a *repeat* of "same",
-//! or the operation "other", which could be a reworded retry. *Elsewhere* is another working directory.
+//! Call 7 has the operation "same" and the idempotency key "1". The new request has the key "2". It is either a
+//! *repeat* of "same", or the operation "other", which could be a reworded retry. *Elsewhere* is another working
+//! directory.
 //!
 //! | Decision | The new request |
 //! |---|---|
@@ -24,7 +25,8 @@ use super::*;
 use crate::guard::environment::Environment;
 use crate::guard::record::{END_OF_TIME, GuardProcessId};
 
-const SEND_AS_NEW_WRITE: Decision = Decision::SendAsNewWrite { continued_call: None, previous_poll: None };
+const SEND_AS_NEW_WRITE: Decision =
+    Decision::SendAsNewWrite(Predecessors { continued_call: None, previous_poll: None });
 const DEFAULT_SAFETY: SafetyOptions = SafetyOptions { trust_keys: false, is_strict: false };
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
 const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT_SAFETY };
@@ -50,7 +52,7 @@ fn client() -> Client {
 }
 
 /// A call whose client does not know what happened. By default, the client has also stopped waiting for it.
-fn call_with_unseen_outcome(current_state: State) -> EarlierCall {
+fn call_whose_client_lacks_outcome(current_state: State) -> EarlierCall {
     let record = Record {
         id: 7,
         arguments_digest: "same".into(),
@@ -60,6 +62,7 @@ fn call_with_unseen_outcome(current_state: State) -> EarlierCall {
         state: current_state,
         latest_request_process: client().process,
         response_overdue_at: END_OF_TIME,
+        // The result is still recent enough to be replayed.
         replay_until: Some(NOW + 1),
         ..Record::default()
     };
@@ -68,11 +71,11 @@ fn call_with_unseen_outcome(current_state: State) -> EarlierCall {
 
 /// A call whose client knows what happened, because it has read a clear result.
 fn call_with_seen_result(state: State) -> EarlierCall {
-    with_record_change(call_with_unseen_outcome(state), |record| record.client_saw_result_at = Some(50))
+    with_record_change(call_whose_client_lacks_outcome(state), |record| record.client_saw_result_at = Some(50))
 }
 
-/// A call whose client has just seen a reply that invites a retry, such as an error, or a success so late that the
-/// client may have timed out. Such a reply starts a *warning period*, in which a repeat gets a warning.
+/// A call whose client knows the outcome, but may still retry, as after "disk full" or a very late success. The
+/// *warning period* is the time after a reply in which the guard expects such a retry.
 fn in_warning_period(state: State) -> EarlierCall {
     with_record_change(call_with_seen_result(state), |record| record.warning_period_ends_at = Some(NOW + 1))
 }
@@ -128,6 +131,7 @@ impl Expected {
         assert_eq!(decide("same", client(), TRUSTING, earlier), self.repeat_with_trusted_keys, "{earlier:?}");
         assert_eq!(decide("other", client(), DEFAULT_SAFETY, earlier), self.other_arguments, "{earlier:?}");
         assert_eq!(decide("same", elsewhere, DEFAULT_SAFETY, earlier), self.repeat_elsewhere, "{earlier:?}");
+        // Other arguments from another directory are never taken for a retry.
         assert_eq!(decide("other", elsewhere, DEFAULT_SAFETY, earlier), SEND_AS_NEW_WRITE, "{earlier:?}");
     }
 }
@@ -142,7 +146,7 @@ fn a_seen_result_or_a_rejection_withholds_nothing() {
         repeat_elsewhere: SEND_AS_NEW_WRITE,
     };
     expected.assert_after(&call_with_seen_result(State::Succeeded));
-    expected.assert_after(&call_with_unseen_outcome(State::Rejected));
+    expected.assert_after(&call_whose_client_lacks_outcome(State::Rejected));
     expected.assert_after(&after_warning_period(State::Failed));
     // The guard clears `warning_period_ends_at` when a later write succeeds, because that write may have fixed the
     // error's cause.
@@ -166,7 +170,7 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
 }
 
 fn awaited() -> EarlierCall {
-    EarlierCall { is_awaited_by_client: true, ..call_with_unseen_outcome(State::Running) }
+    EarlierCall { is_awaited_by_client: true, ..call_whose_client_lacks_outcome(State::Running) }
 }
 
 #[test]
@@ -180,9 +184,9 @@ fn a_repeat_joins_a_call_whose_client_still_waits() {
     expected.assert_after(&awaited());
 }
 
-/// An unseen call that is past the age limit for reusing a stored result.
+/// A call whose client has missed the outcome, and which is too old for a replay.
 fn past_replay_period(state: State) -> EarlierCall {
-    with_record_change(call_with_unseen_outcome(state), |record| record.replay_until = Some(NOW))
+    with_record_change(call_whose_client_lacks_outcome(state), |record| record.replay_until = Some(NOW))
 }
 
 #[test]
@@ -193,14 +197,14 @@ fn a_repeat_joins_or_resends_a_running_call_whose_client_gave_up() {
         other_arguments: Wait,
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&call_with_unseen_outcome(State::Running));
+    expected.assert_after(&call_whose_client_lacks_outcome(State::Running));
     // The age limit does not apply to a running call, whose result is still to come.
     expected.assert_after(&past_replay_period(State::Running));
 }
 
-/// An unseen call that a later write may have undone, as `delete(a)` undoes `create(a)`.
+/// A call whose client has missed the outcome, and which a later write may have undone, as `delete` undoes `create`.
 fn possibly_undone(state: State) -> EarlierCall {
-    with_record_change(call_with_unseen_outcome(state), Record::mark_result_outdated)
+    with_record_change(call_whose_client_lacks_outcome(state), Record::mark_result_outdated)
 }
 
 #[test]
@@ -222,10 +226,10 @@ fn an_unseen_result_is_replayed() {
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&call_with_unseen_outcome(State::Succeeded));
-    expected.assert_after(&call_with_unseen_outcome(State::Failed));
+    expected.assert_after(&call_whose_client_lacks_outcome(State::Succeeded));
+    expected.assert_after(&call_whose_client_lacks_outcome(State::Failed));
     // The server has started a background job, which MCP calls a task. The result to replay is the job's id.
-    expected.assert_after(&call_with_unseen_outcome(State::BackgroundTask));
+    expected.assert_after(&call_whose_client_lacks_outcome(State::BackgroundTask));
 }
 
 /// The server has asked the user "Confirm?", and call 7 carried the answer "yes". SDKs send a retry without the answer.
@@ -237,7 +241,7 @@ fn a_retry_gets_a_replay_without_repeating_the_users_confirmation() {
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&with_record_change(call_with_unseen_outcome(State::Succeeded), |it| {
+    expected.assert_after(&with_record_change(call_whose_client_lacks_outcome(State::Succeeded), |it| {
         it.answer_digests = Some("yes".into());
     }));
 }
@@ -256,10 +260,11 @@ fn a_result_that_cannot_be_replayed_causes_a_warning() {
     let confirmed_by_person = State::Applied;
     expected.assert_after(&possibly_undone(confirmed_by_person));
 
-    // A result is not replayed once a warning has quoted it. Here that warning came too late to count as read, so the
-    // record lists no warning, and the client needs another.
-    let already_quoted =
-        with_record_change(call_with_unseen_outcome(State::Succeeded), |it| it.was_result_quoted_in_warning = true);
+    // A result is not replayed once a warning has quoted it. This record does not say that the client has read that
+    // warning, so the client is warned again.
+    let already_quoted = with_record_change(call_whose_client_lacks_outcome(State::Succeeded), |it| {
+        it.was_result_quoted_in_warning = true;
+    });
     expected.assert_after(&already_quoted);
 }
 
@@ -286,13 +291,13 @@ fn a_background_job_that_has_presumably_ended_causes_only_a_warning() {
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    let expired_job = with_record_change(call_with_unseen_outcome(State::BackgroundTask), |it| {
+    let expired_job = with_record_change(call_whose_client_lacks_outcome(State::BackgroundTask), |it| {
         it.background_task_expires_at = Some(NOW);
     });
     expected.assert_after(&expired_job);
 
     // If no client asks about a job, the guard never sees it end. It presumes the end after 10 minutes.
-    let ten_minutes_ago = NOW - REPLAY_PERIOD;
+    let ten_minutes_ago = NOW - PRESUMED_TASK_DURATION;
     let abandoned_job =
         with_record_change(past_replay_period(State::BackgroundTask), |it| it.started_at = ten_minutes_ago);
     expected.assert_after(&abandoned_job);
@@ -306,16 +311,16 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    // The result says "timed out", but is not marked as an error, so those words may be mere data.
-    expected.assert_after(&call_with_unseen_outcome(State::ReadsLikeTimeout));
+    // The result says "timed out", but is not marked as an error. The tool may only be quoting a log.
+    expected.assert_after(&call_whose_client_lacks_outcome(State::ReadsLikeTimeout));
     // A person has pressed Stop, perhaps after the call took effect.
-    expected.assert_after(&call_with_unseen_outcome(State::Stopped));
+    expected.assert_after(&call_whose_client_lacks_outcome(State::Stopped));
 }
 
-/// A call whose client has got only "Error executing tool". That reply starts a warning period. But it does not say
-/// what happened, so the outcome stays unseen.
+/// A call whose client has read only "Error executing tool". Like "disk full", that reply starts a warning period.
+/// Unlike "disk full", it may hide a timeout, so the client still does not know what happened.
 fn delivered_error_without_cause(warning_period_end: Timestamp) -> EarlierCall {
-    with_record_change(call_with_unseen_outcome(State::ErrorWithoutCause), |record| {
+    with_record_change(call_whose_client_lacks_outcome(State::ErrorWithoutCause), |record| {
         record.warning_period_ends_at = Some(warning_period_end);
     })
 }
@@ -329,7 +334,7 @@ fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered()
         repeat_elsewhere: warn_other_directory(),
     };
     expected.assert_after(&delivered_error_without_cause(NOW + 1));
-    expected.assert_after(&call_with_unseen_outcome(State::ErrorWithoutCause));
+    expected.assert_after(&call_whose_client_lacks_outcome(State::ErrorWithoutCause));
 }
 
 #[test]
@@ -352,7 +357,7 @@ fn a_repeat_of_an_unknown_call_is_refused_or_resent() {
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
-    expected.assert_after(&call_with_unseen_outcome(State::Unknown));
+    expected.assert_after(&call_whose_client_lacks_outcome(State::Unknown));
 }
 
 #[test]
@@ -384,7 +389,8 @@ fn a_client_that_reuses_its_key_gets_even_a_possibly_undone_result() {
 /// production.
 #[test]
 fn a_call_from_another_environment_is_forwarded_if_nothing_has_gone_wrong() {
-    let being_delivered = EarlierCall { is_awaited_by_client: true, ..call_with_unseen_outcome(State::Succeeded) };
+    let being_delivered =
+        EarlierCall { is_awaited_by_client: true, ..call_whose_client_lacks_outcome(State::Succeeded) };
     // Call 7's result was delivered between the arrival of the new request and the decision on it.
     let seen_just_after_new_request =
         with_record_change(call_with_seen_result(State::Succeeded), |it| it.client_saw_result_at = Some(NOW + 1));
@@ -401,12 +407,12 @@ fn a_call_from_another_environment_is_forwarded_if_nothing_has_gone_wrong() {
 fn another_environment_gets_every_refusal_and_warning_but_no_result() {
     for (earlier, for_repeat, for_other_arguments) in [
         (in_warning_period(State::Failed), warn_repeat(), SEND_AS_NEW_WRITE),
-        (call_with_unseen_outcome(State::Running), Wait, Wait),
-        (call_with_unseen_outcome(State::BackgroundTask), withhold_until_end(), warn_other_arguments()),
-        (call_with_unseen_outcome(State::Succeeded), warn_repeat(), warn_other_arguments()),
-        (call_with_unseen_outcome(State::Applied), warn_repeat(), warn_other_arguments()),
-        (call_with_unseen_outcome(State::Stopped), warn_repeat(), warn_other_arguments()),
-        (call_with_unseen_outcome(State::Unknown), RefuseUntilResolved(7), warn_other_arguments()),
+        (call_whose_client_lacks_outcome(State::Running), Wait, Wait),
+        (call_whose_client_lacks_outcome(State::BackgroundTask), withhold_until_end(), warn_other_arguments()),
+        (call_whose_client_lacks_outcome(State::Succeeded), warn_repeat(), warn_other_arguments()),
+        (call_whose_client_lacks_outcome(State::Applied), warn_repeat(), warn_other_arguments()),
+        (call_whose_client_lacks_outcome(State::Stopped), warn_repeat(), warn_other_arguments()),
+        (call_whose_client_lacks_outcome(State::Unknown), RefuseUntilResolved(7), warn_other_arguments()),
     ] {
         for safety in [DEFAULT_SAFETY, TRUSTING] {
             assert_eq!(decide("same", client_of("production"), safety, &earlier), for_repeat, "{earlier:?}");
@@ -417,7 +423,7 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
 
 #[test]
 fn a_call_sent_without_a_key_is_never_resent() {
-    let mut unknown = call_with_unseen_outcome(State::Unknown);
+    let mut unknown = call_whose_client_lacks_outcome(State::Unknown);
     unknown.record.key = None;
     assert_eq!(decide("same", client(), TRUSTING, &unknown), RefuseUntilResolved(7));
 }

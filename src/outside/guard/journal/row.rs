@@ -40,7 +40,7 @@ pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECOR
         record.environment.map(|it| it.salt).into(),
         record.environment.map(|it| it.hash).into(),
         record.answer_digests.clone().into(),       // inputs
-        record.is_key_from_not_applied_call.into(), // has_failed_key
+        record.has_key_failed_before.into(),        // has_failed_key
         record.background_task_expires_at.into(),   // task_expires_at
         record.was_result_quoted_in_warning.into(), // was_shown
         record.relevant_until().into(),
@@ -75,7 +75,7 @@ pub(super) fn read_record(row: &Row<'_>) -> rusqlite::Result<Record> {
         warnings_given: serde_json::from_str(&row.get::<_, String>(20)?).map_err(|_| FromSqlError::InvalidType)?,
         environment: environment_salt.zip(environment_hash).map(|(salt, hash)| Fingerprint { salt, hash }),
         answer_digests: row.get(23)?,
-        is_key_from_not_applied_call: row.get(24)?,
+        has_key_failed_before: row.get(24)?,
         background_task_expires_at: row.get(25)?,
         was_result_quoted_in_warning: row.get(26)?,
         // `relevant_until` and `expires_at` are skipped: they are derived, and stored only for queries.

@@ -114,7 +114,7 @@ impl Record {
             | RecordChange::BackgroundTaskCancelled
             | RecordChange::ServerForgotTask => self.state == State::BackgroundTask,
             RecordChange::StopPressed { process, send_number } => {
-                send_number == self.latest_send_number && self.can_stop(process)
+                send_number == self.latest_send_number && self.is_ended_by_stop(process)
             }
             // A reply that only says "task started" delivers no result.
             RecordChange::ReplyDelivered { request_number, .. } => {

@@ -4,7 +4,13 @@
 //! as a retry. A client that has read "sent" and calls again wants a second email.
 //!
 //! But a client that reads an error and calls again is retrying, although the first email may have gone out. So an
-//! error starts a *warning period*, in which an identical request first gets a warning.
+//! error starts a *warning period* of 10 minutes, in which the guard is more suspicious:
+//!
+//! | The client reads | An identical request gets a warning | A reworded request gets a warning |
+//! |---|---|---|
+//! | "sent" | Never | Never |
+//! | A clear error: "disk full" | During the period | Never |
+//! | A vague error: "Error executing tool" | During and after the period | During the period |
 
 use super::{DirectoryId, Record, SECOND, State, Timestamp};
 
@@ -16,8 +22,8 @@ impl Record {
     pub(super) fn note_reply_delivered(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
         self.close_request();
 
-        // If the state has changed while the reply was on its way, the client has not seen the current result. The
-        // exception is a success that a person has merely confirmed (`Applied`).
+        // The state can change while the reply is on its way. For example, a person may confirm that the email went
+        // out, which makes the state `Applied`. The reply "sent" is then still current, but "disk full" is not.
         let is_confirmed_success = delivered_state.is_success() && self.state == State::Applied;
         let is_reply_current = delivered_state == self.state || is_confirmed_success;
         if !is_reply_current {
@@ -30,18 +36,19 @@ impl Record {
                 self.client_saw_result_at = Some(at);
                 self.warning_period_ends_at = if is_late { Some(at + WARNING_PERIOD) } else { None };
             }
-            // These results are clear, but invite a retry, as "disk full" does.
+            // These results are clear, but invite a retry: "disk full", a malformed success on which the client's SDK
+            // may throw, and "Still running".
             State::Failed | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.client_saw_result_at = Some(at);
                 self.warning_period_ends_at = Some(at + WARNING_PERIOD);
             }
-            // A vague reply, such as "Error executing tool", does not say what happened, so the result stays unseen.
-            // Here the period only limits how long a request with other arguments is suspected of being a retry.
+            // These replies are vague: "Error executing tool", and an ordinary result such as "Log: request timed out".
+            // The client still does not know what happened, so the result does not count as seen.
             State::ErrorWithoutCause | State::ReadsLikeTimeout => {
                 self.warning_period_ends_at = Some(at + WARNING_PERIOD);
             }
             // In the other states, the reply makes no difference to a retry. For example, a retry is safe after
-            // "invalid arguments" (`Rejected`), and needs a person after "timed out" (`Unknown`).
+            // "invalid arguments" (`Rejected`), and needs a person if the server died (`Unknown`).
             _ => {}
         }
     }
@@ -57,16 +64,21 @@ impl Record {
         self.warning_period_ends_at = None;
     }
 
-    /// Whether a successful write, sent after the client saw this call's result, ends the warning period. For example,
-    /// "write file" fails and "create folder" succeeds, so repeating the first call needs no warning.
-    pub(super) fn is_warning_period_ended_by_write(&self, directory: Option<DirectoryId>, sent_at: Timestamp) -> bool {
-        // Another write cannot fix what invites these retries: unfinished work, or a malformed result.
+    /// Whether another write's success ends this call's warning period early, because it may have fixed the error. For
+    /// example, "write file" fails and "create folder" succeeds, so repeating "write file" needs no warning.
+    pub(super) fn is_warning_period_ended_by_write(
+        &self,
+        write_directory: Option<DirectoryId>,
+        write_sent_at: Timestamp,
+    ) -> bool {
+        // Another write cannot fix unfinished work or a malformed result.
         if matches!(self.state, State::RepliedStillRunning | State::SucceededButSdkMayThrow) {
             return false;
         }
         // Only a write from this call's working directory counts. Old journals did not store directories, so a write
         // without one is assumed to match.
-        let is_same_directory = directory.is_none_or(|directory| self.is_from_directory(directory));
-        is_same_directory && self.client_saw_result_at.is_some_and(|seen_at| seen_at < sent_at)
+        let is_same_directory = write_directory.is_none_or(|directory| self.is_from_directory(directory));
+        let was_sent_after_result = self.client_saw_result_at.is_some_and(|seen_at| seen_at < write_sent_at);
+        is_same_directory && was_sent_after_result
     }
 }

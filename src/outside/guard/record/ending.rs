@@ -15,43 +15,6 @@
 use super::{GuardProcessId, Record, Resolution, SendOutcome, State};
 
 impl Record {
-    /// Records a response that has passed [`Self::accepts_outcome`].
-    pub(super) fn record_outcome(&mut self, outcome: &SendOutcome) {
-        self.state = if self.needs_person_after(outcome) { State::Unknown } else { outcome.state() };
-        // The server may respond with the ID of a background task, whose result the client fetches later.
-        if let SendOutcome::BackgroundTask { id, lifetime_micros } = outcome {
-            self.background_task_id = Some(id.clone());
-            self.set_task_lifetime(*lifetime_micros);
-        }
-
-        // Earlier warnings did not describe this outcome, so the next repeat needs a new one. But a model that polls a
-        // slow tool gets `RepliedStillRunning` again and again, and should not be warned each time.
-        if self.state != State::RepliedStillRunning {
-            self.forget_repeat_warnings();
-        }
-        // Until the client has seen this result, an identical request counts as a retry, and not as a new write.
-        self.mark_result_unseen_by_client();
-    }
-
-    /// Whether to store `Unknown` in place of the outcome's own state, so that repeats are refused.
-    const fn needs_person_after(&self, outcome: &SendOutcome) -> bool {
-        match outcome {
-            // None of these is a failure, even if the client's SDK may throw on a malformed result.
-            SendOutcome::Success
-            | SendOutcome::SuccessButSdkMayThrow
-            | SendOutcome::RepliedStillRunning
-            | SendOutcome::BackgroundTask { .. } => false,
-            // One warning is normally enough after a failure. A person is needed if the call was resent, if the user
-            // wants every failure checked (`--strict`), or if the operation must never run twice (`--identity`).
-            SendOutcome::Failed | SendOutcome::ReadsLikeTimeout | SendOutcome::ErrorWithoutCause => {
-                self.needs_person_instead_of_warning()
-            }
-            // If send 2 is rejected, asks for input or is stopped, send 1 may still have taken effect.
-            SendOutcome::Rejected | SendOutcome::NeedsInput | SendOutcome::Stopped => self.is_resent,
-            SendOutcome::Unknown => true,
-        }
-    }
-
     /// Whether the response to this send can still change the state.
     pub(super) fn accepts_outcome(&self, send_number: u32, outcome: &SendOutcome) -> bool {
         // The first success is final. It counts even if it is late, or a person has decided otherwise.
@@ -68,7 +31,8 @@ impl Record {
 
         match self.state {
             State::Running | State::BackgroundTask => true,
-            // A background task can report twice: its status says only "failed", and then its result says "timed out".
+            // A failure can still turn out to be a timeout. If the server runs the call as a background task, it first
+            // reports only "failed", and gives the error "timed out" when the client fetches the result.
             State::Failed => *outcome == SendOutcome::Unknown,
             // The call has ended already. If a person has stopped it, for example, an error only describes the
             // cancellation.
@@ -76,19 +40,56 @@ impl Record {
         }
     }
 
+    /// Records a response that has passed [`Self::accepts_outcome`].
+    pub(super) fn record_outcome(&mut self, outcome: &SendOutcome) {
+        self.state = if self.needs_person_after(outcome) { State::Unknown } else { outcome.state() };
+        // The server may respond with the ID of a background task, whose result the client fetches later.
+        if let SendOutcome::BackgroundTask { id, lifetime_micros } = outcome {
+            self.background_task_id = Some(id.clone());
+            self.set_task_lifetime(*lifetime_micros);
+        }
+
+        // The next repeat needs a new warning, which describes this outcome. The exception is the reply "Still
+        // running": a model then polls by repeating its request, and should not be warned each time.
+        if self.state != State::RepliedStillRunning {
+            self.forget_repeat_warnings();
+        }
+        // Until the client has seen this result, an identical request counts as a retry, and not as a new write.
+        self.mark_result_unseen_by_client();
+    }
+
+    /// Whether to store `Unknown` in place of the outcome's own state, so that repeats are refused.
+    const fn needs_person_after(&self, outcome: &SendOutcome) -> bool {
+        match outcome {
+            // The server has done the work, or is still doing it.
+            SendOutcome::Success
+            | SendOutcome::SuccessButSdkMayThrow
+            | SendOutcome::RepliedStillRunning
+            | SendOutcome::BackgroundTask { .. } => false,
+            // One warning is normally enough after a failure. A person is needed if the call was resent, if the user
+            // wants every failure checked (`--strict`), or if the operation must never run twice (`--identity`).
+            SendOutcome::Failed | SendOutcome::ReadsLikeTimeout | SendOutcome::ErrorWithoutCause => {
+                self.needs_person_instead_of_warning()
+            }
+            // These need a person only after a resend. If send 2 is rejected, send 1 may still have taken effect.
+            SendOutcome::Rejected | SendOutcome::NeedsInput | SendOutcome::Stopped => self.is_resent,
+            SendOutcome::Unknown => true,
+        }
+    }
+
     /// Whether the call ends if a person presses Stop in the client of `stopping_guard`.
     ///
-    /// Two clients can wait for one call, each through its own guard. The first client's guard, `sending_process`, has
-    /// sent the call. The second client's guard, `latest_request_process`, has then got an identical request. A Stop in
-    /// one client must not take the result away from the other.
-    pub(super) fn can_stop(&self, stopping_guard: GuardProcessId) -> bool {
-        // The second client presses Stop. The record does not track the first client's request, so assume that it
-        // still waits, unless either client has shown a sign of giving up.
-        if stopping_guard != self.sending_process && !self.client_may_have_given_up {
-            return false;
-        }
-        // The first client presses Stop, while the second still waits.
-        if stopping_guard != self.latest_request_process && self.has_open_request() {
+    /// It does unless another client may still want the result. Two clients can wait for one call, each through its own
+    /// guard: the *sender* has sent the call, and the *joiner* has got an identical request since.
+    pub(super) fn is_ended_by_stop(&self, stopping_guard: GuardProcessId) -> bool {
+        let sender = self.sending_process;
+        let joiner = self.latest_request_process;
+
+        // The record tracks only the latest request, which is the joiner's. For the sender, the best evidence is a flag
+        // that is set when any client of this call gives up.
+        let other_joiner_still_waits = joiner != stopping_guard && self.has_open_request();
+        let other_sender_may_still_wait = sender != stopping_guard && !self.client_may_have_given_up;
+        if other_joiner_still_waits || other_sender_may_still_wait {
             return false;
         }
         self.state == State::Running

@@ -20,6 +20,8 @@
 //! | `EarlierCallEnds` | The server is still working on the same call. |
 //! | `ResolvedByPerson` | `--strict` or `--identity` demands a person's check. |
 //! | `Forever` | `--identity` allows only one effect, and a person has confirmed that effect. |
+//!
+//! With `--identity`, the user names the arguments that identify an operation, which may then run only once.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -120,7 +122,7 @@ fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Pa
     format!("If {risk}, tell the user instead. Otherwise {how_to_send}.")
 }
 
-/// The latest call that blocks the new one until the given event. The latest call is listed first.
+/// The latest call that blocks the new one until the given event. `blocking_calls` is newest first.
 fn call_blocking_until(blocking_calls: &[BlockingCall], withheld_until: WithheldUntil) -> Option<CallId> {
     blocking_calls
         .iter()

@@ -9,30 +9,32 @@
 //! 3. The model asks for the same email again, with the key "b".
 //! 4. The original request may only be late, so the guard sends the new one with "a", and reuses call 7's record.
 //!
-//! A call is continued in the same way if the server has asked "Confirm?", and the client calls again with its answer.
+//! A call has also had no effect if the server has only asked "Confirm?". The client then repeats its request with the
+//! answer, and that request continues the call in the same way.
 
-use super::{Admission, AdmissionStep};
+use super::{Admission, AdmissionStep, find_call};
 use crate::guard::coordinator::{CallBinding, RequestRole};
-use crate::guard::decision::{EarlierCall, NewRequest, ResultSharing};
+use crate::guard::decision::{EarlierCall, NewRequest, Predecessors, ResultSharing};
 use crate::guard::record::{REPLAY_PERIOD, Record, State};
 use crate::guard::store::Result;
 
 impl<Message> Admission<'_, Message> {
-    /// Records the request, and returns the step that sends it. Usually both arguments are `None`.
-    ///
-    /// - `continued_call` is the call that the request continues.
-    /// - `previous_poll` is an identical call to which the tool has recently replied "Still running".
+    /// Records the request, and returns the step that sends it.
     pub(super) fn record_new_write(
         &mut self,
-        continued_call: Option<&EarlierCall>,
-        previous_poll: Option<&EarlierCall>,
+        predecessors: Predecessors,
+        earlier_calls: &[EarlierCall],
     ) -> Result<AdmissionStep> {
+        let find = |id| find_call(earlier_calls, id);
+        let continued_call = predecessors.continued_call.map(find).transpose()?;
+        let previous_poll = predecessors.previous_poll.map(find).transpose()?;
+
         let incoming = &self.request.incoming;
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(previous_poll) = previous_poll {
-            // The model is polling a slow tool. A poll looks like a retry, so the guard has warned the model that it
-            // may cause a duplicate. Copy that fact to the new record, so that the model is not warned at every poll.
+            // The tool has replied "Still running", and the model polls by repeating its request. That looks like a
+            // retry, so the first poll got a warning. Copy the record of that warning, so that later polls get none.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
@@ -55,25 +57,25 @@ impl<Message> Admission<'_, Message> {
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         choose_key(record, continued, &self.request.incoming);
 
-        // If the continued call had other environment variables, the guard cannot tell who made it:
-        //
-        // - It may be this client before a restart. So the request still takes over the key.
-        // - It may be another account, whose late response must not answer this request. So the record is not reused.
-        if !continued.has_environment(&self.settings.client.environment) {
-            // Clear the old record's key. Otherwise later emails would inherit it too, and the server would skip them.
+        // Environment variables hold the credentials, so a call with other variables may be another account's. Its late
+        // response must not answer this request, which therefore gets a record of its own.
+        let may_be_other_account = !continued.has_environment(&self.settings.client.environment);
+        if may_be_other_account {
+            // The request has still taken over the key, in case this is the same client after a restart. Remove the key
+            // from the old record, so that no later email takes it over too.
             self.journal.save(&Record { key: None, ..continued.clone() })?;
             return self.insert_record(record);
         }
 
         record.id = continued.id;
-        // A call numbers the client's requests and its own sends to the server. The numbering goes on, so that a late
-        // error or cancellation of the original request is not applied to the new one.
+        // Keep counting from the old record's numbers. If the new request were number 1 again, a late error or
+        // cancellation of the original request would be applied to it.
         record.latest_send_number = continued.latest_send_number;
         record.latest_request_number = continued.latest_request_number;
 
-        // The client may have timed out on the original request, and may yet send a reworded retry. This flag makes the
-        // guard watch for such a retry. A client that was only asked "Confirm?" has no reason to retry.
-        if continued.state == State::NotApplied {
+        // If a person had to check the call, its client may have timed out. Keep watching for a reworded retry.
+        let was_checked_by_person = continued.state == State::NotApplied;
+        if was_checked_by_person {
             record.client_may_have_given_up = true;
         }
 
@@ -108,19 +110,21 @@ impl<Message> Admission<'_, Message> {
     }
 }
 
-/// Replaces the request's own key in `record` with the continued call's key, unless that key has failed twice.
+/// Sets `record.key`, which starts as the request's own key. In the example above, call 7 has the key "a":
 ///
-/// A key fails each time that a person finds that a call with this key had no effect. After two failures, the service
-/// may be replaying an error that it has stored under the key.
+/// | A person has found that "a" had no effect | The request is sent with |
+/// |---|---|
+/// | Never, or once | "a" |
+/// | Twice | Another key, because the service may be replaying an error that it has stored under "a" |
 fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
     if incoming.key.is_none() || continued.key.is_none() {
         return;
     }
 
     let has_just_failed = continued.state == State::NotApplied;
-    let had_failed_before = continued.is_key_from_not_applied_call;
-    if has_just_failed && had_failed_before {
-        // Keep the request's own key. But if the model has written the failed key again, use a generated one.
+    let has_failed_twice = has_just_failed && continued.has_key_failed_before;
+    if has_failed_twice {
+        // The request keeps its own key. But if that is "a" too, use the fresh key that the guard has generated.
         if incoming.key == continued.key && incoming.generated_key.is_some() {
             record.key.clone_from(&incoming.generated_key);
         }
@@ -128,5 +132,5 @@ fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
     }
 
     record.key.clone_from(&continued.key);
-    record.is_key_from_not_applied_call = has_just_failed || had_failed_before;
+    record.has_key_failed_before = has_just_failed || continued.has_key_failed_before;
 }

@@ -10,8 +10,8 @@
 //! | `resend` | has no result, and the user trusts the server to honour keys | is sent under call 7's idempotency key |
 //!
 //! If `set_light(off)` came between the two requests, call 7's result is *outdated*: its success no longer means that
-//! the light is on. The retry then joins or resends with [`ResultSharing::Denied`], only to find out how call 7 ends.
-//! After that, the guard decides on the retry again, and usually answers it with a warning.
+//! the light is on. The retry must not get that success, so its `sharing` is [`ResultSharing::Denied`]. It still waits
+//! for call 7 to end. The guard then decides on it a second time, and usually answers with a warning.
 
 use super::{Admission, AdmissionStep};
 use crate::guard::coordinator::{CallBinding, ReplyContent, RequestRole};
@@ -29,12 +29,8 @@ impl<Message> Admission<'_, Message> {
     pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
 
-        // A `Replay` tells the client "This call was not sent". So a request that was sent gets the plain response
-        // instead. For example:
-        //
-        // 1. This request resends the call, but is denied its result.
-        // 2. The server responds, and the guard decides on the request again.
-        // 3. The user has said that the operation may run only once (`--identity`), so the guard chooses a replay.
+        // `ReplyContent::Replay` adds the note "This call was not sent". Leave that note out in the rare case that this
+        // is the second decision on the request, and the first decision was to resend it.
         let was_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
@@ -43,8 +39,8 @@ impl<Message> Admission<'_, Message> {
         Ok(AdmissionStep::Reply(answer, binding.what_client_learns(earlier.current_state)))
     }
 
-    /// Records that this request now waits for the call's result. The journal tracks only a call's latest request, so
-    /// only a reply to that request can mark the result as seen.
+    /// Records that this request now waits for the call's result, in place of the previous request. Returns the link
+    /// from the request to the call.
     fn register_as_latest_request(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<CallBinding> {
         let mut record = earlier.record.clone();
         let was_previous_request_abandoned = !earlier.is_awaited_by_client && record.client_saw_result_at.is_none();
@@ -52,8 +48,8 @@ impl<Message> Admission<'_, Message> {
             // The client stopped waiting before it saw a result, so its model may also send a reworded retry. This flag
             // makes the guard watch for that.
             record.client_may_have_given_up = true;
-            // A call that is still running gets a deadline, after which its outcome counts as unknown. `min` keeps a
-            // further retry from extending the deadline.
+            // Give the server a deadline. If it has not responded by then, the call's outcome counts as unknown. `min`
+            // keeps a further retry from extending that deadline.
             record.response_overdue_at = record.response_overdue_at.min(self.settings.response_overdue_at(self.now));
         }
 
@@ -68,6 +64,8 @@ impl<Message> Admission<'_, Message> {
         record.is_resent = true;
         // The client has asked again without having an outcome, so assume that it has given up on its first request.
         record.client_may_have_given_up = true;
+
+        // The call is about to run again, so later requests can join it. Keep them from getting a stale result.
         if sharing == ResultSharing::Denied || self.would_revive_old_call(earlier) {
             record.mark_result_outdated();
         }
@@ -82,14 +80,10 @@ impl<Message> Admission<'_, Message> {
         Ok(AdmissionStep::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
     }
 
-    /// Whether a resend would make an old result look fresh. The guard replays only recent results, but lets a request
-    /// join a running call of any age. A resend could thus get around the age limit:
+    /// Whether the call has ended, and is too old for its result to answer other requests.
     ///
-    /// 1. Yesterday's `backup` call ended as `Unknown`.
-    /// 2. Today, request A retries it. The guard resends the call, which is now `Running` again.
-    /// 3. Request B asks for today's backup, and joins the running call.
-    /// 4. The server recognises the key, and returns yesterday's result. If B got that result, today's backup would
-    ///    never run.
+    /// For example, yesterday's `backup` ended as `Unknown`. If it is resent today, the server may recognise the key
+    /// and return yesterday's result. A request for today's backup must not get that result by joining the call.
     fn would_revive_old_call(&self, earlier: &EarlierCall) -> bool {
         let is_too_old_to_replay = earlier.record.replay_until.is_some_and(|until| until <= self.now);
         earlier.current_state == State::Unknown && is_too_old_to_replay

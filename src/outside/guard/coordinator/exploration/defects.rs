@@ -10,12 +10,16 @@
 //! Each client has its own guard, but the guards record their calls and warnings in one shared journal. Two guards with
 //! different *environment* variables may serve two databases, so neither may use the other's results.
 //!
+//! `World::new(promised, actual)` starts guards with the setup `actual`, and judges them by the setup `promised`. A
+//! test applies a few events to that world, and [`explore`] then searches everything that can follow.
+//!
 //! Requests are numbered from 0. So are *open sends*, the messages to the server that have no response yet.
 
 use std::collections::HashSet;
 
 use super::{
-    DEFAULT, Event, ResponseKind, STATED_TIMEOUT, STRICT, Setup, TRUSTING_KEYS, World, explore, explore_from_start,
+    DEFAULT, Event, KNOWS_CLIENT_TIMEOUT, ResponseKind, STRICT, Setup, TRUSTING_KEYS, World, explore,
+    explore_from_start,
 };
 
 /// A deliberate fault in the guard, which the exploration must find.
@@ -53,20 +57,19 @@ struct WrongOptions {
 
 #[test]
 fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
-    // | Setup            | A result after the client's timeout | A possible retry                              |
-    // | `DEFAULT`        | counts as read                      | gets a warning                                |
-    // | `TRUSTING_KEYS`  | counts as read                      | may be resent under the first idempotency key |
-    // | `STATED_TIMEOUT` | counts as unread                    | gets a warning                                |
-    // | `STRICT`         | counts as unread                    | is blocked until a person has checked         |
+    // - `DEFAULT` warns about a possible retry. It assumes that a client reads a result even after its timeout.
+    // - `TRUSTING_KEYS` is like `DEFAULT`, but may resend a call under its first idempotency key.
+    // - `KNOWS_CLIENT_TIMEOUT` is like `DEFAULT`, but assumes that the client misses a late result.
+    // - `STRICT` is like `KNOWS_CLIENT_TIMEOUT`, but blocks a possible retry until a person has checked.
     let cases = [
         // The guard resends a call, but the `DEFAULT` server ignores keys.
         WrongOptions { promised: DEFAULT, actual: TRUSTING_KEYS, problem: "an operation was repeated" },
         // The guard assumes that the client has read a late result.
-        WrongOptions { promised: STATED_TIMEOUT, actual: DEFAULT, problem: RETRY_WAS_SENT },
+        WrongOptions { promised: KNOWS_CLIENT_TIMEOUT, actual: DEFAULT, problem: RETRY_WAS_SENT },
         // The guard only warns, when it should wait for a person.
-        WrongOptions { promised: STRICT, actual: STATED_TIMEOUT, problem: RETRY_WAS_SENT },
+        WrongOptions { promised: STRICT, actual: KNOWS_CLIENT_TIMEOUT, problem: RETRY_WAS_SENT },
         // The guard waits for a person, when it should only warn.
-        WrongOptions { promised: STATED_TIMEOUT, actual: STRICT, problem: "a person was needed" },
+        WrongOptions { promised: KNOWS_CLIENT_TIMEOUT, actual: STRICT, problem: "a person was needed" },
     ];
     for WrongOptions { promised, actual, problem } in cases {
         let violation =
@@ -104,6 +107,7 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
 
     // Guard 1 then answers with the success of guard 0's call, so its own client's write never runs.
     world.apply(Event::Respond { open_send: 0, response: ResponseKind::Success }).unwrap();
+    // At a `Poll`, a guard looks in the journal for the results that its requests wait for.
     let loss = world.apply(Event::Poll { guard: 1 }).unwrap_err();
     assert!(loss.starts_with("a write was lost"), "{loss}");
 }
@@ -113,8 +117,7 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
 const POSSIBLE_TIMEOUT: [Event; 2] =
     [LIGHT_ON, Event::Respond { open_send: 0, response: ResponseKind::ReadsLikeTimeout }];
 
-/// The exploration must pass without the defect, and fail with it. It begins after the events in `start`, because some
-/// defects only show after a fourth request or a restart.
+/// Searches on from the events in `start`. The search must pass without the defect, and fail with it.
 fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     let explore_with = |planted_defect| {
         let mut world = World::new(setup, Setup { planted_defect, ..setup });
@@ -123,7 +126,7 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     };
     explore_with(None).unwrap();
     let violation = explore_with(Some(defect)).unwrap_err();
-    // One defect can cause several violations, and the search stops at the first that it meets.
+    // The search stops at its first violation, and a defect may cause `RETRY_WAS_SENT` before it causes `problem`.
     assert!(violation.starts_with(problem) || violation.starts_with(RETRY_WAS_SENT), "{defect:?}: {violation}");
 }
 
@@ -141,8 +144,8 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() 
         LIGHT_ON,
         // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
         Event::PersonStops { request: 0 },
-        // The defect needs a restart. Until then, guard 0 counts only the warnings from its own process. After
-        // a restart, it must compare environments to tell which warnings in the journal went to its client.
+        // A guard recognises its own warnings by its process id. A restart changes that id, so guard 0 must compare
+        // environments instead. The defect breaks that comparison.
         Event::Crash { guard: 0 },
     ];
     // The search must find the rest. Client 1 makes the same request, and guard 1 warns it. Client 0 then retries, and
@@ -150,22 +153,22 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() 
     assert_found(Defect::CountsWarningInOtherEnvironment, setup, &start, "an operation was repeated");
 }
 
-/// A late warning must never count as read, even in a setup in which a late result does.
+/// The guard must never assume that a client has read a warning that came after the client's timeout.
 #[test]
 fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
     let start = [
-        // Request 0 is sent, and keeps running.
+        // "Light on" keeps running, while "light off" succeeds. So the result of "light on" must not be reused.
         LIGHT_ON,
-        // Request 1 is another write, and succeeds. It may undo request 0, whose result must no longer answer a retry.
         LIGHT_OFF,
         Event::Respond { open_send: 1, response: ResponseKind::Success },
-        // Request 2 is a retry of request 0. It waits for the running call, and will get a warning when that call ends.
+        // The client asks for "light on" a second time. The guard holds that request until the first one ends.
         LIGHT_ON,
-        // The client gives up on request 0.
+        // Both "light on" requests time out. The client cancels the first, and silently abandons the second.
         Event::CancelOnTimeout { request: 0 },
-        // Request 2, the only one still waiting, times out. Its client will never read the warning.
         Event::SilentTimeout,
     ];
+    // The search must find the rest. The first "light on" ends, and the second gets a warning that nobody reads. The
+    // client asks a third time, and the guard sends that request as if the client had been warned.
     assert_found(Defect::CountsLateWarning, Setup { requests_max: 4, ..DEFAULT }, &start, "an operation was repeated");
 }
 

@@ -9,16 +9,16 @@
 //! |---|---|---|
 //! | *request* | a client | One message to its guard |
 //! | *write* | the server | One execution of the tool |
-//! | *call* | the guards | One entry in the journal. It can cover several writes, if the earlier ones had no effect. |
+//! | *call* | the guards | One entry in the journal, for a request and its retries. It usually has one write. |
 //!
 //! The promises depend on a client's [`ClientKnowledge`]: the writes for which it has seen a success, an error, no
 //! outcome or a warning. For example:
 //!
 //! 1. [`Observer::make_request`]: a client makes request 0.
-//! 2. [`Observer::receive_send`]: the server runs the tool, which is write 0.
+//! 2. [`Observer::server_receives`]: the server runs the tool, which is write 0.
 //! 3. [`Observer::cancel_on_timeout`]: the client gives up, so write 0 is among its `unknown_outcomes`.
 //! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] notes that the client was
-//!    `warned_about` write 0. If the guard lets the tool run instead, `receive_send` reports a silent repeat.
+//!    `warned_about` write 0. If the guard lets the tool run instead, `server_receives` reports a silent repeat.
 //!
 //! This file holds the state, and follows the writes. [`requests`] follows the clients' side: steps 1, 3 and 4.
 //!
@@ -72,8 +72,7 @@ impl ResponseKind {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum RequestStatus {
     Waiting,
-    /// The reply is on its way, and the client may still time out and drop it. The reply counts as read once the next
-    /// request is made.
+    /// The reply is on its way. Until the next request is made, the client may still time out and drop this reply.
     JustAnswered,
     /// The client gave up without saying so.
     TimedOut,
@@ -89,11 +88,13 @@ impl RequestStatus {
 /// One message from a client. It causes at most one [`Write`].
 #[derive(Clone, Hash)]
 pub(super) struct Request {
+    /// The number of the guard that got the request.
     pub(super) guard: usize,
     /// The clients choose between just two sets of arguments, like "Hello" and "Hi". This is 0 or 1.
     pub(super) arguments_index: usize,
     pub(super) made_at: Timestamp,
     pub(super) status: RequestStatus,
+    /// What the client knew when it made this request.
     known_when_made: ClientKnowledge,
     /// A copy of [`Observer::outdated_writes`] from the time at which the client made this request.
     outdated_writes_when_made: WriteSet,
@@ -141,8 +142,8 @@ pub(super) struct Observer {
     running_writes: WriteSet,
     /// The writes whose result must no longer answer a new request. There are two causes:
     ///
-    /// - Another call may have undone it. After `create(a)` and `delete(a)`, the first "created" must not answer
-    ///   another `create(a)`.
+    /// - Something else has since reached the server or ended there, and may have undone the write. After `create(a)`
+    ///   and `delete(a)`, the first "created" must not answer another `create(a)`.
     /// - A warning quotes its result. A client that reads the result and still asks again wants a new write.
     outdated_writes: WriteSet,
     /// The failed writes that a client may repeat without a warning, like "write file" once "create folder" has
@@ -170,7 +171,7 @@ impl Observer {
 
     /// The server receives a request, which the guard's journal lists as `call`. Returns the index of the write that
     /// will answer it, or fails if running the tool is a silent repeat.
-    pub(super) fn receive_send(
+    pub(super) fn server_receives(
         &mut self,
         request: usize,
         call: CallId,
@@ -180,14 +181,14 @@ impl Observer {
         let environment = self.environment(guard);
         if let Some(index) = self.write_recognised_by_key(key.as_deref(), environment) {
             self.writes[index].requests_received += 1;
-            // The tool does not run again. But the guard cannot see that, and must assume that other calls may be
-            // undone.
+            // The tool does not run again, but the guard cannot know that. So the observer demands the same caution as
+            // if it had run: the guard must stop reusing the results of other calls.
             self.mark_other_calls_outdated(self.writes[index].call);
             return Ok(index);
         }
         self.check_no_silent_repeat(request)?;
 
-        // The tool runs, and may undo every earlier write, even an earlier write of the same call.
+        // The tool runs, and may undo every earlier write.
         self.outdated_writes = self.all_writes();
         self.running_writes.insert(self.writes.len());
         self.requests[request].has_executed = true;
@@ -222,11 +223,13 @@ impl Observer {
     /// The server responds to the write at `index`. Returns the text of the response.
     pub(super) fn respond(&mut self, index: usize, response: ResponseKind) -> String {
         self.running_writes.remove(index);
+        // The write may have taken effect only now, and so have undone calls that started after it.
         self.mark_other_calls_outdated(self.writes[index].call);
 
         let write = &mut self.writes[index];
         // If the server has received two requests with this key and rejects one, the other may still take effect.
-        write.is_rejected = response == ResponseKind::Rejection && write.requests_received == 1;
+        let is_only_request = write.requests_received == 1;
+        write.is_rejected = response == ResponseKind::Rejection && is_only_request;
         match response {
             ResponseKind::Success => self.possibly_fixed_failures.extend(write.failures_it_may_fix),
             ResponseKind::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),
@@ -242,7 +245,6 @@ impl Observer {
         self.writes[write].resolution.get_or_insert(resolution);
     }
 
-    /// A call may take effect at any time while it runs, and so undo other calls. Its own result stays valid.
     fn mark_other_calls_outdated(&mut self, call: CallId) {
         self.outdated_writes.extend(self.all_writes().filter(|write| self.writes[write].call != call));
     }

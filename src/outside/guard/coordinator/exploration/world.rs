@@ -61,7 +61,7 @@ struct OpenSend {
 #[derive(Clone, Hash)]
 struct Question {
     /// The request that the coordinator has refused. It is submitted again once the person has answered.
-    request: usize,
+    request: RequestIndex,
     /// The earlier send, and its write, about which the person is asked.
     send_in_doubt: SendId,
     write: usize,
@@ -162,7 +162,7 @@ impl World {
         }
 
         // A call with an unknown outcome needs a person's check. The observer fails the test if nothing, such as a
-        // timeout or a crash, justifies that work.
+        // timeout or a crash, justifies that check.
         let mut records = self.journal.calls.values().map(|stored| stored.record.clone());
         if records.any(|record| self.journal.with_current_state(record, self.now).current_state == State::Unknown) {
             self.observer.check_asking_person_is_justified()?;
@@ -206,7 +206,7 @@ impl World {
         self.perform(guard, action)
     }
 
-    fn submit(&mut self, index: usize) -> Option<ProxyAction<RequestIndex>> {
+    fn submit(&mut self, index: RequestIndex) -> Option<ProxyAction<RequestIndex>> {
         let request = &self.observer.requests[index];
         // Each request has its own idempotency key, as if a language model had made one up each time.
         let key = Some(index.to_string());
@@ -217,13 +217,13 @@ impl World {
         self.guards[request.guard].submit(&mut self.journal, request_id, client_message, incoming, self.now)
     }
 
-    fn cancel(&mut self, request: usize, reason: CancellationReason) {
+    fn cancel(&mut self, request: RequestIndex, reason: CancellationReason) {
         self.question.take_if(|question| question.request == request);
         let guard = self.observer.requests[request].guard;
         self.guards[guard].cancel(&mut self.journal, &request.to_string(), reason, self.now);
     }
 
-    fn resolve_in_form(&mut self, request: usize, resolution: Resolution) -> PromiseResult {
+    fn resolve_in_form(&mut self, request: RequestIndex, resolution: Resolution) -> PromiseResult {
         let Question { send_in_doubt, write, .. } = self.question.take().unwrap();
         let guard = self.observer.requests[request].guard;
         self.observer.resolve(write, resolution);
@@ -265,9 +265,7 @@ impl World {
     }
 
     const fn has_restarted(&self, guard: usize) -> bool {
-        let process_id = self.journal.live_processes[guard];
-        let first_process_id = process_id % GUARD_COUNT;
-        process_id != first_process_id
+        self.journal.live_processes[guard] >= GUARD_COUNT
     }
 
     fn perform(&mut self, guard: usize, actions: impl IntoIterator<Item = ProxyAction<RequestIndex>>) -> PromiseResult {
@@ -275,7 +273,7 @@ impl World {
             match action {
                 ProxyAction::Send { message: request, send_id, key, .. } => {
                     let write_count_before = self.observer.writes.len();
-                    let write = self.observer.receive_send(request, send_id.call, key)?;
+                    let write = self.observer.server_receives(request, send_id.call, key)?;
                     self.open_sends.push(OpenSend { guard, send_id, write, is_resend: write < write_count_before });
                 }
                 ProxyAction::Reply { message: request, answer, mut receipt } => {
@@ -300,7 +298,7 @@ impl World {
     }
 
     /// Opens a form if the request was refused because of an unknown outcome. Only one form is open at a time.
-    fn ask_person_if_needed(&mut self, request: usize, answer: &ReplyContent) {
+    fn ask_person_if_needed(&mut self, request: RequestIndex, answer: &ReplyContent) {
         if self.question.is_none()
             && let Some(blocking) = answer.call_to_ask_about()
         {

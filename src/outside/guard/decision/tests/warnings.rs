@@ -8,7 +8,7 @@
 //! A request for the operation "same" is a *repeat* of call 7. The operation "other" may be a reworded retry.
 
 use super::{
-    DEFAULT_SAFETY, NOW, OTHER_GUARD, SEND_AS_NEW_WRITE, call_with_unseen_outcome, client, client_of, decide,
+    DEFAULT_SAFETY, NOW, OTHER_GUARD, SEND_AS_NEW_WRITE, call_whose_client_lacks_outcome, client, client_of, decide,
     with_record_change,
 };
 use crate::guard::decision::{EarlierCall, SafetyOptions};
@@ -26,7 +26,7 @@ fn after_warning_to(recipient: Client, operation: &str) -> EarlierCall {
         has_other_environment: recipient.environment != client().environment,
         at: 50,
     };
-    with_record_change(call_with_unseen_outcome(State::Stopped), |record| record.warnings_given.push(warning))
+    with_record_change(call_whose_client_lacks_outcome(State::Stopped), |record| record.warnings_given.push(warning))
 }
 
 #[test]

@@ -1,5 +1,5 @@
 //! The guard's model checker, a test with simulated clients, must judge whether the guard was right to send a request.
-//! That depends on what the client knew, which this file works out from the replies.
+//! That depends on what the guard may assume that its client knows. This file works that out from the replies.
 //!
 //! A *request* is one message from a client, and a *write* is one execution of the tool.
 //!
@@ -15,10 +15,8 @@
 //!
 //! Each client has its own guard, number 0 or 1. The two may differ in their working *directory*, as for two projects,
 //! or in their *environment* variables, as for two databases. Both guards record their replies in one shared journal.
-//!
-//! A guard can go only by that journal. So [`ClientKnowledge`] is what a guard may assume that its client knows.
 
-use super::{Observer, Request, ResponseKind, WriteSet};
+use super::{Observer, ResponseKind, WriteSet};
 use crate::guard::coordinator::ReplyContent;
 
 #[derive(Clone, Copy, Default, Hash)]
@@ -26,7 +24,7 @@ pub(super) struct ClientKnowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: WriteSet,
     /// The writes whose result may look like a failure to the client. Usually that result is an ordinary error, such as
-    /// "no such contact". It can also be a late success, as the client may already have reported a timeout.
+    /// "no such contact". A success after the client's timeout counts too, as the model may only see the timeout.
     pub(super) apparent_failures: WriteSet,
     /// The writes that the client has a reason to retry, such as a timeout.
     pub(super) unknown_outcomes: WriteSet,
@@ -40,14 +38,15 @@ impl Observer {
     /// What the client of `guard` is taken to know.
     pub(super) fn knowledge(&self, guard: usize) -> ClientKnowledge {
         let mut known = ClientKnowledge::default();
-        for &Request { knowledge_gained, guard: replying_guard, .. } in &self.requests {
+        for request in &self.requests {
+            let knowledge_gained = request.knowledge_gained;
             // The journal says that a result was delivered, but not to whom. So an outcome counts for both clients.
             known.successes.extend(knowledge_gained.successes);
             known.apparent_failures.extend(knowledge_gained.apparent_failures);
             known.unknown_outcomes.extend(knowledge_gained.unknown_outcomes);
 
             // A warning counts only for a client that may have got it.
-            let warning_counts = |write| self.may_be_warned_client(guard, replying_guard, write);
+            let warning_counts = |write| self.may_be_warned_client(guard, request.guard, write);
             known.warned_about.extend(knowledge_gained.warned_about.filter(warning_counts));
             known.warned_about_on_repeat.extend(knowledge_gained.warned_about_on_repeat.filter(warning_counts));
         }
@@ -56,19 +55,21 @@ impl Observer {
 
     /// Whether the client of `guard` may be the one that `warning_guard` has warned about `write`. Clients have no ID,
     /// so this is a guess from their directories and environments.
+    ///
+    /// | The write was made with | The client now has | The warning went to | Is it the warned client? |
+    /// |---|---|---|---|
+    /// | `DB=a` | `DB=a` | `DB=a` | Yes |
+    /// | `DB=a` | `DB=a` | `DB=b` | No |
+    /// | `DB=a` | `DB=b` | Either | Assume so, because some clients change a variable at every restart |
     fn may_be_warned_client(&self, guard: usize, warning_guard: usize, write: usize) -> bool {
         if self.directory(warning_guard) != self.directory(guard) {
             return false;
         }
 
-        // This client has the environment in which the write was made, say `DB=a`, so its variables have not changed.
-        // A warning under `DB=b` then went to someone else.
-        if self.is_same_environment(write, guard) {
-            return self.environment(warning_guard) == self.environment(guard);
-        }
-        // This client's environment differs from the write's. Some clients change a variable each time that they
-        // restart their guard, so a warning in any environment may have gone to this client.
-        true
+        let client_environment = self.environment(guard);
+        let was_warning_in_client_environment = self.environment(warning_guard) == client_environment;
+        let may_change_its_variables = client_environment != self.writes[write].environment;
+        was_warning_in_client_environment || may_change_its_variables
     }
 
     /// What a client learns if it reads this answer to its request. `Err` describes a bug in the guard.
@@ -94,10 +95,10 @@ impl Observer {
                     // A success shows that the operation is done, whichever identical write did it. An error describes
                     // only its own write, as another write may still have taken effect.
                     ResponseKind::Success => learned.successes = identical,
-                    // With `--strict`, even an ordinary error leaves the outcome unknown.
                     ResponseKind::OrdinaryError if !self.setup.safety.is_strict => {
                         learned.apparent_failures = WriteSet::only(write);
                     }
+                    // Any other response, such as "timed out", is a reason to retry. With `--strict`, every error is.
                     _ => learned.unknown_outcomes = WriteSet::only(write),
                 }
             }
@@ -113,6 +114,7 @@ impl Observer {
                     learned.warned_about_on_repeat.extend(repeated);
                 }
             }
+            // These errors come from the guard itself, and do not say whether any write took effect.
             ReplyContent::NoResponse(_)
             | ReplyContent::RefusedUntilResolved(_)
             | ReplyContent::EndedElsewhereAndDeleted

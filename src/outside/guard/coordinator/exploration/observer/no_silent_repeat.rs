@@ -1,27 +1,31 @@
 //! The guard promises not to run a tool again unless the client has had the earlier result or a warning. The guard's
 //! model checker, a test with simulated clients, checks that promise whenever the tool is about to run.
 //!
-//! A *write* is one execution of the tool. Suppose that write 0 emails "Hello". Two kinds of request are checked:
+//! A *write* is one execution of the tool. Suppose that write 0 emails "Hello". A later request is a *repeat* if it has
+//! the same arguments. It is a *possible retry*, whatever its arguments, if the client was left without an outcome:
 //!
-//! - A *repeat* asks for "Hello" again, before the client has read "sent".
-//! - A *possible retry* asks for "Hello" or a reworded "Hi", after write 0 has timed out.
-//!
-//! So "Hello" after a timeout is both, and must pass both checks.
+//! | The client got | It now asks for | The request is | The tool normally may run |
+//! |---|---|---|---|
+//! | "sent" | Anything | A new operation | At once |
+//! | "no such contact" | "Hi" | A new operation | At once |
+//! | "no such contact" | "Hello" | A repeat | After a warning |
+//! | A timeout | "Hi" | A possible retry | After a warning |
+//! | A timeout | "Hello" | A repeat and a possible retry | Not even after a warning: `may_send_repeat` forbids it |
 //!
 //! There are up to two clients, each with its own guard. They may differ in their working directory, as for two
 //! projects, or in their environment variables, as for two databases.
 //!
 //! Below, `write` is always the earlier write, and `request` is the new request for which the tool is about to run.
 
-use super::{Observer, PromiseResult, Request, RequestStatus};
+use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 
 impl Observer {
     /// Fails if running the tool for this request may duplicate a write without the client's consent.
     pub(super) fn check_no_silent_repeat(&self, request_index: usize) -> PromiseResult {
         let request = &self.requests[request_index];
-        let at_risk = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
+        let at_risk: WriteSet = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
 
-        let repeated = at_risk.filter(|write| self.is_repeat(write, request));
+        let repeated: WriteSet = at_risk.filter(|write| self.is_repeat(write, request));
         if repeated.any(|write| self.is_still_running(write)) {
             return Err("an operation was repeated while it was still running");
         }
@@ -29,13 +33,14 @@ impl Observer {
             return Err("an operation was repeated although the client did not know its outcome");
         }
 
-        let possibly_retried = at_risk.filter(|write| self.is_possible_retry(write, request));
+        let possibly_retried: WriteSet = at_risk.filter(|write| self.is_possible_retry(write, request));
         if !possibly_retried.all(|write| self.may_send_possible_retry(write, request)) {
             return Err("a possible retry was sent without a warning");
         }
         Ok(())
     }
 
+    /// Whether the write needs checking at all, whatever the arguments of the request.
     fn is_at_risk_of_duplicate(&self, write: usize, request: &Request) -> bool {
         let known = request.known_when_made;
         if !self.writes[write].may_have_effect() {
@@ -49,8 +54,8 @@ impl Observer {
             return true;
         }
 
-        // A write from another environment is at risk only if it went wrong, and nobody waits for it any more. Its
-        // client may then have restarted with other variables, and be retrying now.
+        // A write from another environment is normally someone else's. But if it went wrong, and nobody waits for it
+        // any more, its client may have restarted with other variables, and be retrying now.
         let went_wrong = known.unknown_outcomes.contains(write) || known.apparent_failures.contains(write);
         let is_awaited =
             self.requests.iter().any(|other| other.status == RequestStatus::Waiting && self.is_identical(write, other));
@@ -82,7 +87,8 @@ impl Observer {
         known.warned_about_on_repeat.contains(write) && self.is_warning_enough_for_repeat(write, request)
     }
 
-    /// A warning is enough only if the guard cannot settle the repeat by giving it the write's result.
+    /// The guard should answer a repeat with the write's result. This lists the cases in which that result is of no
+    /// use, so that the guard may warn the client and then run the tool again.
     fn is_warning_enough_for_repeat(&self, write: usize, request: &Request) -> bool {
         // The client cannot be given the write's result, which may be for another database.
         if !self.is_same_environment(write, request.guard) {
@@ -101,8 +107,7 @@ impl Observer {
         if self.stopped_by_person.contains(write) || self.writes_that_read_like_timeout.contains(write) {
             return true;
         }
-        // An ordinary timeout ends up here. The guard must answer with the write's result, or ask a person if there is
-        // no result.
+        // This is "Hello" after a timeout. The guard must answer with the write's result, or else ask a person.
         false
     }
 
@@ -119,8 +124,7 @@ impl Observer {
         if self.must_wait_for_person(write) {
             return false;
         }
-        // A write stays in `unknown_outcomes` even if a result arrives later. If the client has since got an error,
-        // such as "no such contact", its request may be a correction.
+        // The client timed out, but has since got a result, such as "no such contact". Its request may be a correction.
         if known.apparent_failures.contains(write) {
             return true;
         }
@@ -128,7 +132,7 @@ impl Observer {
             // Any warning about the write will do, even one that answered a reworded request.
             known.warned_about.contains(write)
         } else {
-            // In another directory, the warning must have answered a request with identical arguments.
+            // In another directory, only "Hello" is suspected, so the warning must have answered a "Hello".
             known.warned_about_on_repeat.contains(write)
         }
     }

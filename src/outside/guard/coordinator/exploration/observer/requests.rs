@@ -2,16 +2,17 @@
 //! the guard may assume that the client knows about the *writes*, which are the executions of the tool.
 //!
 //! For example, a client asks for an email. Its request is `Waiting`, then `JustAnswered` while the reply is on its
-//! way, and then `Done`. If the client gives up without telling the guard, the request is `TimedOut`, and any reply is
-//! late. By default, a reply counts as follows:
+//! way, and then `Done`. The write is added to one of the sets in [`ClientKnowledge`]:
 //!
-//! | Reply | Read in time | Sent in time, but dropped | Late |
-//! |---|---|---|---|
-//! | "sent" | Success | Unknown outcome | Unknown outcome and apparent failure |
-//! | "no such contact" | Apparent failure | Unknown outcome | Unknown outcome and apparent failure |
-//! | A warning | Warned | Unknown outcome, but warned | Unknown outcome |
+//! | The client | Set | Without a warning, the guard may then send |
+//! |---|---|---|
+//! | reads "sent" | `successes` | Any email |
+//! | reads "no such contact" | `apparent_failures` | Only a different email |
+//! | times out | `unknown_outcomes` | No email, as even a different one may be a reworded retry |
 //!
-//! *Trouble* is an event, such as a timeout or a crash, after which the guard may ask a person to check a write.
+//! If the client gives up without telling the guard, its request is `TimedOut`, and any reply to it is *late*.
+//!
+//! The guard may ask a person to check a write only after *trouble*, such as a timeout or a crash.
 
 use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, WriteSet};
 use crate::guard::coordinator::ReplyContent;
@@ -36,13 +37,15 @@ impl Observer {
 
     /// The guard replies to the request at `index`. Fails if the reply breaks one of the guard's promises.
     pub(in super::super) fn reply(&mut self, index: usize, answer: &ReplyContent) -> PromiseResult {
-        if answer.call_to_ask_about().is_some() {
+        let asks_person = answer.call_to_ask_about().is_some();
+        if asks_person {
             self.check_asking_person_is_justified()?;
         }
         self.check_no_lost_write(index, answer)?;
         self.check_no_result_from_other_environment(index, answer)?;
-        // Once a warning has quoted a result, that result must not answer a new request. A client that reads "sent" in
-        // a warning, and still asks again, wants a second email.
+
+        // A warning can quote an earlier result, such as "sent". A client that reads it and still asks again wants a
+        // second email, so the guard must no longer reuse that result.
         self.outdated_writes.extend(self.results_quoted_in_warning(index, answer));
 
         let conveyed = self.knowledge_from_reply(index, answer)?;
@@ -52,7 +55,7 @@ impl Observer {
                 request.knowledge_gained = conveyed;
                 request.status = RequestStatus::JustAnswered;
             }
-            // By default, the guard only guesses the client's timeout, and may assume that a late result is still read.
+            // By default, the guard only guesses when the client times out, so a late reply still counts in part.
             RequestStatus::TimedOut if self.setup.assumes_late_replies_are_read => {
                 request.learn_from_late_reply(conveyed);
             }
@@ -130,8 +133,7 @@ impl Observer {
     /// again, so that more states are equal, and the model checker has fewer to visit.
     pub(in super::super) fn forget_unneeded_knowledge(&mut self, unanswered_requests: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
-            // Keep the failures, because writes that have yet to run still need them. A later success, such as "add
-            // contact", allows a failed email to be repeated without a warning.
+            // Keep the failures. A waiting request may still run the tool, and the observer reads them at that point.
             request.knowledge_gained = ClientKnowledge {
                 apparent_failures: request.knowledge_gained.apparent_failures,
                 ..ClientKnowledge::default()
@@ -146,18 +148,18 @@ impl Observer {
 }
 
 impl Request {
-    /// Notes a reply that came after the client's timeout.
+    /// Notes a reply that came after the client's timeout. A late result lets a different email through, but the same
+    /// email still needs a warning.
     fn learn_from_late_reply(&mut self, reply: ClientKnowledge) {
         // The reply does not erase the timeout, which the client may already have reported to its model.
         let mut unknown_outcomes = self.knowledge_gained.unknown_outcomes;
         unknown_outcomes.extend(reply.unknown_outcomes);
 
-        // A late success counts as an apparent failure, because the guard must treat the two alike. It must warn before
-        // it sends the same email again, but may send a different email at once.
+        // `apparent_failures` is the set that lets only a different email through, so even a late "sent" goes there.
         let mut apparent_failures = reply.apparent_failures;
         apparent_failures.extend(reply.successes);
 
-        // Leave out any warning. It would let a duplicate through, so the guard may rely on it only if it was in time.
+        // A late warning is not recorded. The client may have missed it, and must be warned again.
         self.knowledge_gained = ClientKnowledge { apparent_failures, unknown_outcomes, ..ClientKnowledge::default() };
     }
 }
