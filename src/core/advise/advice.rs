@@ -10,7 +10,8 @@
 //! | `mend` | What would make it safe | The service honours keys, and the client pins its key. |
 //! | `meanwhile` | What the client can do until then | It sends once, and asks a person after a timeout. |
 //!
-//! The *recommended* policy is the one that the user should adopt today. Each [`Remedy`] says which policy that is.
+//! The *recommended* policy is the one that the user should adopt today. It need not be safe. In the example, it is to
+//! send once, although the network can still deliver that one request twice.
 
 use super::Answer;
 use super::spec::SpecAdvice;
@@ -18,27 +19,27 @@ use crate::model::Scenario;
 use crate::search::fix::{Fix, SweepResult};
 
 /// The verdict on a retry policy, and how to fix it.
-// This type is released. Some of its methods forward to `SpecAdvice`, which also supports pinned keys.
+// `SpecAdvice` is the same advice for a `RunSpec`. It builds the example runs, so two methods below convert to it.
 #[derive(Clone, Debug)]
 pub struct Advice {
     /// The user's client and service.
     pub scenario: Scenario,
     /// The outcomes of the current policy under all the faults that were tried.
     pub now: SweepResult,
-    /// What has to change. Ignore it in a result of [`judge`](super::judge), which computes only `now`.
+    /// What has to change. [`judge`](super::judge) does not look for a fix, and always leaves this as `Unneeded`.
     pub mend: Remedy,
-    /// The best policy for today's service, with its outcomes. It is set if `mend` is `Answers` or `Remedy::None`.
+    /// A stopgap policy that limits the harm, with its outcomes. It is set if no new policy is enough on its own.
     pub meanwhile: Option<Fix>,
 }
 
 /// What has to change for a client to be safe.
 #[derive(Clone, Debug)]
 pub enum Remedy {
-    /// Nothing, because the policy is safe already. The current policy is recommended.
+    /// Nothing has to change. The current policy is recommended.
     Unneeded,
-    /// Only the retry policy. The [`Fix`] holds the recommended policy and its outcomes.
+    /// Only the retry policy has to change. The [`Fix`] holds the recommended policy and its outcomes.
     Policy(Fix),
-    /// The retry policy and the service. Until the service has changed, [`Advice::meanwhile`] is recommended.
+    /// More than the retry policy has to change, normally the service. Until then, the stopgap is recommended.
     Answers {
         /// The changes, as new answers to the questionnaire, such as that the service honours keys.
         answers: Vec<Answer>,
@@ -47,7 +48,7 @@ pub enum Remedy {
         /// The policy that is safe in the new `scenario`.
         mend: Fix,
     },
-    /// No change was found that makes the client safe. [`Advice::meanwhile`] is still recommended.
+    /// No change was found that makes the client safe. The stopgap is recommended.
     None,
 }
 
@@ -75,20 +76,24 @@ impl Advice {
 
     /// The results of the recommended policy against today's service.
     pub(super) fn recommended_results(&self) -> &SweepResult {
-        match (&self.mend, &self.meanwhile) {
-            (Remedy::Policy(safe_policy), _) => &safe_policy.swept,
-            (_, Some(interim_policy)) => &interim_policy.swept,
-            (_, None) => &self.now,
+        if let Remedy::Policy(safe_policy) = &self.mend {
+            return &safe_policy.swept;
+        }
+        match &self.meanwhile {
+            Some(stopgap) => &stopgap.swept,
+            None => &self.now,
         }
     }
 
-    /// Whether the user can be safe today, without waiting for a change to the service.
+    /// Whether the user can be safe without waiting for a change to the service. The stopgap in `meanwhile` only limits
+    /// the harm, and never counts as safe.
     pub fn is_recommendation_safe(&self) -> bool {
         match &self.mend {
             Remedy::Policy(_) => true,
-            // This is false for every result of `advise`. Only an `Advice` that a library user builds can have answers
-            // that leave the service unchanged.
-            Remedy::Answers { answers, .. } => !answers.iter().any(Answer::is_of_service),
+            Remedy::Answers { answers, .. } => {
+                let service_must_change = answers.iter().any(Answer::is_of_service);
+                !service_must_change
+            }
             // No safe replacement is on offer, so the user is safe only if the current policy already is.
             Remedy::Unneeded | Remedy::None => self.is_safe(),
         }

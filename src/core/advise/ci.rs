@@ -2,7 +2,8 @@
 //! comes from a [`SpecAdvice`], the result of `retryscope advise`.
 //!
 //! That command has to pass today, so it leaves out the faults that only a change to the service can make harmless. For
-//! example, if the service takes no keys, no client survives a copied request, so the command gets `--no-copies`.
+//! example, if the service takes no keys, no client survives a *copy*: a request that the network delivers twice. The
+//! command then gets `--no-copies`.
 
 use super::spec::SpecAdvice;
 use crate::model::spec::{PinOptions, RunSpec};
@@ -14,7 +15,7 @@ use crate::search::{Bounds, Delays, FaultKind, Forbid};
 /// The faults that provoke a retry, but make no two requests overlap.
 const LOSSES: [FaultKind; 3] = [FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost];
 
-/// A search splits its fault plans into chunks. This many are searched at a time, so that a failure ends it early.
+/// A search runs its plans in batches, called chunks. After this many chunks, it stops if it has found a failure.
 const CHUNKS_PER_STEP: usize = 32;
 
 /// A run of `retryscope explore` that the recommended policy passes.
@@ -36,7 +37,7 @@ impl SpecAdvice {
         let recommended_run = self.recommended_spec();
         let widest_first = [
             self.search_avoiding_service_weaknesses(&recommended_run),
-            // `LOSSES` has no copies, so this search needs no `--no-copies`.
+            // If the policy fails that search too, fall back to the mildest faults, which include no copies.
             CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, skips_copies: false },
         ];
         widest_first.into_iter().find(|search| search.is_passed_by(&recommended_run))
@@ -44,27 +45,24 @@ impl SpecAdvice {
 
     /// The full search, minus any long delays and copies that this service cannot handle.
     fn search_avoiding_service_weaknesses(&self, run: &RunSpec) -> CiSearch {
-        let never_resends = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
-        let must_keep_keys_longer =
+        let sends_once = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
+        let keys_expire_too_soon =
             self.changes().is_some_and(|changes| changes.service_changes().contains(&ServiceChange::KeepKeysForever));
 
+        // Leave out the delays that make a resend arrive after its key has expired. For example, if keys are kept for
+        // 24 h, the recommended client resends for 23 h. The margin of 1 h is then the longest safe delay.
+        let resend_can_outlive_key = keys_expire_too_soon && !sends_once;
         let delays = match key_expiry_margin(run.settings()) {
-            // If keys are kept for 24 h, the recommended client resends for 23 h, which leaves a margin of 1 h. A
-            // resend that is delayed by more than 1 h can arrive after its key has expired, and take effect again. The
-            // client cannot prevent that, so the search tries only a delay of exactly 1 h.
-            //
-            // A client that never resends needs no such limit: its one request takes effect once, however late.
-            Some(margin) if must_keep_keys_longer && !never_resends => Delays::Listed(vec![margin]),
+            Some(longest_safe_delay) if resend_can_outlive_key => Delays::Listed(vec![longest_safe_delay]),
             // Try every delay that changes the order of events.
             _ => Delays::Critical,
         };
 
-        // The recommended client stands in for its service here. It sends once because that service takes no keys, or
-        // forgets them too soon.
-        let service_may_miss_repeat = never_resends;
-        // A copy takes effect again if the service misses the repeat, or runs the copy while the original is still
-        // running. No client can prevent either duplicate.
-        let skips_copies = service_may_miss_repeat || runs_repeats_concurrently(&run.settings().contract);
+        // Leave out copies in the two cases in which the service may charge for a copy:
+        //
+        // - The client sends once. That is recommended if the service takes no keys, or forgets them too soon.
+        // - The service runs a repeat while the original request is still running.
+        let skips_copies = sends_once || runs_repeats_concurrently(&run.settings().contract);
         CiSearch { bounds: Bounds { delays, ..self.bounds() }, skips_copies }
     }
 }

@@ -3,6 +3,9 @@
 //! For example, [`SpecAdvice::judge`] searches many faults, and finds that a naive retry charges twice after a lost
 //! response. That run is the counterexample. [`SpecAdvice::with_fix`] then pins the client's key and searches again.
 //! The changed client is the recommended policy.
+//!
+//! The user's scenario file may have a fault of its own, the *stated fault*. The search replaces that fault with
+//! others, so the stated fault is simulated separately.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -15,7 +18,7 @@ use crate::recipe::fix::Changes;
 use crate::recipe::fix::service::UNLOCKED_PROCESSING_MIN;
 use crate::search::Bounds;
 use crate::search::extra::priority::needs_service_change;
-use crate::search::fix::{SweepResult, is_wrong};
+use crate::search::fix::{SweepResult, is_wrong as is_duplicate_or_false_report};
 use crate::search::safety::assumed::{Assumptions, DUPLICATE_OR_FALSE_REPORT};
 use crate::search::safety::{ExtraRuns, Failure, sweep};
 
@@ -31,16 +34,17 @@ pub struct SpecAdvice {
     extra_runs: OnceLock<ExtraRuns>,
 }
 
+/// The user's client and service, without the stated fault or the outcome that the file expects.
 pub fn without_fault_or_expectations(spec: &RunSpec) -> RunSpec {
     spec.edited(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
 }
 
-/// The run into which the search injects faults. It lacks the fault that the user's scenario file states.
+/// The run into which the search injects faults. It has no stated fault or expectations, and its requests can overlap.
 pub(super) fn searched_spec(spec: &RunSpec) -> RunSpec {
     spec.edited(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
 }
 
-/// The searched run, with the fault from the user's scenario file put back.
+/// The searched run, with the stated fault put back.
 pub(super) fn with_stated_fault(spec: &RunSpec) -> RunSpec {
     searched_spec(spec).with_fault(spec.base_scenario().fault.clone())
 }
@@ -71,7 +75,7 @@ impl SpecAdvice {
         add_failure_under_stated_fault(&mut outcomes, &with_stated_fault(spec));
 
         let scenario = without_fault(&spec.to_scenario());
-        // `Remedy` has no variant for "not worked out yet", so even an unsafe policy has `Unneeded` until `with_fix`.
+        // `Unneeded` is a placeholder here. If the policy is unsafe, `with_fix` replaces it.
         Self::new(spec.clone(), Advice { scenario, now: outcomes, mend: Remedy::Unneeded, meanwhile: None })
     }
 
@@ -137,8 +141,8 @@ impl SpecAdvice {
         let forbidden = &DUPLICATE_OR_FALSE_REPORT;
         let extra_runs = self.extra_runs();
 
-        // A policy can fail the safety check without doing harm, if the service rejects all its requests. The search
-        // does not record that case as a failure.
+        // If the service rejects every request, the policy does no harm, but it never works. `smallest_failure` looks
+        // only for harm, so ask the extra runs about that case.
         let example_failure = self.smallest_failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
         extra_runs.judge_assumptions(&with_stated_fault(&self.spec), forbidden, example_failure.as_ref())
     }
@@ -168,14 +172,12 @@ impl SpecAdvice {
             return policy;
         }
 
-        // Fixing the client is not always enough. If the service ignores keys, a redelivered request still charges
-        // twice. A search with `explore` would then always fail in CI.
-        //
-        // CI can still simulate the one fault in the saved file. So save a lost response, if the client survives that
-        // fault. CI passes today, and fails if someone adds an unsafe retry.
-        let with_fault = policy.with_fault(lost_response());
-        let survives_fault = with_fault.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
-        if survives_fault { with_fault } else { policy }
+        // The policy is still unsafe, for example because the service ignores keys. So save a lost response, if the
+        // policy survives that fault. The saved run passes today, and fails if someone adds an unsafe retry.
+        let with_lost_response = policy.with_fault(lost_response());
+        // A run that states no expectations is expected to take effect exactly once.
+        let takes_effect_once = with_lost_response.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());
+        if takes_effect_once { with_lost_response } else { policy }
     }
 
     /// The `Scenario` that comes closest to [`Self::recommended_spec`], without that run's fault.
@@ -203,7 +205,7 @@ fn lost_response() -> Fault {
     Fault::preset("lost-ack").expect("a preset")
 }
 
-/// Adds the run under the scenario file's own fault, if it goes wrong. A file may state three faults while the search
+/// Adds the run under the stated fault to `results`, if it fails. A file may state three faults while the search
 /// tries two, and a policy that fails in its own file must not be called safe.
 ///
 /// The user sees one failure as the example. It is the first of these that exists:
@@ -227,13 +229,13 @@ fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec)
         return;
     };
     let outcome = trace.worst();
-    if !is_wrong(outcome) {
+    if !is_duplicate_or_false_report(outcome) {
         return;
     }
 
-    // The file's plan fails. If the search found no failure, it cannot have tried this plan, so count the plan now.
-    // Otherwise the search may have counted it already.
-    if results.example_failure().is_none() {
+    // Add the plan to the totals only if it is certainly new. A search that found failures may have counted it already.
+    let search_found_no_failure = results.example_failure().is_none();
+    if search_found_no_failure {
         results.plans += 1;
         results.count_failing_plan();
     }

@@ -58,9 +58,9 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     let mut postponed = Vec::new();
     let client_is_enough = is_corrected_by(run, &applied);
     if client_is_enough {
-        postponed.extend(recommended.service_steps());
+        postponed.extend(recommended.service_steps_then_resend());
     } else {
-        applied.extend(recommended.service_steps());
+        applied.extend(recommended.service_steps_then_resend());
         if !is_corrected_by(run, &applied) {
             return None;
         }

@@ -88,8 +88,10 @@ impl FaultKind {
 
     /// Builds this kind of fault for one call.
     ///
-    /// `late` is used only by the kinds that delay a message. `apart` is used only by `Copied`, as the time between the
-    /// request and its copy. A kind that applies to lookups gives no fault.
+    /// - `late` is the delayed delivery that `RequestLate` or `ResponseLate` gives its message.
+    /// - `apart` is the time between a `Copied` request and its copy.
+    ///
+    /// The other kinds ignore both. A kind that applies to lookups gives no fault.
     pub fn of_call(self, call: Call, late: MessageDelivery, apart: SimDuration) -> CallFault {
         let mut fault = CallFault::none(call);
         match self {
@@ -113,7 +115,7 @@ impl FaultKind {
         fault
     }
 
-    /// Builds this kind of fault for one lookup. The type [`Call`] is only a number, so it also numbers lookups.
+    /// Builds this kind of fault for one lookup. `lookup` is its number, counted from 1.
     ///
     /// `late` is used only by the kinds that delay a message. A kind that applies to calls gives no fault.
     pub fn of_lookup(self, lookup: Call, late: MessageDelivery) -> LookupFault {
@@ -148,16 +150,18 @@ fn parse_name<T: Copy>(name: &str, all: impl AsRef<[T]>, name_of: fn(T) -> &'sta
 /// The delays to try for a late message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Delays {
-    /// Every delay at which the order of events changes; see [`instants`](super::instants).
+    /// Every delay at which the order of events changes, such as just before and just after a timeout.
+    /// [`instants`](super::instants) finds them.
     Critical,
     /// Only these delays.
     Listed(Vec<SimDuration>),
 }
 
-/// If a person decides unknown outcomes, a request arrives at most one horizon after it was sent. `None` for any other
-/// run, in which a request may arrive until one horizon after the last report.
+/// The longest delay to try, if the run has a fixed limit. Most runs have none: a request may arrive until one horizon
+/// after the agent's last report, whenever that is.
 ///
-/// A person's wait postpones the last report. If the limit moved with that report, no wait could ever be long enough.
+/// The exception is a run in which a person waits for late requests, and then settles an "unknown". A longer wait would
+/// postpone the last report and allow still later requests, so no wait would be safe. The limit is then one horizon.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }
@@ -222,7 +226,7 @@ impl Bounds {
         kinds.chain(self.outages.iter().map(|outage| outage_name(*outage))).collect()
     }
 
-    /// The complete bounds as text.
+    /// The complete bounds as text: `at most 4 calls and 3 faults; fault kinds: …; delays …`.
     pub fn describe(&self, scenario: &Scenario) -> String {
         self.describe_with_delay_limit(scenario, None)
     }
@@ -296,7 +300,7 @@ impl Forbid {
     /// an effect) and honestly reported missing effects are opt-in.
     pub const USUAL: [Self; 2] = [Self::Duplicate, Self::Kind(OutcomeKind::FalseSuccess)];
 
-    /// Whether an agent's result matches.
+    /// Whether this rule forbids a result with the given verdict and outcome.
     pub fn is(self, verdict: Verdict, kind: OutcomeKind) -> bool {
         match self {
             Self::Duplicate => verdict == Verdict::Duplicate,

@@ -37,13 +37,12 @@ pub struct SweepResult {
     pub false_failures: u64,
     /// The most calls in any plan, including transport retries.
     pub calls: u32,
-    /// How many runs were too large to simulate. If there are any, the result is inconclusive.
+    /// How many runs had too many events or agents to simulate. If there are any, the result is inconclusive.
     pub too_long: u64,
 
-    /// The outcome of an agent that reports "failed" or unknown even in the *baseline*, the run without any fault.
-    /// Despite this field's name, the operation may have taken effect.
+    /// If the policy *gives up* (reports "failed" or unknown) even without faults, the outcome of that run.
     pub never_works: Option<OutcomeKind>,
-    /// Whether the baseline leaves some task without an effect in the ledger.
+    /// Whether some task has no effect in the ledger, even without faults.
     pub does_nothing: bool,
 
     /// The number of plans with a forbidden outcome.
@@ -52,7 +51,7 @@ pub struct SweepResult {
     pub wrong: Option<(FaultPlan, OutcomeKind)>,
 }
 
-/// How good a baseline is, from best to worst.
+/// How a policy does without any fault, from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Baseline {
     Works,
@@ -72,13 +71,15 @@ impl SweepResult {
         if does_harm_without_faults {
             return Baseline::DoesHarmOrNothing;
         }
-        let Some(gave_up_with) = self.never_works else { return Baseline::Works };
-        let asks_person = gave_up_with == OutcomeKind::HonestUnknown;
-        let takes_effect = !self.does_nothing;
-        if asks_person && takes_effect { Baseline::Escalates } else { Baseline::DoesHarmOrNothing }
+        let Self { never_works: gave_up_with, does_nothing: lacks_effect, .. } = *self;
+        match gave_up_with {
+            None => Baseline::Works,
+            Some(OutcomeKind::HonestUnknown) if !lacks_effect => Baseline::Escalates,
+            Some(_) => Baseline::DoesHarmOrNothing,
+        }
     }
 
-    /// A sentence for the user, if an agent gives up in the baseline.
+    /// A sentence for the user, if the policy gives up even without faults.
     pub fn baseline_problem(&self) -> Option<&'static str> {
         self.never_works.map(|kind| match kind {
             OutcomeKind::HonestUnknown => "It escalates to a person even without faults.",
@@ -181,10 +182,20 @@ pub(crate) fn run_plans(
     run_ranked_plans(spec, bounds, is_forbidden, until, || stop.load(Ordering::Relaxed), equal_rank)
 }
 
+/// What a sweep has seen in its runs without faults. There can be several such runs, because a backoff with jitter is
+/// tried at several lengths.
+#[derive(Default)]
+struct FaultlessRuns {
+    any_completed: bool,
+    any_lacks_effect: bool,
+    /// The outcome of the latest run in which an agent gave up.
+    gave_up_with: Option<OutcomeKind>,
+}
+
 /// Like [`run_plans`], but the caller has a say in which failure is shown.
 ///
 /// The failure with the lowest `rank` is shown. For example, a caller can give a duplicate a lower rank than a false
-/// report of "failed". Among equal ranks, the smallest plan is shown.
+/// report of "failed". Among equal ranks, the fewest faults win, and then the shortest description.
 ///
 /// `should_stop` is called once for each plan.
 pub(super) fn run_ranked_plans<R: Ord>(
@@ -197,7 +208,7 @@ pub(super) fn run_ranked_plans<R: Ord>(
 ) -> SweepResult {
     let participants = spec.participants();
     let mut swept = SweepResult::default();
-    let mut completes_without_faults = false;
+    let mut faultless = FaultlessRuns::default();
 
     // The closure gets each plan with its simulated run. `totals` holds the run's effect counts and reports.
     let skipped_plans = every_plan_while(&participants, bounds, |plan, totals, events| {
@@ -211,10 +222,11 @@ pub(super) fn run_ranked_plans<R: Ord>(
 
         if plan.is_empty() {
             match agent_outcomes().find(|kind| gives_up(*kind)) {
-                Some(outcome) => swept.never_works = Some(outcome),
-                None => completes_without_faults = true,
+                Some(outcome) => faultless.gave_up_with = Some(outcome),
+                None => faultless.any_completed = true,
             }
-            swept.does_nothing |= participants.agents().any(|agent| totals.verdict_of(agent.task) == Verdict::Missing);
+            faultless.any_lacks_effect |=
+                participants.agents().any(|agent| totals.verdict_of(agent.task) == Verdict::Missing);
         }
 
         let forbidden = agent_outcomes().filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));
@@ -228,13 +240,13 @@ pub(super) fn run_ranked_plans<R: Ord>(
         if until == SweepUntil::FirstFailure { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     });
 
-    // A sweep can have several plans without faults, which differ only in the lengths of jittered backoffs. It is
-    // enough if the policy completes under one of those plans.
-    if completes_without_faults {
-        swept.never_works = None;
-    }
-    // Some circumstances add an agent, and are not simulated if the run would then have too many agents.
-    swept.too_long = skipped_plans + spec.unsimulated_circumstances().len() as u64;
+    swept.never_works = if faultless.any_completed { None } else { faultless.gave_up_with };
+    swept.does_nothing = faultless.any_lacks_effect;
+
+    // A circumstance such as `second-worker` is skipped if the run would have too many agents. Like a skipped plan,
+    // that makes the result inconclusive.
+    let skipped_circumstances = spec.unsimulated_circumstances().len() as u64;
+    swept.too_long = skipped_plans + skipped_circumstances;
     swept
 }
 
@@ -269,9 +281,10 @@ impl Fix {
     /// longer-lived key, a smaller share of plans that need a person, and fewer calls.
     pub fn size(&self, original: &Strategy) -> impl Ord + use<> {
         let Self { strategy, swept } = self;
-        // Use a share, because fewer attempts mean fewer plans. A false failure also needs a person.
-        let manual_per_million = (swept.escalations + swept.false_failures) * 1_000_000 / swept.plans.max(1);
-        (changed_settings(strategy, original), key_rank(strategy), manual_per_million, swept.calls)
+        let plans_needing_person = swept.escalations + swept.false_failures;
+        // Compare shares instead of counts, because a policy with fewer attempts has fewer plans in total.
+        let share_per_million = plans_needing_person * 1_000_000 / swept.plans.max(1);
+        (changed_settings(strategy, original), key_rank(strategy), share_per_million, swept.calls)
     }
 }
 

@@ -118,6 +118,18 @@ impl Sweep {
         (ranges, false)
     }
 
+    /// Like [`Self::stretches`], for the lengths of a delay. A range holds each length as a time since zero.
+    pub(super) fn split_lengths(
+        &mut self,
+        participants: &Participants<'_>,
+        plan: &FaultPlan,
+        lengths: TimeRange,
+        mut run: impl FnMut(SimDuration, &mut Vec<Event>),
+    ) -> (Vec<TimeRange>, bool) {
+        let limits = (lengths.first, lengths.last);
+        self.stretches(participants, plan, limits, |time, events| run(time.since(Time::ZERO), events))
+    }
+
     /// Compares `current_run`, in which the message arrives at `at`, with an arrival 1 ms later.
     fn look_ahead(
         &mut self,

@@ -15,8 +15,11 @@
 //! 60 s may share one branch. It is simulated once, at its mean length, and weighted by the probability of its range.
 //! A later fault adds events, such as a timeout at 50 s, so a range may be split again further down the tree.
 //!
-//! A few approximations keep the tree small. For example, a branch that is less likely than the threshold `cut` is
-//! *pruned*: it counts as a leaf. [`Odds::error`] is the total weight of the approximated leaves.
+//! Three approximations keep the tree small. [`Odds::error`] is the total weight of the leaves that they affect.
+//!
+//! - A branch that is less likely than the threshold `cut` is *pruned*: it counts as a leaf.
+//! - Only one random delay is split at a time. If a further message is late, the earlier delay is *frozen* at its mean.
+//! - A pause is split only if it is the run's first random delay. For any other pause, the simulator draws one length.
 
 mod delay;
 
@@ -29,11 +32,12 @@ use super::instants::{Sweep, TimeRange, add_end_of_pause};
 use super::walk::Target;
 use crate::model::fault::FaultPlan;
 use crate::model::spec::RunSpec;
-use crate::model::{Participants, Scenario, SimDuration, Time};
+use crate::model::{Participants, Scenario, SimDuration};
 use crate::sim::{JitteredPause, Simulator, TooManyEvents};
 use crate::trace::{Event, OutcomeKind, Report, Tally};
 
-/// Outcome probabilities and mean costs. `T` differs from `f64` only while the sums are being built.
+/// Outcome probabilities and mean costs. Callers always get `f64` values. `T` lets the search add them
+/// up in a more precise type.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Odds<T = f64> {
     /// The probability of each outcome, indexed like [`OutcomeKind::ALL`]. With several agents, the worst outcome
@@ -170,8 +174,8 @@ struct Branch {
     decided_lookups: u32,
     /// The latest random delay, whose range may still be split. `None` if the branch has had no random delay.
     delay: Option<RandomDelay>,
-    /// The product of the probabilities of all choices so far, except the range of `delay`, which may still shrink.
-    /// If 10 % of requests are late and the range covers half of those, this is 0.1, and [`Self::probability`] is 0.05.
+    /// The product of the probabilities of all choices so far, such as 0.1 for "request 1 is late". It leaves out the
+    /// range of `delay`, which may still shrink. [`Tree::freeze_earlier_delay`] multiplies that in once it is final.
     probability_of_fixed_choices: f64,
     /// False once an approximation was made. All leaves below then add to [`Odds::error`].
     is_exact: bool,
@@ -183,6 +187,8 @@ impl Branch {
         Self { probability_of_fixed_choices: self.probability_of_fixed_choices * probability, ..self }
     }
 
+    /// The probability of the whole branch. If 10 % of requests are late, and the range of `delay` covers half of
+    /// those, it is 0.05.
     fn probability(self, chances: &Chances) -> f64 {
         self.probability_of_fixed_choices * self.delay.map_or(1.0, |delay| delay.probability(&chances.lateness))
     }
@@ -261,7 +267,8 @@ impl Tree<'_> {
             // Choices remain, but the branch is too unlikely to follow, so prune it.
             Some(_) => self.add_leaf(Branch { is_exact: false, ..branch }, probability),
             None => {
-                // A pause that the plan does not list was tried at only one random length, so the leaf is not exact.
+                // The plan lists only a pause that was split. If the run had more pauses, the simulator drew their
+                // lengths, which is an approximation.
                 let has_drawn_pause = self.simulator.jittered_pauses().len() > plan.pauses.len();
                 self.add_leaf(Branch { is_exact: branch.is_exact && !has_drawn_pause, ..branch }, probability);
             }
@@ -292,9 +299,9 @@ impl Tree<'_> {
 
     /// The earliest choice in the last run that `branch` has not made yet.
     fn next_choice(&self, branch: Branch) -> Option<Choice> {
-        // To keep the tree small, a pause is a choice only if it is the run's first random delay. For any later pause,
-        // the simulator draws one length.
-        let pause = if branch.delay.is_none() { self.simulator.jittered_pauses().first().copied() } else { None };
+        // A pause is split only if it is the run's first random delay.
+        let has_random_delay = branch.delay.is_some();
+        let pause = if has_random_delay { None } else { self.simulator.jittered_pauses().first().copied() };
 
         // Choices are made in time order, so an undecided message comes first only if it is sent before the pause.
         let events_before_pause = pause.map_or(self.last_run.len(), |pause| pause.event_index as usize);
@@ -372,7 +379,8 @@ impl Tree<'_> {
     fn split_by_event_order(&mut self, plan: &FaultPlan, delay: RandomDelay) -> Vec<TimeRange> {
         let participants = self.participants;
         let mut trial_plan = plan.clone();
-        let mut simulate_length = |length: SimDuration, events: &mut Vec<Event>| {
+        // The sweep calls this with each length that it wants to try, and compares the resulting events.
+        let simulate_length = |length: SimDuration, events: &mut Vec<Event>| {
             // After a cancellation, leave `events` empty, so that the sweep finds nothing more to split.
             if self.stop.load(Ordering::Relaxed) {
                 return;
@@ -381,16 +389,12 @@ impl Tree<'_> {
             // If the run exceeds the event limit, the events up to that limit are compared.
             self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
             if let DelaySource::FirstPause { starts_at, .. } = delay.source {
-                // The end of a pause is not always an event. Mark it, so that the sweep sees it pass other events.
+                // The sweep compares only events, so add an event for the end of the pause.
                 add_end_of_pause(events, starts_at + length);
             }
         };
 
-        // The sweep chooses the lengths to try. It states each length as a time since zero.
-        let limits = (delay.range.first, delay.range.last);
-        let (ranges, is_complete) = self.sweep.stretches(participants, plan, limits, |time, events| {
-            simulate_length(time.since(Time::ZERO), events);
-        });
+        let (ranges, is_complete) = self.sweep.split_lengths(participants, plan, delay.range, simulate_length);
         if !is_complete {
             self.problem = Some(TooManyEvents);
         }

@@ -2,10 +2,11 @@
 //!
 //! Often another retry policy is enough, such as one key for all attempts. Otherwise something around the policy has to
 //! change too, such as how long the service keeps keys. `retryscope advise` has a questionnaire about those things, so
-//! such a change is expressed as a new [`Answer`], such as "24 hours".
+//! such a change is expressed as a new [`Answer`], such as "24 hours". Applying an answer edits the scenario.
 //!
 //! The search avoids a *look-alike lookup*, which searches the ledger for a charge with the same arguments. That lookup
-//! can pass every simulated run, and still match another task's charge in real use.
+//! can pass every simulated run, and still match another task's charge in real use. So a fix with that lookup is
+//! offered only if there is no easy alternative.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
@@ -14,7 +15,9 @@ use serde_json::{Value, json};
 
 use crate::advise::questionnaire::preset_name_or;
 use crate::advise::spec::with_time_for_requests_to_overlap;
-use crate::advise::{Answer, Remedy, answered, bounds, is_same, questions};
+use crate::advise::{
+    Answer, Remedy, answered as with_answers_applied, bounds, is_same as have_same_settings, questions,
+};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{OnExhausted, Reaction};
 use crate::model::{Contract, Scenario, Strategy, Text};
@@ -44,13 +47,10 @@ enum Wanted {
 /// The first set of new answers with which some policy is safe.
 fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Option<Remedy> {
     let bounds = bounds(scenario);
-    // An answer may make the service support keys. That service then starts with the default retention and locking.
-    let base_for_service_changes = with_default_key_handling(scenario);
     let mut tried = vec![scenario.clone()];
     for answers in answer_sets(scenario, wanted) {
-        let base = if answers.iter().any(Answer::is_of_service) { &base_for_service_changes } else { scenario };
-        let Ok(changed) = answered(base, &answers.iter().collect::<Vec<_>>()) else { continue };
-        let was_tried = tried.iter().any(|earlier| is_same(earlier, &changed));
+        let Some(changed) = apply_answers(scenario, &answers) else { continue };
+        let was_tried = tried.iter().any(|earlier| have_same_settings(earlier, &changed));
         if was_tried || !is_acceptable(scenario, &changed, wanted) {
             continue;
         }
@@ -65,23 +65,38 @@ fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Optio
     None
 }
 
+/// The scenario with the new answers. `None` if they contradict each other or the scenario.
+fn apply_answers(scenario: &Scenario, answers: &[Answer]) -> Option<Scenario> {
+    let mut scenario = scenario.clone();
+    // If a service ignores keys, settings such as their retention mean nothing. An answer may add support for keys, so
+    // give those settings their defaults first.
+    let changes_service = answers.iter().any(Answer::is_of_service);
+    if changes_service && !scenario.contract.stores_keys() {
+        let Contract { retention, repeat, in_progress, .. } = Contract::default();
+        scenario.contract = Contract { retention, in_progress, repeat, ..scenario.contract };
+    }
+    with_answers_applied(&scenario, &answers.iter().collect::<Vec<_>>()).ok()
+}
+
 /// The last resort if no policy is safe: the policy that fails under the fewest combinations of faults.
 pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fix> {
     let bounds = bounds(scenario);
     // Give the service's work a duration, so that the search can find a race between two requests with one key.
     let mut scenario = with_time_for_requests_to_overlap(scenario);
     let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
-    // The search injects at most two faults, which cannot use up three attempts. So the report after the last attempt
-    // may be untested. Choose the only truthful report, which is "unknown" (`Escalate`).
+    // Always report "unknown" (`Escalate`) if all attempts fail. The search may not have tested that report, because it
+    // injects only two faults, and the policy may have three attempts.
     scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
-    let results = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &AtomicU64::default());
+    let unused_progress = AtomicU64::default();
+    let results = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &unused_progress);
     Some(with_strategy_name(Fix { strategy: scenario.strategy, swept: results }))
 }
 
 /// The safe policy that differs least from the current one. It has a look-alike lookup only if all safe ones do.
 fn smallest_policy_fix(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool) -> Option<Fix> {
     let current = &scenario.strategy;
-    // The search tries variants of each starting point, such as another key, and keeps the variants that pass.
+    // Start from the current policy, and from a copy that asks a person instead of guessing "failed". Try variants of
+    // both, such as another key, and keep the variants that pass.
     let mut starting_points = vec![current.clone(), escalating(current)];
     starting_points.dedup();
     let safe_fixes = starting_points.into_iter().flat_map(|strategy| {
@@ -141,22 +156,12 @@ fn is_acceptable(original: &Scenario, changed: &Scenario, wanted: Wanted) -> boo
 
     match wanted {
         Wanted::AnyFix => true,
-        // An alternative has to be easy, and changing how tasks are restarted is harder than adding the lookup.
         Wanted::EasyAlternativeToLookAlike => {
-            // Either a queue hands the task to another agent (`others`), or the agent itself restarts (`crash`).
+            // Changing how tasks restart is not easy, so both ways to restart must stay as they are: a queue hands the
+            // task to another agent (`others`), or the agent itself starts again (`crash`).
             changed.others == original.others && changed.strategy.crash == original.strategy.crash
         }
     }
-}
-
-/// If the service ignores keys, its other key settings mean nothing. Assume the defaults for when it adds support.
-fn with_default_key_handling(scenario: &Scenario) -> Scenario {
-    let mut scenario = scenario.clone();
-    if !scenario.contract.stores_keys() {
-        let Contract { retention, repeat, in_progress, .. } = Contract::default();
-        scenario.contract = Contract { retention, in_progress, repeat, ..scenario.contract };
-    }
-    scenario
 }
 
 /// An answer that gives all agents the first agent's policy, if they do not share it already.

@@ -47,7 +47,7 @@ impl SpecAdvice {
         if self.results().found_no_remedy() {
             // The safety check does not pass, even with all the changes above.
             let warning = if changes.service_changes().is_empty() {
-                // "That" is the remaining harm from part 2.
+                // Part 3 is empty, so this sentence directly follows the harm that part 2 describes.
                 "No change to the service's handling of keys helps with that."
             } else {
                 "The check could not confirm that these changes are enough."
@@ -66,8 +66,8 @@ impl SpecAdvice {
             return vec![describe_safe_fix(&fixed_client, outcomes), self.not_tested_after_fix(changes, &fixed_client)];
         }
 
-        // The check may have made the model reword its retries. If the harm also occurs without a rewording, show
-        // that simpler example.
+        // Describe the harm with the simplest example. First try a model that repeats its call exactly. If the harm
+        // does not occur then, let the model reword its retries, as it did in the check.
         let remaining_harm = reproduce_and_describe_harm(&without_rewording(&fixed_client), outcomes)
             .or_else(|| reproduce_and_describe_harm(&fixed_client, outcomes));
         // For example, "It escalates to a person even without faults."
@@ -81,14 +81,10 @@ impl SpecAdvice {
         let bounds = bounds(fixed_client.settings());
         let extra_runs = ExtraRuns::of_spec(fixed_client, &bounds);
 
-        // The user's scenario file can state a fault that the check skips, such as an outage.
-        let file_fault = if changes.fixed_client_survives(self.spec()) {
-            // "Not tested: outages beyond the file's own"
-            FileFault::Covered
-        } else {
-            // "Not tested: outages (`retryscope check` runs the file's own)"
-            FileFault::NotCovered
-        };
+        // The user's scenario file may state a fault of its own, such as an outage. Simulate that fault separately. If
+        // the fixed client survives it, do not list it as untested.
+        let survives_file_fault = changes.fixed_client_survives(self.spec());
+        let file_fault = if survives_file_fault { FileFault::Covered } else { FileFault::NotCovered };
 
         let client_with_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
         let untested = coverage::untested_given_file_fault(file_fault, &client_with_fault, &bounds, &extra_runs);
@@ -110,8 +106,10 @@ fn describe_safe_fix(fixed_client: &RunSpec, outcomes: &SweepResult) -> String {
     let runs = thousands(outcomes.plans);
     let also_tried = if fixed_client.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
     let if_clauses = if_clause_suffix(&assumption::of(fixed_client));
-    let caveats = general_caveats(fixed_client.settings(), outcomes);
-    format!("With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{caveats}")
+    let closing_caveats = general_caveats(fixed_client.settings(), outcomes);
+    format!(
+        "With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{closing_caveats}"
+    )
 }
 
 /// Simulates the failure in `outcomes` again, on `run`, and says "It can still …". `None` if there is no failure, or if
@@ -119,12 +117,12 @@ fn describe_safe_fix(fixed_client: &RunSpec, outcomes: &SweepResult) -> String {
 pub(in crate::advise) fn reproduce_and_describe_harm(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
     let failure = sweep::rebuild_failure(run, &bounds(run.settings()), outcomes)?;
 
-    // The network can copy a client's only request. "It can still …" would then suggest that sending once does not
-    // work, so this case has its own wording.
+    // A client that sends once has done all that it can. If the network delivers its request twice to a service without
+    // keys, say that only the service can help.
     let is_redelivery =
         matches!(failure.counterexample.plan.calls[..], [CallFault { request: RequestDelivery::Copied { .. }, .. }]);
-    let sends_once = run.key_source().pin_options().is_some_and(PinOptions::sends_once)
-        || run.settings().strategy.max_attempts.get() == 1;
+    let record_forbids_resends = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
+    let sends_once = record_forbids_resends || run.settings().strategy.max_attempts.get() == 1;
     if is_redelivery && !run.settings().contract.stores_keys() && sends_once {
         return Some(REDELIVERY_REMAINS.to_owned());
     }

@@ -3,8 +3,8 @@
 //! The changes come in the order in which they can be made:
 //!
 //! 1. The client gets every part of the recipe that it lacks, set up for today's service. A smaller change might fix
-//!    only the file's own fault. Adding a keyless retry would fix a lost request, but charge twice after a lost
-//!    response.
+//!    only the file's own fault. For example, a retry without a key would fix a lost request, but charge twice after
+//!    a lost response.
 //! 2. The service fixes each weakness through which that client could still cause a duplicate or a false report.
 //! 3. If the client had to send once, it may then resend.
 //!
@@ -152,7 +152,7 @@ impl Changes {
         if self.service.is_empty() {
             return Vec::new();
         }
-        self.lines("Only the service can remove the remaining risk".to_owned(), self.service_steps())
+        self.lines("Only the service can remove the remaining risk".to_owned(), self.service_steps_then_resend())
     }
 
     fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<FixLine> {
@@ -180,13 +180,13 @@ impl Changes {
         &self.service
     }
 
-    /// The changes that the client can make today, without waiting for the service.
+    /// [`Self::client_changes`] as steps of a fix, which can be chained with the service's steps.
     pub(super) fn client_steps(&self) -> impl Iterator<Item = FixChange> {
         self.client.iter().copied().map(FixChange::Client)
     }
 
     /// The changes to the service, and then the change that lets a client resend after them.
-    pub(super) fn service_steps(&self) -> impl Iterator<Item = FixChange> {
+    pub(super) fn service_steps_then_resend(&self) -> impl Iterator<Item = FixChange> {
         let service = self.service.iter().copied().map(FixChange::Service);
         service.chain(self.resend_after_service_changes())
     }
@@ -211,7 +211,7 @@ impl Changes {
     }
 
     fn all(&self) -> impl Iterator<Item = FixChange> {
-        self.client_steps().chain(self.service_steps())
+        self.client_steps().chain(self.service_steps_then_resend())
     }
 }
 

@@ -137,7 +137,7 @@ fn changes_for_honest_reports(pinned_spec: &RunSpec) -> Vec<ClientChange> {
 
     // A client that reports "completed" after a timeout is guessing. It should retry instead, or report unknown if the
     // key's lifetime in `pinned_spec` leaves no time for a retry.
-    changes.extend(GuessedReportFix::all_for(pinned_spec).map(ClientChange::StopGuessing));
+    changes.extend(GuessedReportFix::candidates_for(pinned_spec).map(ClientChange::StopGuessing));
     changes.extend([ClientChange::EscalateFailedLookup, ClientChange::ReportRefusalAsFailed]);
     changes
 }

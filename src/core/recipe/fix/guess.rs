@@ -1,7 +1,7 @@
 //! What a client does instead of guessing "completed" or "failed" after an attempt with no clear outcome.
 //!
-//! It retries if a retry can succeed, and otherwise reports unknown. For example, a service may answer every repeat of
-//! a finished request with a conflict (409). A retry would only get another conflict.
+//! The *honest reaction* is to retry if that can reveal the outcome, and otherwise to report unknown (`Escalate`). For
+//! example, if a service stores a 500 under the key and replays it, a resend only gets the same 500 again.
 //!
 //! The choice is made for the `pinned_run`: the user's run after the earlier steps of the fix have pinned its key.
 //! Those steps also set the key's *lifetime*, which is how long the harness may resend it.
@@ -55,14 +55,15 @@ impl UnclearEvent {
         }
     }
 
-    /// Retry if that can succeed for every agent, and otherwise report unknown.
+    /// Retry if every agent can learn the outcome that way, and otherwise report unknown.
     fn honest_reaction(self, pinned_run: &RunSpec) -> Reaction {
-        let can_succeed = pinned_run
+        let retry_helps = pinned_run
             .agent_ids()
             .all(|agent| self.can_send_retry(pinned_run, agent) && self.can_retry_reveal_outcome(pinned_run, agent));
-        if can_succeed { Reaction::Retry } else { Reaction::Escalate }
+        if retry_helps { Reaction::Retry } else { Reaction::Escalate }
     }
 
+    /// Whether the agent has a second attempt, and can start it within the key's lifetime.
     fn can_send_retry(self, pinned_run: &RunSpec, agent: AgentId) -> bool {
         let (_, strategy, _) = pinned_run.settings().agent_settings(agent.index());
 
@@ -84,53 +85,39 @@ impl UnclearEvent {
 
         let response_can_change = match self {
             Self::Conflict => {
-                // Either of two things lets a later retry get past a conflict.
-                //
-                // A conflict can mean that the first request is still running. If that request then fails, a later
-                // retry can run afresh.
+                // A conflict (409) may mean only that the first request is still running, which is temporary.
                 let may_mean_still_running = contract.in_progress == InProgress::Conflict;
-                // If the first request succeeds, a service that replays responses gives a later retry that success.
-                let replays_success = contract.repeat == Repeat::Replay;
-                may_mean_still_running || replays_success
+                // If the service replays a finished request's response, a later retry can get that response.
+                let replays_response = contract.repeat == Repeat::Replay;
+                may_mean_still_running || replays_response
             }
-            // If only successes are stored under the key, the service processes the retry afresh.
+            // A service that stores only successes has no error to replay, and processes the retry afresh.
             Self::ServerError => contract.stores == StoredOutcomes::Successes,
             Self::Timeout | Self::BrokenConnection | Self::Unavailable => true,
         };
-        // A retry begins with the strategy's lookup, which can find the effect.
+        // Even if the response stays the same, a lookup before the retry can find the effect.
         let has_lookup =
             strategy.verify == Verify::ByKey && contract.reads.by_key && contract.reads.path == ReadPath::Works;
         response_can_change || has_lookup
     }
 }
 
-/// One sentence of advice, such as: after a timeout, retry instead of reporting "completed".
+/// Replaces one guess with one honest reaction, after every event for which that reaction is right.
 ///
-/// Suppose that a client without a lookup reports "failed" after a timeout and after a 500, and that the service
-/// replays errors:
-///
-/// | Event | `guess` | `replacement` |
-/// |---|---|---|
-/// | Timeout | `Fail` | `Retry` |
-/// | Server error | `Fail` | `Escalate`, which reports unknown |
-///
-/// That takes two fixes, because the replacements differ. Events with the same guess and replacement share one fix.
+/// For example, the fix from `Fail` to `Retry` may tell the user: After a timeout or a broken connection, retry instead
+/// of reporting "failed". An event after which a retry is useless is left to the fix from `Fail` to `Escalate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GuessedReportFix {
     guess: Reaction,
     replacement: Reaction,
-    /// For each event in [`UnclearEvent::ALL`], whether `replacement` is the honest reaction to it.
-    suits_event: [bool; 5],
+    honest_reactions: [(UnclearEvent, Reaction); 5],
 }
 
 impl GuessedReportFix {
-    /// One fix for each pair of a guess and a replacement. `without_no_ops` later drops the fixes that change nothing.
-    pub(super) fn all_for(pinned_run: &RunSpec) -> [Self; 4] {
-        let honest_reactions = UnclearEvent::ALL.map(|event| event.honest_reaction(pinned_run));
-        let fix = |guess, replacement| {
-            let suits_event = honest_reactions.map(|honest| honest == replacement);
-            Self { guess, replacement, suits_event }
-        };
+    /// All four possible fixes. Those that change nothing in the user's strategy are dropped later.
+    pub(super) fn candidates_for(pinned_run: &RunSpec) -> [Self; 4] {
+        let honest_reactions = UnclearEvent::ALL.map(|event| (event, event.honest_reaction(pinned_run)));
+        let fix = |guess, replacement| Self { guess, replacement, honest_reactions };
         [
             fix(Reaction::Completed, Reaction::Retry),
             fix(Reaction::Completed, Reaction::Escalate),
@@ -140,7 +127,9 @@ impl GuessedReportFix {
     }
 
     fn applies_to(self, event: UnclearEvent, strategy: &Strategy) -> bool {
-        event.reaction(strategy) == self.guess && self.suits_event[event as usize]
+        let makes_this_guess = event.reaction(strategy) == self.guess;
+        let replacement_is_honest = self.honest_reactions.contains(&(event, self.replacement));
+        makes_this_guess && replacement_is_honest
     }
 
     pub(super) fn apply(self, strategy: &mut Strategy) {
@@ -152,19 +141,21 @@ impl GuessedReportFix {
     }
 
     pub(super) fn sentence(self, run: &RunSpec) -> String {
-        let mut changed = UnclearEvent::ALL.to_vec();
-        changed.retain(|event| {
+        let mut affected_events = UnclearEvent::ALL.to_vec();
+        affected_events.retain(|event| {
             run.settings().all_agent_settings().any(|(_, strategy, _)| self.applies_to(*event, strategy))
         });
-        let events = changed.iter().map(|event| event.name()).collect::<Vec<_>>().join(" or ");
+        let events = affected_events.iter().map(|event| event.name()).collect::<Vec<_>>().join(" or ");
 
         let retries = self.replacement == Reaction::Retry;
         let action = if retries { "retry instead of reporting" } else { "report unknown instead of" };
         let report = if self.guess == Reaction::Completed { "completed" } else { "failed" };
 
+        // Some services answer every repeat of a finished request with a conflict, so no resend gets its result.
         let contract = &run.settings().contract;
-        let conflict_may_mean_used_key =
-            changed.contains(&UnclearEvent::Conflict) && contract.stores_keys() && contract.repeat == Repeat::Conflict;
+        let conflict_may_mean_used_key = affected_events.contains(&UnclearEvent::Conflict)
+            && contract.stores_keys()
+            && contract.repeat == Repeat::Conflict;
         let caveat = if conflict_may_mean_used_key {
             " If the key was already used, only a lookup or a person can settle it."
         } else {

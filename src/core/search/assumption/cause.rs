@@ -31,10 +31,12 @@ pub(in crate::search) struct Cause {
 /// The `assumptions` that a run with the outcome `harm` contradicts, beginning with the cause of its first harm.
 pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumptions: &[Assumption]) -> Vec<Cause> {
     let duplicates = if is_duplicate(harm) { duplicate::all_in(run) } else { Vec::new() };
-    // Inline the circumstances, so that a trial can edit their settings.
+    // A trial edits scenario fields, so turn circumstances into fields: `key-expires` becomes a retention of 20 s.
+    // A circumstance that no field can express stays in the list of circumstances.
     let by_trial = Trial { run: run.spec().with_circumstances_inlined(), harm, assumptions }.causes();
     let blamed = blamed_in_order(&duplicates, by_trial, assumptions);
 
+    // Several duplicates may blame the same kind of assumption. List the assumptions of each kind only once.
     let mut causes: Vec<Cause> = Vec::new();
     for kind in blamed {
         let is_already_listed = causes.iter().any(|cause| cause.assumption.kind == kind);
@@ -48,6 +50,8 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
     causes
 }
 
+/// Adapts an assumption's text if a queue has caused the duplicate.
+///
 /// The text of `NoCopies` blames the network for a copied request. But a queue also makes a copy, if no response comes
 /// within a time called its *lease*. The text should then blame the lease.
 fn worded_for_run(mut assumption: Assumption, run: &Trace, duplicates: &[Duplicate]) -> Assumption {
@@ -60,8 +64,10 @@ fn worded_for_run(mut assumption: Assumption, run: &Trace, duplicates: &[Duplica
     assumption
 }
 
-/// The assumptions to blame, in the order of the duplicates that they explain. If duplicate 1 has an expired key and
-/// duplicate 2 is a second worker's, the list starts with `KeyRetention` and `StartedOnce`.
+/// The assumptions to blame, in the order of the duplicates that they explain.
+///
+/// Suppose that duplicate 1 has an expired key, and duplicate 2 is a second worker's. Blame by origin gives
+/// `[[], [StartedOnce]]`. The trial finds `KeyRetention`, which fills the gap: `[KeyRetention, StartedOnce]`.
 fn blamed_in_order(
     duplicates: &[Duplicate],
     by_trial: Vec<AssumptionKind>,
@@ -69,9 +75,10 @@ fn blamed_in_order(
 ) -> Vec<AssumptionKind> {
     let mut blamed: Vec<Vec<AssumptionKind>> =
         duplicates.iter().map(|duplicate| blamed_by_origin(*duplicate, assumptions)).collect();
-    // The trial's causes take the place of the first duplicate that no origin explains. Otherwise they come last.
-    let first_unexplained = blamed.iter().position(Vec::is_empty);
-    blamed.insert(first_unexplained.unwrap_or(blamed.len()), by_trial);
+    match blamed.iter_mut().find(|kinds| kinds.is_empty()) {
+        Some(first_gap) => *first_gap = by_trial,
+        None => blamed.push(by_trial),
+    }
     blamed.concat()
 }
 
@@ -81,7 +88,7 @@ const fn is_duplicate(harm: OutcomeKind) -> bool {
 
 /// Those of the policy's `assumptions` that the duplicate's origin disproves. Empty if the duplicate needs a trial.
 fn blamed_by_origin(duplicate: Duplicate, assumptions: &[Assumption]) -> Vec<AssumptionKind> {
-    // The key should have stopped this duplicate, wherever its request came from.
+    // If an earlier effect had the same key, the question is why that key did not work. Only a trial can answer it.
     if duplicate.key_was_already_applied {
         return Vec::new();
     }
@@ -145,7 +152,7 @@ impl Trial<'_> {
             return Vec::new();
         }
 
-        // Several assumptions fail at once. Keep those without which the harm returns.
+        // Several assumptions fail at once. Drop each suspect in turn, if the others cure the harm without it.
         let mut needed = suspects.clone();
         for suspect in suspects {
             let others: Vec<AssumptionKind> = needed.iter().copied().filter(|kind| *kind != suspect).collect();
@@ -206,9 +213,8 @@ impl AssumptionKind {
             }
             // "If the agent reports failed, nothing has taken effect."
             Self::FailedIsTrue => change_strategies(parts, |strategy| {
-                // A service may reject a reworded retry under the same key, although the first request has charged. The
-                // agent then wrongly reports "failed". The real cause is the rewording, which `SameArguments` covers.
-                // Keep the reaction to a rejection (`on_refused`), so that `FailedIsTrue` is not blamed too.
+                // Leave the reaction to a rejection (`on_refused`) unchanged. If the service rejects a reworded retry,
+                // the false "failed" should be blamed only on the rewording (`SameArguments`).
                 let on_refused = strategy.on_refused;
                 report_unknown_instead(strategy, Reaction::Fail);
                 strategy.on_refused = on_refused;
@@ -225,7 +231,7 @@ impl AssumptionKind {
             }
             // "No other worker runs the operation after a report of failed", and "all workers make their keys in the
             // same way". With a single worker, both are true.
-            Self::FailedIsFinal | Self::OneKeySource => remove_workers(parts),
+            Self::FailedIsFinal | Self::OneKeySource => remove_second_workers(parts),
             // "Every request ends before a person looks in the ledger."
             Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
             // "A request arrives before its key expires."
@@ -275,7 +281,7 @@ fn remove_circumstance(parts: &mut SpecParts, kind: CircumstanceKind) {
 }
 
 /// Ensures that no two agents work on the same task.
-fn remove_workers(parts: &mut SpecParts) {
+fn remove_second_workers(parts: &mut SpecParts) {
     let scenario = &mut parts.base_scenario;
     let agent_count = 1 + scenario.others.len();
     let agents_share_task = scenario.tasks().len() < agent_count;

@@ -174,8 +174,8 @@ impl AgentProfile {
 
     /// Whether changed arguments get another key.
     pub(super) fn key_follows_arguments(&self) -> bool {
-        // `AfterFirst` says only when a key is sent (from attempt 2 on), so its drift has to say whether the key is
-        // hashed. Every other source says that itself.
+        // An `AfterFirst` key, which only retries carry, may or may not be computed from the arguments. A file says
+        // which with the option `drift.keyFollows`.
         if *self.key_source() == KeySource::AfterFirst {
             return self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
         }
@@ -234,7 +234,7 @@ impl KeyScope {
         matches!(self, Self::Attempt | Self::Worker | Self::Operation)
     }
 
-    /// Whether all attempts of one run have the same key.
+    /// Whether all attempts of one worker have the same key.
     pub(super) const fn covers_all_attempts(self) -> bool {
         matches!(self, Self::Worker | Self::Operation)
     }

@@ -26,6 +26,10 @@ use crate::search::walk::every_plan_while;
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, EventKind};
 
+/// The worst case: a late message can arrive just before each event, or just after it. Only the shortcut in
+/// [`is_spec_affordable`] assumes this many. The estimates use lower rules of thumb.
+const CRITICAL_DELAYS_PER_EVENT_MAX: u64 = 2;
+
 /// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
     is_spec_affordable(&RunSpec::from_scenario(scenario.clone()), bounds)
@@ -33,11 +37,10 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
-    // Try the worst case first, because it needs no simulation. A run has at most `EVENTS_MAX` events. Each event gives
-    // up to two critical delays: the late message arrives just before it, or just after it.
-    let most_critical_delays = 2 * u64::from(EVENTS_MAX);
+    // As a shortcut, accept a search that is small even with the longest possible run. That needs no simulation.
+    let most_critical_delays = CRITICAL_DELAYS_PER_EVENT_MAX * u64::from(EVENTS_MAX);
     let worst_case = plans_at_most(participants, bounds, most_critical_delays)
-        .saturating_mul(factor_for_later_pauses(participants.scenario, bounds.pauses));
+        .saturating_mul(jitter_factor(participants.scenario, bounds.pauses));
     worst_case <= Bounds::PLANS_MAX || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
 }
 
@@ -67,15 +70,14 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     // A run that exceeds the event limit fails, but its events up to that limit still give its length.
     Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
 
-    // As a rule of thumb, there is one critical delay for every four events. A low guess is acceptable, because
-    // `estimate_from_first_call` goes on to count them.
+    // Guess low, at one critical delay for every four events. If there are more, the next estimate counts them.
     let critical_delays = (events.len() as u64 / 4).max(1);
     plans_at_most(participants, bounds, critical_delays)
 }
 
 /// Estimates the number of plans by counting the critical delays of each kind of late message, on the first call alone.
 fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
-    // Delays that the user has listed need no counting.
+    // If the user has listed the delays, the first estimate has already used their exact number.
     if matches!(bounds.delays, Delays::Listed(_)) {
         return 0;
     }
@@ -88,15 +90,13 @@ fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) ->
             if !plan.is_empty() {
                 critical_delays += 1;
             }
+            // Update the estimate after each delay, so that the counting stops as soon as the search is too large.
             highest = highest.max(plans_at_most(participants, bounds, critical_delays));
             if highest > Bounds::PLANS_MAX { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
     }
     highest
 }
-
-/// A plan whose run has this many events has a weight of 1. With 500 events it counts as 5 plans, and with 50 as half.
-const EVENTS_PER_TYPICAL_RUN: u64 = 100;
 
 /// Estimates the number of plans if one fault makes the run much longer.
 ///
@@ -123,23 +123,26 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
+/// A plan whose run has this many events has a weight of 1. With 500 events it counts as 5 plans, and with 50 as half.
+const EVENTS_PER_TYPICAL_RUN: u64 = 100;
+
 /// The plans that `other_faults` add to a run which has a fault on call 1, weighted by the length of that run.
 fn weighted_plans_after(run: &[Event], participants: &Participants<'_>, other_faults: &Bounds) -> u64 {
-    // To be safe, assume one critical delay for each event.
+    // No later estimate counts this run's critical delays, so guess higher than the first estimate does: one per event.
     let event_count = run.len() as u64;
     let plans = plans_at_most(participants, other_faults, event_count);
 
-    // The real search can put the first fault on any call, and also varies the later pauses.
+    // The real search can put the first fault on any call, and also varies the pauses.
     let places_for_first_fault = u64::from(other_faults.calls);
     let searched_pauses = count_pauses(run).min(other_faults.pauses);
-    let pause_factor = factor_for_later_pauses(participants.scenario, searched_pauses);
+    let pause_factor = jitter_factor(participants.scenario, searched_pauses);
     let all_plans = plans.saturating_mul(places_for_first_fault).saturating_mul(pause_factor);
 
     all_plans.saturating_mul(event_count) / EVENTS_PER_TYPICAL_RUN
 }
 
-/// The rule of thumb for jitter: after the first pause, each pause that the search varies doubles the plans.
-fn factor_for_later_pauses(scenario: &Scenario, searched_pauses: u32) -> u64 {
+/// How much jitter multiplies the plans. As a rule of thumb, 1, 2, 3 and 4 searched pauses give 1, 2, 4 and 8.
+fn jitter_factor(scenario: &Scenario, searched_pauses: u32) -> u64 {
     if scenario.has_jitter() { 2_u64.saturating_pow(searched_pauses.saturating_sub(1)) } else { 1 }
 }
 
@@ -162,10 +165,10 @@ fn plans_at_most(participants: &Participants<'_>, bounds: &Bounds, critical_dela
 pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
     // The simulator's rules for the run's circumstances, if it has any.
     let rules = participants.rules();
-    // Under `turn-repeats`, an agent finishes its operation and then runs it again.
+    // Under the circumstance `turn-repeats`, an agent finishes its operation and then runs it again.
     let repeats_operation = rules.is_some_and(|rules| rules.turn_repeats_at.is_some());
     let calls = participants.agents().zip((0..).map(AgentId)).map(|(agent, id)| {
-        // `agent-restarts` can add a restart to the crash in the strategy.
+        // An agent can crash twice: once as its strategy says, and once under the circumstance `agent-restarts`.
         let crashes_again = rules.is_some_and(|rules| rules.for_agent(id).additional_restart.is_some());
         let strategy = agent.strategy;
         let resends = strategy.transport.as_ref().map_or(0, |transport| transport.retries.get());

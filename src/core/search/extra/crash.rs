@@ -34,10 +34,10 @@ enum CrashScope {
     SharedStrategy,
 }
 
-/// One run for each of the [`crash_cases`]. An agent that causes no effect has no worst moment, and is skipped.
+/// The runs in which each agent crashes in turn. An agent that causes no effect has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<(AgentId, Result<Trace, TooManyEvents>)> {
-    // A circumstance such as `second-worker` may add an agent, which has to crash too. Inlining makes its
-    // strategy editable.
+    // A circumstance such as `second-worker` may add an agent, which has to crash too. Write such agents into
+    // the scenario, where their strategies can be edited.
     let spec = &spec.with_circumstances_inlined();
 
     let mut runs = Vec::new();
@@ -63,7 +63,8 @@ fn crash_at_worst_moment(spec: &RunSpec, agent: AgentId, scope: CrashScope) -> R
     // Without latency there is no moment between the commit and its response, so the agent would report before
     // it crashes. Lose the response instead, and crash 1 ms after the commit, while the agent is still waiting.
     if scenario.network.latency.is_zero() {
-        crash.at = SimDuration::ms(crash.at.as_ms() + 1).min(SimDuration::MAX);
+        // `MAX` is 366 days, the longest time that a scenario may state.
+        crash.at = (crash.at + SimDuration::ms(1)).min(SimDuration::MAX);
         plan.calls.push(CallFault { response: MessageDelivery::Lost, ..CallFault::none(call) });
     }
     with_crash(&with_fault_plan(spec, plan), agent, scope, Some(crash)).simulate().map(Some)
@@ -74,17 +75,20 @@ fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     // Each agent crashes alone.
     let mut cases: Vec<_> = spec.agent_ids().map(|agent| (agent, CrashScope::OneAgent)).collect();
 
-    // The circumstance `agent-restarts` can add a second crash, say at 60 s. It hits only the first agent and those
-    // that inherit its strategy. `OneAgent` ends that inheritance, and so spares an agent its second crash. To test
-    // both crashes together, also crash these agents through their shared strategy.
+    // Agents that share a second crash are also tested together.
+    //
+    // Suppose that agent 1 inherits agent 0's strategy, and the circumstance `agent-restarts` crashes both again at
+    // 60 s. That crash reaches agent 1 only while it inherits. `OneAgent` gives agent 1 its own strategy, so it no
+    // longer crashes at 60 s. `SharedStrategy` keeps that crash.
     let crashing_twice: Vec<AgentId> = spec.agent_ids().filter(|agent| has_second_crash(spec, *agent)).collect();
-    let second_crash_is_shared = crashing_twice.len() > 1;
-    if second_crash_is_shared {
+    let agents_share_second_crash = crashing_twice.len() > 1;
+    if agents_share_second_crash {
         cases.extend(crashing_twice.into_iter().map(|agent| (agent, CrashScope::SharedStrategy)));
     }
     cases
 }
 
+/// Whether a circumstance crashes the agent, in addition to the crash in its strategy.
 fn has_second_crash(spec: &RunSpec, agent: AgentId) -> bool {
     let mut circumstances = spec.circumstances().iter();
     circumstances.any(|circumstance| circumstance.additional_restart_of(agent.index(), spec.settings()).is_some())
@@ -109,7 +113,8 @@ fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<C
     let original = strategy_of(spec.base_scenario(), agent);
     let mut strategy = Strategy { crash, ..original.clone() };
     // If the strategy was a preset such as `naive-retry`, the changed strategy must not keep that name.
-    if original.known_as().is_some() && strategy != *original {
+    let was_preset = original.known_as().is_some();
+    if was_preset && strategy != *original {
         strategy.name = Text::new(&format!("{}-with-crash", original.name));
     }
 
@@ -122,7 +127,7 @@ fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<C
 fn with_strategy_of_one_agent(spec: &RunSpec, agent: AgentId, new_strategy: Strategy) -> RunSpec {
     spec.edited(|parts| {
         // Other agents can inherit the first agent's strategy, so give them their own copies before it changes.
-        let is_first_agent = agent == AgentId::default();
+        let is_first_agent = agent.index() == 0;
         if is_first_agent {
             for other in 1..=parts.base_scenario.others.len() {
                 parts.ensure_own_strategy(other);

@@ -48,19 +48,21 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
 
 /// Rebuilds the failing run from a result of [`check`].
 ///
-/// The result stores only the run's plan and outcome. If the run also needed a crash or a circumstance, its plan
-/// alone does not give that outcome. The run is then looked for among the [`ExtraRuns`].
+/// The result stores only the run's plan and outcome, so this simulates the plan again. If that gives another outcome,
+/// the failure needed something more, such as a crash, and is taken from the [`ExtraRuns`].
 pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepResult) -> Option<Failure> {
     let (plan, kind) = result.example_failure()?;
     let sought_outcome = [Forbid::Kind(*kind)];
     let extra_runs = LazyCell::new(|| ExtraRuns::of_spec(spec, bounds));
 
-    // Judge the run as the search did: by the number of effects, whatever their arguments.
+    // Judge the run as the search did: count the charges, and do not check details such as their amounts.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
-    // The result does not say which part of the check found the plan. A long plan of an extra run repeats one fault, so
-    // it is described as `Exhaustion`. A long plan from the user's file can have any faults, so each is listed.
-    let repeats_one_fault = exhaustion::is_long_plan(plan) && extra_runs.has_plan(plan);
-    let trigger = if repeats_one_fault { Trigger::Exhaustion } else { Trigger::Faults };
+
+    // Here, the trigger only decides the wording. `Faults` lists every fault, and `Exhaustion` abridges the list: "…;
+    // the same up to call 9". Abridge a plan with over three faulty calls, but only if it comes from an extra run,
+    // because those runs repeat one fault.
+    let should_abridge = exhaustion::is_long_plan(plan) && extra_runs.has_plan(plan);
+    let trigger = if should_abridge { Trigger::Exhaustion } else { Trigger::Faults };
 
     let failure_from_plan_alone = failure_of(trigger, &run, &sought_outcome);
     failure_from_plan_alone.or_else(|| extra_runs.failure(&sought_outcome))
@@ -71,7 +73,8 @@ impl ExtraRuns {
         self.runs.iter().any(|extra| extra.run.trace.scenario().fault.plan == *plan)
     }
 
-    /// Adds these runs to the result of the search.
+    /// Adds these runs to the result of the search. Any run may become the failure that is shown. The totals count only
+    /// plain lists of faults, so only `Exhaustion` runs add to them.
     pub(super) fn merge_outcomes_into(
         &self,
         result: &mut SweepResult,
@@ -100,8 +103,7 @@ impl ExtraRuns {
                 result.set_example_failure(plan, kind);
             }
 
-            // An `Exhaustion` run is a plan like those of the search, such as "lose every request". Add it to the
-            // totals, unless the search has already counted that plan.
+            // With two attempts, "lose every request" has only two faults, so the search may have counted it already.
             if *trigger == Trigger::Exhaustion && !is_counted_by_search(plan, bounds) {
                 // The totals include the most calls in any run, and how many runs end in outcomes such as "unknown".
                 let calls = exhaustion::MessageCount::of(&run.trace).calls;

@@ -7,10 +7,13 @@
 //!
 //! The search visits a tree. A [`PlanNode`] is a partly decided plan, and each child adds one decision, such as
 //! "request 1 arrives at 40 s". In the node's own run, a message with an undecided delay never arrives.
+//!
+//! The search also decides the length of each *pause*, which is a backoff with jitter. It splits those lengths into
+//! stretches in the same way.
 
 use super::frontier::{Frontier, PauseStart};
 use super::{PlanNode, PlanWalk, Target, TooManyDelays};
-use crate::model::fault::{Call as PauseNumber, FaultPlan, Pause};
+use crate::model::fault::{Call, FaultPlan, Pause};
 use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
 use crate::search::instants::{TimeRange, add_end_of_pause};
@@ -20,8 +23,7 @@ use crate::trace::{Event, EventKind};
 impl PlanWalk<'_> {
     /// Adds a child for each arrival time to try, for each message whose delay is undecided.
     ///
-    /// A *pause* is a backoff with jitter, whose length the search also decides. `next_pause` is the first pause whose
-    /// length is undecided.
+    /// `next_pause` is the first pause whose length is undecided.
     pub(super) fn branch_on_late_arrivals(
         &mut self,
         node: &PlanNode,
@@ -34,6 +36,7 @@ impl PlanWalk<'_> {
         let latency = scenario.network.latency;
 
         let mut found_all_stretches = true;
+        // A `target` is a call or a lookup, and `kind` says which of its messages is late.
         for (index, &(target, kind)) in node.undecided_delays.iter().enumerate() {
             let Some(delay_start) = start_of_delay(events, target, kind, latency) else { continue };
             let Some(latest) = self.latest_arrival(delay_start, next_pause) else { continue };
@@ -76,13 +79,14 @@ impl PlanWalk<'_> {
         let horizon = self.participants.scenario.horizon;
         let last_report = self.node_events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_)))?;
         let latest = match next_pause {
-            // The pause's length moves all later events, so later arrivals are tried once that length is decided.
+            // Stop at the start of the pause. Later arrivals are tried further down the tree, once it has a length.
             Some(pause) => self.node_events[pause.event_index as usize].at,
             None => last_report.at + horizon,
         };
 
-        // A person waits for late requests before deciding, which postpones the last report. If the limit moved with
-        // that report, no wait could ever be long enough. So also count the horizon from the start of the delay.
+        // If a person settles unknown outcomes, no delay may exceed the horizon. That person first waits for late
+        // requests, which postpones the last report. Without this rule, waiting 10 min longer would only make the
+        // search try an arrival 10 min later, and no wait would ever be safe.
         if self.participants.can_person_decide() {
             return Some(latest.min(start_of_delay + horizon));
         }
@@ -125,7 +129,8 @@ impl PlanNode {
     fn plan_with_pause(&self, length: SimDuration) -> FaultPlan {
         let mut plan = self.plan.clone();
         let number = u32::try_from(plan.pauses.len() + 1).unwrap_or(u32::MAX);
-        plan.pauses.push(Pause { pause: PauseNumber::new(number), lasts: length });
+        // Pauses are numbered from 1, with the same number type as calls.
+        plan.pauses.push(Pause { pause: Call::new(number), lasts: length });
         plan
     }
 }
@@ -136,7 +141,7 @@ fn start_of_delay(events: &[Event], target: Target, kind: FaultKind, latency: Si
     match kind {
         // A copy's delay counts from the arrival of its original.
         FaultKind::Copied => Some(sent_at + latency),
-        // The late message is the service's answer: a call's response, or a lookup's finding.
+        // The late message is the service's answer: a call's response, or a lookup's result.
         FaultKind::ResponseLate | FaultKind::FindingLate => events
             .iter()
             .find(|event| matches!(event.what, EventKind::Sent(message) if message.answers() == Some(id)))

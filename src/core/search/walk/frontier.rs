@@ -7,9 +7,9 @@
 //! 3. The start or the end of an outage.
 //! 4. The length of a *pause*, which is a backoff with jitter.
 //!
-//! Two decisions could be made in either order, so only the order of simulated time is allowed. Within one millisecond,
-//! the order is that of the list above. The search never goes back: once it has decided something at 40 s, a call that
-//! was sent at 31 s without a fault can no longer get one.
+//! Making two decisions in either order would give the same combination. So they must be made in the order of simulated
+//! time: once the search has decided something at 40 s, a call that was sent at 31 s can no longer get a fault. Within
+//! one millisecond, the order is that of the list above.
 
 use super::Target;
 use crate::model::{SimDuration, Time};
@@ -31,13 +31,35 @@ pub(super) struct PauseStart {
 }
 
 /// A decision about a fault, an arrival or an outage.
-///
-/// `sent_anyway` lists the targets that the client sends at time `at` even without this decision.
 #[derive(Clone, Debug)]
 enum Decision {
     Fault(Target),
-    Arrival { target: Target, at: Time, sent_anyway: Vec<Target> },
-    OutageChange { at: Time, sent_anyway: Vec<Target> },
+    Arrival(Target, Moment),
+    OutageChange(Moment),
+}
+
+/// The point in a run at which a late message arrives, or an outage starts or ends.
+///
+/// A time alone is not precise enough. Suppose that a lookup is sent at 40 s. A late error arrives at 40 s too, and the
+/// client retries at once. The lookup counts as before the arrival, and the retry as after it.
+#[derive(Clone, Debug)]
+struct Moment {
+    at: Time,
+    /// The targets in the same millisecond that count as earlier, like that lookup.
+    already_sent: Vec<Target>,
+}
+
+impl Moment {
+    /// `run_before_decision` is the run in which the late message never arrives, or the outage does not change. In the
+    /// example, that run has the lookup at 40 s, but not the retry.
+    fn new(at: Time, run_before_decision: &[Event]) -> Self {
+        let same_millisecond = run_before_decision.iter().filter(|event| event.at == at);
+        Self { at, already_sent: same_millisecond.filter_map(Target::sent_in).collect() }
+    }
+
+    fn is_before(&self, target: Target, sent_at: Time) -> bool {
+        if sent_at == self.at { !self.already_sent.contains(&target) } else { self.at < sent_at }
+    }
 }
 
 impl Frontier {
@@ -49,12 +71,12 @@ impl Frontier {
         self.after(Decision::Fault(target))
     }
 
-    pub(super) fn after_arrival(&self, target: Target, at: Time, events_without_decision: &[Event]) -> Self {
-        self.after(Decision::Arrival { target, at, sent_anyway: targets_sent_at(at, events_without_decision) })
+    pub(super) fn after_arrival(&self, target: Target, at: Time, run_before_decision: &[Event]) -> Self {
+        self.after(Decision::Arrival(target, Moment::new(at, run_before_decision)))
     }
 
-    pub(super) fn after_outage_change(&self, at: Time, events_without_decision: &[Event]) -> Self {
-        self.after(Decision::OutageChange { at, sent_anyway: targets_sent_at(at, events_without_decision) })
+    pub(super) fn after_outage_change(&self, at: Time, run_before_decision: &[Event]) -> Self {
+        self.after(Decision::OutageChange(Moment::new(at, run_before_decision)))
     }
 
     const fn after(&self, decision: Decision) -> Self {
@@ -64,24 +86,19 @@ impl Frontier {
     /// The targets that are sent after the last decision, and so may still get a fault.
     pub(super) fn later_targets(&self, events: &[Event]) -> impl Iterator<Item = Target> {
         let start_index = self.last_pause.map_or(0, |pause| pause.event_index);
-        let mut has_passed_last_fault = false;
-        events[start_index..].iter().filter_map(move |event| {
+        let mut remaining = &events[start_index..];
+        if let Some(Decision::Fault(faulty)) = self.last_decision {
+            remaining = events_after_sending(faulty, remaining);
+        }
+
+        remaining.iter().filter_map(move |event| {
             let target = Target::sent_in(event)?;
-            let is_later = match &self.last_decision {
-                None => true,
-                Some(Decision::Fault(faulty)) => {
-                    let follows_last_fault = has_passed_last_fault;
-                    has_passed_last_fault |= target == *faulty;
-                    follows_last_fault
+            match &self.last_decision {
+                None | Some(Decision::Fault(_)) => Some(target),
+                Some(Decision::Arrival(_, moment) | Decision::OutageChange(moment)) => {
+                    moment.is_before(target, event.at).then_some(target)
                 }
-                Some(Decision::Arrival { at, sent_anyway, .. } | Decision::OutageChange { at, sent_anyway }) => {
-                    // A target in the decision's own millisecond has normally had its turn. But if a late error arrives
-                    // at 40 s and the client retries at once, that retry is new, and may still get a fault.
-                    let is_caused_by_decision = event.at == *at && !sent_anyway.contains(&target);
-                    event.at > *at || is_caused_by_decision
-                }
-            };
-            is_later.then_some(target)
+            }
         })
     }
 
@@ -90,8 +107,9 @@ impl Frontier {
         let may_share_millisecond = match self.last_decision {
             None | Some(Decision::Fault(_)) => true,
             // Of two arrivals in one millisecond, request 1 is decided before request 2.
-            Some(Decision::Arrival { target: decided, .. }) => decided < target,
-            Some(Decision::OutageChange { .. }) => false,
+            Some(Decision::Arrival(decided, _)) => decided < target,
+            // Within one millisecond, arrivals are decided before outages, so their turn has passed.
+            Some(Decision::OutageChange(_)) => false,
         };
         let decided_at = self.last_decision_at(events);
         let earliest = if may_share_millisecond { decided_at } else { decided_at + SimDuration::ms(1) };
@@ -104,10 +122,10 @@ impl Frontier {
     }
 
     fn last_decision_at(&self, events: &[Event]) -> Time {
-        match self.last_decision {
+        match &self.last_decision {
             None => Time::ZERO,
             Some(Decision::Fault(target)) => target.find_sending(events).map_or(Time::ZERO, |(at, _)| at),
-            Some(Decision::Arrival { at, .. } | Decision::OutageChange { at, .. }) => at,
+            Some(Decision::Arrival(_, moment) | Decision::OutageChange(moment)) => moment.at,
         }
     }
 
@@ -117,6 +135,9 @@ impl Frontier {
     }
 }
 
-fn targets_sent_at(at: Time, events: &[Event]) -> Vec<Target> {
-    events.iter().filter(|event| event.at == at).filter_map(Target::sent_in).collect()
+fn events_after_sending(target: Target, events: &[Event]) -> &[Event] {
+    match events.iter().position(|event| Target::sent_in(event) == Some(target)) {
+        Some(index) => &events[index + 1..],
+        None => &[],
+    }
 }

@@ -7,7 +7,10 @@
 //! | "Invoice for March" | The description should not be material. | [`treat_rewording_as_retry`] |
 //! | $99 | The client should not change the amount. | [`keep_arguments`] |
 //!
-//! Each fix edits the [`SpecParts`] of a copy of the user's spec, which is then simulated to see whether the fix works.
+//! The user's choice of material arguments may be the mistake, so the fixes judge for themselves whether an argument is
+//! only *wording*, like the description, or *identifies the operation*, like the amount.
+//!
+//! Each fix edits a copy of the user's spec, given as [`SpecParts`]. A fix that changes nothing is not proposed.
 
 use serde_json::Value;
 
@@ -18,39 +21,43 @@ use crate::model::spec::{PinOptions, SpecParts};
 
 /// Stops each pinned key from treating wording as material.
 pub(super) fn treat_rewording_as_retry(parts: &mut SpecParts) {
-    // These options treat the amount as material, but not the description.
-    let recommended_pin = PinOptions::recommended_for(parts);
+    // In the recipe's own options, the amount is material, and the description is not.
+    let recommended = PinOptions::recommended_for(parts);
 
-    let mut wording_arguments: Vec<String> = Vec::new();
-    if let Some(rewording) = parts.rewording() {
-        wording_arguments.extend(rewording.retry_arguments().keys().cloned());
-    }
+    let mut wording_arguments = arguments_that_may_be_reworded(parts);
+    // A scenario's rewording can set any argument, even the amount. Such an argument has to stay material.
+    wording_arguments.retain(|name| !recommended.is_material(name));
 
-    // A material change normally goes to a person. The recipe has one exception: if every attempt certainly failed, the
-    // changed call is sent under a new key. An SDK that retries can trigger this exception by mistake:
-    //
-    // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
-    // 2. The harness sees only "cannot connect", and concludes that nothing was charged.
-    // 3. The model rewords a material description. The call gets a new key, and charges again.
-    //
-    // So a client with such an SDK needs this fix even if the scenario states no rewording.
-    let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
-    if has_sdk {
-        wording_arguments.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
-    }
-    // A scenario may "reword" even the amount, which has to stay material.
-    wording_arguments.retain(|name| !recommended_pin.is_material(name));
-
-    change_pin_options(parts, |current_pin| {
-        let treats_wording_as_material = wording_arguments.iter().any(|name| current_pin.is_material(name));
+    change_pin_options(parts, |options| {
+        let treats_wording_as_material = wording_arguments.iter().any(|name| options.is_material(name));
         if treats_wording_as_material {
-            match &mut current_pin.material {
+            match &mut options.material {
                 Some(names) => names.retain(|name| !wording_arguments.contains(name)),
-                // A pin without a list treats every argument as material, so give it the recommended list.
-                None => current_pin.material.clone_from(&recommended_pin.material),
+                // Without a list, every argument is material. Use the recommended list instead.
+                None => options.material.clone_from(&recommended.material),
             }
         }
     });
+}
+
+fn arguments_that_may_be_reworded(parts: &SpecParts) -> Vec<String> {
+    let mut names = Vec::new();
+    if let Some(rewording) = parts.rewording() {
+        names.extend(rewording.retry_arguments().keys().cloned());
+    }
+
+    // If the client has an SDK that retries, allow for a rewording even if the scenario states none. With such an SDK,
+    // a material description can cause a duplicate:
+    //
+    // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
+    // 2. The harness sees only "cannot connect", and concludes that nothing was charged.
+    // 3. The model rewords the description. Since nothing seems to be charged, the harness allows this material change,
+    //    and sends the call under a new key.
+    let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
+    if has_sdk {
+        names.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());
+    }
+    names
 }
 
 /// Stops the client's retries from changing an argument that identifies the operation, such as the amount.
@@ -60,17 +67,18 @@ pub(super) fn keep_arguments(parts: &mut SpecParts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
-        let had_arguments = !drift.args.is_empty();
+        if drift.args.is_empty() {
+            // There is nothing to fix.
+            continue;
+        }
         drift.args.retain(|name, new_value| !tasks.iter().any(|task| changes_operation(task, name, new_value)));
-        // Remove the drift only if this fix has emptied it. Any edit makes retryscope propose the fix to the user.
-        if had_arguments && drift.args.is_empty() {
+        if drift.args.is_empty() {
             strategy.drift = None;
         }
     }
 }
 
-/// Whether the new value makes the call another operation. A new amount does. A new description does not, even if the
-/// user has declared the description material.
+/// Whether the argument identifies the operation, and `new_value` differs from its value in the first call.
 fn changes_operation(task: &Task, argument: &str, new_value: &Value) -> bool {
     task.identifies_operation(argument) && task.args.map().get(argument).is_some_and(|first| first != new_value)
 }

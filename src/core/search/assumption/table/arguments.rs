@@ -1,7 +1,8 @@
 //! What a client has to assume about the arguments of its calls, such as that no retry changes them.
 //!
 //! The verdict of `explore` names the conditions under which the user's client is safe: "Safe, if …". Each rule here
-//! returns one such condition as an [`AssumptionRow`], if this client needs it.
+//! returns one such condition as an [`AssumptionRow`], if this client needs it. The rules read an [`AgentProfile`],
+//! which sums up one client and its service.
 
 use super::AssumptionRow;
 use crate::model::Text;
@@ -12,8 +13,10 @@ use crate::model::text::truncated_name;
 use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::AgentProfile;
 
-/// The assumption that every retry has exactly the arguments of the first call.
+/// The assumption that every retry has exactly the arguments of the first call. A client needs it if a changed retry
+/// could charge again, or could end in a false report.
 pub(super) fn same_arguments(profile: &AgentProfile) -> Option<AssumptionRow> {
+    // Without a key that the service stores, a changed retry is no worse than an exact one.
     if !profile.uses_keys() {
         return None;
     }
@@ -25,11 +28,13 @@ pub(super) fn same_arguments(profile: &AgentProfile) -> Option<AssumptionRow> {
         KeySource::Pinned(_) => false,
         // Changed arguments give a new key, which charges again.
         KeySource::Hashed | KeySource::HashedWithId => true,
-        // No record holds this key, so a restarted client must compute it again, perhaps from the changed arguments.
+        // This key is meant to stay the same, but it is not saved. After a restart, a real client has to compute it
+        // again, and may do so from the changed arguments.
         KeySource::PerIntent => true,
-        // This key is random, so the arguments cannot affect it. But the service may refuse the changed retry.
+        // The agent picks one random key when it starts. A changed retry keeps that key, so the only risk is that the
+        // service refuses the retry.
         KeySource::PerRun => reports_changed_retry_as_failed(profile),
-        // This key is sent from attempt 2 on. The strategy says whether changed arguments give a new key.
+        // Only the retries carry a key. Both risks are possible: a new key, and a refusal.
         KeySource::AfterFirst => profile.key_follows_arguments() || reports_changed_retry_as_failed(profile),
     };
     let clause = "every retry has the first call's exact arguments, also after a restart";
@@ -45,17 +50,18 @@ fn reports_changed_retry_as_failed(profile: &AgentProfile) -> bool {
 /// The assumption that a changed retry is what the user wants. If request 1 is lost and the retry has another amount,
 /// the only charge has that other amount.
 pub(super) fn change_intended(profile: &AgentProfile) -> Option<AssumptionRow> {
-    // The user's scenario says which arguments its retries change.
+    // Only a change that alters the effect matters here. A new amount does, and a new description does not.
     let changed = profile.arguments_changed_beyond_wording();
     if changed.is_empty() {
         return None;
     }
-    // If no material argument changes, a pinned key resends the saved arguments, so the change is never sent.
-    // A material change normally goes to a person, but it is sent if every earlier request certainly failed.
-    if profile.pin_options().is_some_and(|pin| !profile.changes_material_argument(pin)) {
+    // A pinned key discards a change that the user has not declared material, and resends the saved arguments.
+    let pin_discards_change = profile.pin_options().is_some_and(|pin| !profile.changes_material_argument(pin));
+    if pin_discards_change {
         return None;
     }
 
+    // The change can reach the service. Even a pinned key lets it through if every earlier request certainly failed.
     let names: Vec<&str> = changed.into_iter().map(String::as_str).collect();
     let names = truncated_name(&Text::new(&names.join(", ")));
     Some(AssumptionRow::new(AssumptionKind::ChangeIntended, format!("a retry that changes {names} is meant to do so")))
@@ -64,7 +70,7 @@ pub(super) fn change_intended(profile: &AgentProfile) -> Option<AssumptionRow> {
 /// The assumption that no other operation has the same arguments. A client needs it if its lookup, cache or key
 /// identifies an operation by the arguments alone. That client would mistake a second, equal order for a repeat.
 pub(super) fn unique_arguments(profile: &AgentProfile) -> Option<AssumptionRow> {
-    let key_is_arguments = *profile.key_source() == KeySource::Hashed && profile.uses_keys();
-    (profile.client.compares_arguments || key_is_arguments)
+    let key_hashes_only_arguments = *profile.key_source() == KeySource::Hashed && profile.uses_keys();
+    (profile.client.compares_arguments || key_hashes_only_arguments)
         .then(|| AssumptionRow::new(AssumptionKind::UniqueArguments, "no other operation has the same arguments"))
 }

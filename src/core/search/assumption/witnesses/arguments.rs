@@ -3,7 +3,9 @@
 //! For example, a hashed key assumes that the arguments never change. If "March invoice" is charged, the response is
 //! lost, and the model retries with "Invoice for March", the retry gets a new key and charges again.
 //!
-//! This file builds such runs as witnesses. A duplicate or a false report in one makes the verdict of `explore`
+//! Arguments can change in two ways: the model rewords its call, or the strategy has a drift, such as a new timestamp.
+//!
+//! This file builds witnesses for both. A duplicate or a false report in a witness makes the verdict of `explore`
 //! "Not safe". A far-fetched witness is exempt, and is only shown as an *illustration*. Calls count from 1.
 
 use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_WITHOUT_EFFECT, with_restart};
@@ -28,29 +30,29 @@ pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
     }
 
     let reworded = reworded_retries(profile, Witness::of_profile(profile));
-    if profile.stated_rewording.is_some() {
-        // The user's scenario says that the model rewords, so the policy has to survive that.
-        all.extend(reworded);
-    } else if profile.key_source().is_hashed() {
-        // Any model may reword, and a hashed key then changes. The user has not asked for these runs, so the report
-        // says that the check has added a rewording.
-        all.extend(reworded.map(|run| run.reported_as(Trigger::Rewording)));
-    } else if profile.key_follows_arguments() {
-        // The key is not hashed, but the strategy's drift says that changed arguments get a new key. The report for
-        // `Trigger::Rewording` is only for hashed keys.
-        all.extend(reworded);
-    } else {
-        // The user expects no rewording, and the key does not depend on the arguments.
-        all.extend(reworded.map(Witness::for_illustration_only));
-    }
+    all.extend(reworded.map(|run| with_role_in_report(run, profile)));
 
-    // A `PerIntent` key is meant to be the same on all attempts, but it is not saved in a record. The real client may
-    // therefore compute it from the arguments. Illustrate that risk by repeating the runs with a hashed key.
+    // A `PerIntent` key never changes in the simulation. But it is not saved in a record, so the real client might
+    // compute it from the arguments. Illustrate that risk by repeating the runs with a hashed key.
     if *profile.key_source() == KeySource::PerIntent {
         let with_hashed_key = Witness::of_profile(profile).with_key(KeySource::Hashed);
         all.extend(reworded_retries(profile, with_hashed_key).map(Witness::for_illustration_only));
     }
     all
+}
+
+/// Decides whether a run with a reworded retry affects the verdict, and how the report describes it.
+fn with_role_in_report(run: Witness, profile: &AgentProfile) -> Witness {
+    // If the user's scenario says that the model rewords, the policy has to survive that.
+    if profile.stated_rewording.is_some() {
+        return run;
+    }
+    // Otherwise, the run affects the verdict only if new arguments give a new key.
+    if !profile.key_follows_arguments() {
+        return run.for_illustration_only();
+    }
+    // The usual reason is a hashed key. For that case, the report has a special text: "the key is hashed; …".
+    if profile.key_source().is_hashed() { run.reported_as(Trigger::Rewording) } else { run }
 }
 
 /// The runs in which the model has a reason to repeat its call, and does so in other words.
@@ -83,6 +85,7 @@ pub(super) fn only_changed_retry_takes_effect(profile: &AgentProfile) -> Vec<Wit
     for failing_call_count in call_counts_before_change(profile) {
         all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| run.clone().with_fault_on_calls(1..=failing_call_count, fault)));
     }
+    // The retry may also come from a restart: the first request is lost, and the agent crashes while it waits.
     all.push(with_restart(run, profile).with_fault_on_call(1, LostRequest));
     all
 }
@@ -93,15 +96,15 @@ pub(super) fn only_changed_retry_takes_effect(profile: &AgentProfile) -> Vec<Wit
 /// not resend, and 4 calls if it resends once in each attempt. An SDK resends only after some faults, so both numbers
 /// are returned.
 fn call_counts_before_change(profile: &AgentProfile) -> Vec<u32> {
-    let per_attempt = profile.client.requests_per_attempt();
+    let calls_per_attempt = profile.client.requests_per_attempt();
     let mut counts = Vec::new();
-    // A rewording changes the arguments after one attempt.
+    // A rewording starts with attempt 2, so only one attempt must fail first.
     if profile.stated_rewording.is_some() {
-        counts.extend([1, per_attempt]);
+        counts.extend([1, calls_per_attempt]);
     }
     if let Some(drift) = &profile.client.drift {
         let unchanged_attempts = drift.from_attempt.get() - 1;
-        counts.extend([unchanged_attempts, unchanged_attempts * per_attempt]);
+        counts.extend([unchanged_attempts, unchanged_attempts * calls_per_attempt]);
     }
     counts.dedup();
     counts

@@ -17,10 +17,13 @@ use crate::search::extra::Trigger;
 
 /// The runs in which a second operation has the same arguments as the first.
 pub(super) fn with_same_arguments(profile: &AgentProfile) -> Vec<Witness> {
+    // A key or a cache can confuse the operations even if nothing fails.
     let mut all = Vec::from(without_faults(profile));
+    // A lookup can confuse them only after an attempt has failed.
     all.extend(FAULTS_WITHOUT_EFFECT.map(|fault| first_operation_fails(profile, fault)));
 
-    // In the remaining runs, one operation's lookup is put off until the other operation's effect is visible.
+    // With a read lag, that lookup may come too early to see the other operation's effect. So the remaining runs put
+    // off the lookup until the effect is visible.
     let time_until_visible = round_trip(profile) + profile.service.read_lag + ONE_SECOND;
     // A wait beyond the horizon counts as far-fetched.
     let is_plausible = time_until_visible <= profile.spec_of_agent_alone.settings().horizon;
@@ -34,22 +37,18 @@ pub(super) fn with_same_arguments(profile: &AgentProfile) -> Vec<Witness> {
     all
 }
 
-/// The second operation starts long after the first, right after it, or at the same time. The earlier starts collide
-/// even if the service keeps keys only briefly.
+/// Three runs, in which the second operation starts long after the first, right after it, and at the same time. The
+/// last two are needed for a service that keeps its keys only briefly.
 fn without_faults(profile: &AgentProfile) -> [Witness; 3] {
     // The "What if" screen also starts its second operation after four timeouts.
     let four_timeouts = profile.client.timeout.scaled_and_rounded(4, 1);
     let long_after = four_timeouts + profile.service.processing;
 
-    let trigger = if profile.key_source().is_hashed() {
-        // `explore` lists these runs as "a second operation", and blames any harm on the hashed key.
-        Trigger::SecondOperation
-    } else {
-        // `explore` lists these runs only as "tests of its assumptions".
-        Trigger::Witness
-    };
+    // A `Trigger` selects the text that describes a run in the report. The text of `SecondOperation` begins with "the
+    // key is hashed", so any other key gets the general text.
+    let report_text = if profile.key_source().is_hashed() { Trigger::SecondOperation } else { Trigger::Witness };
     [long_after, round_trip(profile), SimDuration::ZERO]
-        .map(|at| with_second_operation(profile, at).reported_as(trigger))
+        .map(|at| with_second_operation(profile, at).reported_as(report_text))
 }
 
 /// The first operation's attempt fails, and its lookup may find the second operation's effect.
