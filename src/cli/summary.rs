@@ -3,6 +3,14 @@
 //! Every cell is a copy of one *base* run, with another strategy and fault. For example, `summary mine.json` takes that
 //! file as the base, so all cells have its task, its contract and its circumstances. If the file's own strategy or
 //! fault is not among the selected ones, it gets an extra column or row.
+//!
+//! A base is a *bare scenario* if it uses only the features of earlier releases. A circumstance is a newer feature,
+//! and so are the keys of `hashed-key` and `pinned-key`. This matters to one column, that of `pinned-intent-key`:
+//!
+//! | The base | `pinned-intent-key` runs | Reason |
+//! |---|---|---|
+//! | Is a bare scenario | Without a record | The summary must stay as earlier releases printed it. |
+//! | Uses a newer feature | With a record, like `pinned-key` | A feature such as a rewording needs the record. |
 
 use std::fmt::Display;
 
@@ -56,13 +64,14 @@ fn simulate_cells(selected: &SetOptions, base: &RunSpec) -> Result<Vec<Trace>, S
     for fault in &faults {
         for column in &columns {
             let spec = column.with_fault(fault.clone());
-            let failed =
+            let cell_error =
                 |error: &dyn Display| format!("{} under {}: {error}", spec.base_scenario().strategy.name, fault.name);
             // A circumstance that is valid with the file's own strategy may be invalid with this column's.
-            if !spec.circumstances().is_empty() {
-                spec.check().map_err(|errors| failed(&errors))?;
+            let has_circumstances = !spec.circumstances().is_empty();
+            if has_circumstances {
+                spec.check().map_err(|errors| cell_error(&errors))?;
             }
-            runs.push(spec.simulate().map_err(|error| failed(&error))?);
+            runs.push(spec.simulate().map_err(|error| cell_error(&error))?);
         }
     }
     Ok(runs)
@@ -79,33 +88,28 @@ fn column_specs(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
     });
 
     let strategies = selected.strategies();
-    let mut columns: Vec<RunSpec> = if keeps_legacy_pinned_key(&base) {
+    let mut columns: Vec<RunSpec> = if base.is_bare_scenario() {
+        // Every strategy runs as it is defined.
         strategies.iter().map(|strategy| base.with_strategy_and_its_key(strategy)).collect()
     } else {
-        // This differs only in that it gives `pinned-intent-key` a record.
+        // `pinned-intent-key` gets a record. Every other strategy runs as it is defined.
         strategies.iter().map(|strategy| base.with_strategy_adding_record(strategy)).collect()
     };
-    if !columns.iter().any(|column| column.policy() == base.policy()) {
+
+    let base_has_column = columns.iter().any(|column| column.policy() == base.policy());
+    if !base_has_column {
         columns.push(base);
     }
     columns
 }
 
-/// Whether the summary of `base` runs the older strategy `pinned-intent-key` without a record, as earlier releases did.
-///
-/// It does if `base` uses no newer feature: no circumstance, hashed key or pinned key. Such a summary must not change.
-/// A newer feature may need the record. For example, if the model rewords its retry, the harness resends the record.
-const fn keeps_legacy_pinned_key(base: &RunSpec) -> bool {
-    base.is_bare_scenario()
-}
-
 /// The base if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
+///
+/// A bare scenario is preferred, so that `pinned-intent-key` always runs without a record. For example, with
+/// `--strategies hashed-key,pinned-intent-key`, the first cell uses a newer feature, so the second cell is the base.
 pub(super) fn default_base(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
     let first_cell = RunSpec::from_command_line(selected.first_scenario(contract));
     let mut first_row =
         selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_and_its_key(&strategy));
-
-    // The order of `--strategies` must not change the results. So skip a cell such as that of `hashed-key`: as the
-    // base, it would give `pinned-intent-key` a record.
-    first_row.find(keeps_legacy_pinned_key).unwrap_or(first_cell)
+    first_row.find(RunSpec::is_bare_scenario).unwrap_or(first_cell)
 }

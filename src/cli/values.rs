@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
-use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::internal::spec::{Policy, RunSpec, SpecParts};
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::trace::Trace;
@@ -86,7 +86,7 @@ pub struct Which {
 }
 
 impl Which {
-    /// The selected file and its kind.
+    /// The selected file, and what it holds, such as a scenario or a recorded run.
     pub fn file(&self) -> Option<(&Path, Kind)> {
         if let Some(file) = self.scenario.as_deref() {
             return Some((file, Kind::Scenario));
@@ -98,7 +98,7 @@ impl Which {
         Some((file, input::kind(file)))
     }
 
-    /// Simulates or loads the selected run.
+    /// Loads the run if it is a recorded one, and otherwise simulates it.
     pub fn run(&self) -> Result<Trace, String> {
         match self.file() {
             Some((file, Kind::Record)) => input::record(file),
@@ -107,14 +107,17 @@ impl Which {
         }
     }
 
-    /// Like `run`, except that `--strategy pinned-intent-key` is treated as `pinned-key`. The summary screen makes the
-    /// same change, and a run on screen must match its cell in that summary.
+    /// Like `run`, except that `--strategy pinned-intent-key` pins its key in a record, as `pinned-key` does. The run
+    /// then matches its cell on the summary screen, where both strategies have a record.
     pub(super) fn run_for_screen(&self) -> Result<Trace, String> {
         if self.file().is_some() {
             return self.run();
         }
-        let spec = self.spec_from_presets()?;
-        spec.with_strategy_adding_record(&spec.base_scenario().strategy).simulate().map_err(|error| error.to_string())
+        let mut spec = self.spec_from_presets()?;
+        if Policy::is_pinned_key_preset(&spec.base_scenario().strategy) {
+            spec = spec.edited(SpecParts::pin_key);
+        }
+        spec.simulate().map_err(|error| error.to_string())
     }
 
     /// The run that `--strategy`, `--fault` and `--contract` select.
@@ -125,14 +128,17 @@ impl Which {
 
 impl SetOptions {
     /// The selected strategies without duplicates, or the main four.
+    ///
+    /// A `Strategy` has no field to say that its key is hashed or pinned. When a run is built, `Policy::restored_from`
+    /// gets the kind of key by looking the strategy up among the presets.
     pub fn strategies(&self) -> Vec<Strategy> {
         if self.strategies.is_empty() {
-            return Strategy::presets().to_vec();
+            let main_four = Strategy::presets();
+            return main_four.to_vec();
         }
-        // For compatibility, `all` leaves out the newer `pinned-key` and `hashed-key`. They can be selected by name.
-        let names_in_all = Strategy::names();
-        let policies: Vec<Policy> = distinct_presets(&self.strategies, &names_in_all);
-        // A policy is a strategy plus its kind of key. Building a run recognises the preset, and restores that kind.
+        // For compatibility, `all` means every preset except the newer `pinned-key` and `hashed-key`.
+        let names_selected_by_all = Strategy::names();
+        let policies: Vec<Policy> = distinct_presets(&self.strategies, &names_selected_by_all);
         policies.into_iter().map(|policy| policy.strategy).collect()
     }
 
@@ -141,7 +147,7 @@ impl SetOptions {
         if self.faults.is_empty() { Fault::presets().to_vec() } else { distinct_presets(&self.faults, &Fault::names()) }
     }
 
-    /// The scenario around which a summary is built: the one in `file`, or else that of its first cell.
+    /// The scenario around which a summary is built. Each cell copies it, and replaces the strategy and the fault.
     pub fn around(&self, contract: Option<Contract>, file: Option<&Path>) -> Result<Scenario, String> {
         match file {
             Some(file) => input::scenario(file),

@@ -234,7 +234,7 @@ impl SpanBuilder<'_> {
         (method, format!("/{}", self.trace.task_of(agent).tool))
     }
 
-    /// Finds the name and parent of a message's span. A lookup's parent, its client span, is created here.
+    /// Adds the span of a message. For a lookup, this also adds its parent, the client span.
     fn on_sent(&mut self, agent: AgentId, message: &Message) {
         let at = message.sent_at;
         let id = message.id;

@@ -4,8 +4,10 @@
 //! them, as with `--count "GET /orders"`, or infers them from the responses.
 //!
 //! The *client command* follows `--`, as in `retryscope lab -- node pay.js`. The lab runs that command, and the verdict
-//! sets the exit status. Without a client command, the verdict does so only with `--expect`, `--strict` or
-//! `--at-most-once`. Under `--mcp-stdio`, there is never a client command.
+//! sets the exit status. With `--mcp-stdio`, the words after `--` start an MCP server instead of a client.
+//!
+//! By default, the mock has the contract `keyed`, so it deduplicates by idempotency keys. Typing `--contract keyed`
+//! does one thing more: with `--any-path --key order`, the mock then also deduplicates by the ordinary field `order`.
 
 mod fault_list;
 
@@ -143,6 +145,7 @@ pub struct LabOptions {
     #[arg(long, value_name = "FILE", requires = "upstream", help_heading = SERVICE)]
     ca_cert: Option<PathBuf>,
 
+    // The mock deduplicates by an ID such as `order` only if the user types `--contract keyed` explicitly.
     /// Header or field that identifies a task
     ///
     /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order,
@@ -296,6 +299,7 @@ impl LabOptions {
         Ok(self.mcp.validate(self, self.lost.unwrap_or_default())?)
     }
 
+    /// The simulated part of the lab: the scenario, and when and how its faults are injected.
     pub(super) fn setup(&self) -> Result<Setup, String> {
         let fault_schedule = match (self.every, self.probability) {
             (Some(n), _) => FaultSchedule::Every(n),
@@ -321,17 +325,18 @@ impl LabOptions {
             Scenario { contract, ..Scenario::new(unused_strategy, fault) }
         };
 
-        // Simulate no latency if no scenario file asks for it, or if the requests already cross a real network.
-        if self.scenario.is_none() || self.upstream.is_some() {
+        // Only a scenario file can ask for latency. It is ignored if the requests already cross a real network.
+        let simulates_latency = self.scenario.is_some() && self.upstream.is_none();
+        if !simulates_latency {
             scenario.network.latency = SimDuration::ZERO;
         }
         // A real service treats keys in its own way, so its contract is only a placeholder.
         if self.is_proxy() {
             scenario.contract = Contract { name: Text::new("upstream"), ..Contract::default() };
         }
-        // Reports need a noun for the effects, but the lab cannot tell whether another API creates orders or e-mails.
-        // It says "execution" for an MCP server on stdio, and otherwise "charge", its general word for any effect.
-        if self.is_proxy() || self.any_path.is_some() {
+        // Reports use a general noun for the effects of an unknown API, which could create orders or send e-mails.
+        let is_unknown_api = self.is_proxy() || self.any_path.is_some();
+        if is_unknown_api {
             let effect_noun = if self.mcp_stdio { "execution" } else { "charge" };
             scenario.task.effect = Some(upstream::effect(effect_noun));
         }
@@ -353,6 +358,7 @@ impl LabOptions {
         }
     }
 
+    /// How the lab handles real requests, counts their effects, and reaches its verdict.
     pub(super) fn engine_options(&self) -> Result<Options, String> {
         let mut options = Options::default();
         options.expect = self.expect;
@@ -381,17 +387,17 @@ impl LabOptions {
         Ok(options)
     }
 
-    /// How the user chose the contract. Typing `--contract keyed` is not the same as getting that contract by default.
+    /// Which contract the user asked for, if any.
     fn contract_choice(&self) -> ContractChoice {
-        match &self.contract {
-            // The lab's advice may then suggest `--contract keyed`.
-            None if self.scenario.is_none() => ContractChoice::Omitted,
-            // Only then does the mock of `--any-path` accept `--key order_id` as an idempotency key. If it did so by
-            // default, even a client that sends no key would pass, because every retry repeats its order's ID.
-            Some(contract) if contract.name.as_str() == "keyed" => ContractChoice::Keyed,
-            // The user chose another contract, or a scenario file. Neither rule above applies.
-            None | Some(_) => ContractChoice::Other,
+        let uses_default_contract = self.contract.is_none() && self.scenario.is_none();
+        if uses_default_contract {
+            return ContractChoice::Omitted;
         }
+
+        // If the user typed `--contract keyed`, the mock may deduplicate by an order's ID. That must not be the
+        // default: every retry repeats the ID, so even a client that sends no idempotency key would pass.
+        let is_explicitly_keyed = self.contract.as_ref().is_some_and(|contract| contract.name.as_str() == "keyed");
+        if is_explicitly_keyed { ContractChoice::Keyed } else { ContractChoice::Other }
     }
 
     pub(super) fn upstream(&self) -> Result<Option<Upstream>, String> {

@@ -14,16 +14,16 @@ use serde::Deserialize;
 use super::spec::ChallengeSpec;
 use super::{Challenge, Kind, default_faults};
 use crate::model::by_name::present;
-use crate::model::circumstance::Circumstance;
 use crate::model::json::{self, Errors};
 use crate::model::number::WholeNumber;
-use crate::model::spec::RunSpec;
 use crate::model::spec::file::SpecFile;
 use crate::model::{Task, Text};
 use rules::RulesFile;
 
-/// The fields of the released [`Challenge`], plus `notes`, `moral` and `rules`. This struct's `scenario` can also
-/// have circumstances, and a pinned or hashed key.
+/// A challenge as its file states it. The older type [`Challenge`] has the same fields, except for `notes`, `moral`
+/// and `rules`.
+///
+/// A field that is read with `present` may be omitted, but must not be `null`.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct ChallengeFile {
@@ -60,6 +60,8 @@ impl ChallengeSpec {
         notes["description"] = "Facts about the agent and the service, which are shown beside the code.".into();
         let mut moral = generator.subschema_for::<Text>().to_value();
         moral["description"] = "One sentence that is shown after a win.".into();
+
+        // Start from the schema of `Challenge`, and add the three fields that it lacks.
         let mut schema = crate::model::spec::schema::schema_with::<Challenge>(generator).to_value();
         schema["properties"]["rules"] = rules.to_value();
         schema["properties"]["notes"] = notes;
@@ -69,6 +71,7 @@ impl ChallengeSpec {
 }
 
 impl ChallengeFile {
+    /// Validates the file, and fills in the defaults.
     fn resolve(self) -> Result<ChallengeSpec, Errors> {
         let Self { name, kind, ask, faults, hints, notes, moral, rules, scenario } = self;
 
@@ -79,8 +82,8 @@ impl ChallengeFile {
         challenge.check_texts()?;
         scenario_validity.map_err(|errors| errors.under("scenario"))?;
 
-        // Earlier releases had no rules, circumstances, or pinned or hashed keys. A file without them is wholly
-        // described by `challenge`, from which `ChallengeSpec::from_challenge` derives the spec and the rules.
+        // A file in the format of earlier releases has no rules, circumstances, or pinned or hashed keys.
+        // `from_challenge` supplies its rules.
         let fits_earlier_format = rules.is_none() && spec.is_bare_scenario();
         if fits_earlier_format {
             let circumstances_to_find = 0;
@@ -89,21 +92,12 @@ impl ChallengeFile {
         }
 
         let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
-        // In a `read` challenge, the player must find each circumstance that is both in the scenario and offered.
-        let circumstances_to_find = rules.chosen_circumstances_in(&spec).count();
+        let circumstances_to_find = spec.circumstances().iter().filter(|in_scenario| rules.offers(in_scenario)).count();
         challenge.check_solution_if_read_challenge(circumstances_to_find)?;
 
-        let spec = with_record_if_needed_by(&spec, &rules.offered_circumstances);
+        // If the player may add a rewording, `pinned-intent-key` gets its record now. Adding the record in the middle
+        // of a game would change events that the player has already seen.
+        let spec = spec.with_record_if_needed_by(&rules.offered_circumstances);
         Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::new(challenge, spec, rules) })
     }
-}
-
-/// Gives the agent a record (a saved key and arguments) from the start, if an `offered` circumstance would need one.
-///
-/// The older strategy `pinned-intent-key` has no record, until `RunSpec::edited` adds a rewording and upgrades it. In
-/// the middle of a game, that upgrade would change events that the player has already seen.
-fn with_record_if_needed_by(spec: &RunSpec, offered: &[Circumstance]) -> RunSpec {
-    let upgraded = spec.edited(|parts| parts.circumstances.extend(offered.iter().cloned()));
-    // The player has not chosen any circumstance yet, so restore the original list. This does not undo the upgrade.
-    upgraded.edited(|parts| parts.circumstances = spec.circumstances().to_vec())
 }

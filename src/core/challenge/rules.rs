@@ -83,7 +83,7 @@ impl ChallengeRules {
         run.edited(|parts| parts.circumstances.retain(|circumstance| !self.offers(circumstance)))
     }
 
-    fn offers(&self, circumstance: &Circumstance) -> bool {
+    pub(super) fn offers(&self, circumstance: &Circumstance) -> bool {
         self.offered_circumstances.iter().any(|offered| offered.kind() == circumstance.kind())
     }
 

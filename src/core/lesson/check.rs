@@ -247,6 +247,7 @@ impl Resolver {
             if let Err(errors) = spec.check() {
                 self.report_run_errors(&path, &spec, errors);
             }
+            // The run is simulated only to report its errors.
             self.find_or_simulate(&path, spec);
         }
     }

@@ -121,7 +121,7 @@ impl<R: Recorder> Run<'_, R> {
         agent.attempt_started_at = now;
         // Forget the previous attempt's waits, which `resume_with` would continue after a crash.
         agent.backoff_ends_at = None;
-        agent.resends_at = Time::ZERO;
+        agent.resends_at = Time::ZERO; // This time has passed, so there is nothing to wait for.
 
         let ends_at = self.attempt_ends_at();
         self.log_event(id, EventKind::AttemptStarted { attempt, key, times_out_at: Some(ends_at) });

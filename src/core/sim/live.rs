@@ -172,8 +172,8 @@ struct ChargeRef<'a> {
 pub struct Live {
     scenario: Scenario,
     faults: LiveFaults,
-    /// The simulator's state between steps: the queue, the service's store, and the calls and lookups so far.
-    state: Simulator,
+    /// Holds the queue of scheduled events, the service's store, and the calls and lookups so far.
+    simulator: Simulator,
     now: Time,
     message_count: u32,
     /// Gives keys and arguments the numbers by which the simulator compares them.
@@ -215,7 +215,7 @@ impl Live {
         let faults = LiveFaults::new(&scenario, fault_schedule);
         let mut live = Self {
             faults,
-            state: Simulator { store: ServiceStore::indexed_by_key(), ..Simulator::default() },
+            simulator: Simulator { store: ServiceStore::indexed_by_key(), ..Simulator::default() },
             interner: Interner::new(scenario.task.effect().clone()),
             journal: Journal::new(trace, events_kept),
             attempts: [0; Scenario::AGENTS_MAX],
@@ -238,9 +238,10 @@ impl Live {
         live
     }
 
-    /// A new trace has already numbered the scenario's own arguments. The interner must use the same numbers.
+    /// Copies the scenario's sets of arguments from the trace to the interner, so that both number them alike.
     fn register_scenario_args(&mut self) {
-        for n in 0..self.journal.trace.args_known() {
+        let argument_set_count = self.journal.trace.args_known();
+        for n in 0..argument_set_count {
             self.interner.register_args(self.journal.trace.args(ArgsId(n)), ArgsId(n));
         }
     }
@@ -251,7 +252,7 @@ impl Live {
             let PriorCharge(args) = &self.scenario.contract.ledger[n];
             // Charges that a lookup cannot tell apart share this number, such as two charges of $49.00 to `acme`.
             let look_alike_id = Some(self.interner.intern_look_alike(args));
-            let charge = self.state.store.commit(LedgerRow { look_alike_id, committed_at: None, key: None });
+            let charge = self.simulator.store.commit(LedgerRow { look_alike_id, committed_at: None, key: None });
             self.log_event(AgentId(0), EventKind::Stood { charge });
         }
     }
@@ -266,7 +267,7 @@ impl Live {
         self.journal.dropped_events
     }
 
-    /// The charges that were made in this run, in order.
+    /// The rows of the ledger, one for each charge that was made in this run, in order.
     pub fn charges(&self) -> &[Entry] {
         &self.journal.ledger
     }
@@ -276,7 +277,7 @@ impl Live {
         &self.journal.charges_per_task
     }
 
-    /// A charge with its arguments.
+    /// A charge as a client sees it. Unlike a row of the ledger, it includes the arguments and the key's text.
     pub fn charge(&self, id: ChargeId) -> Option<Charge> {
         let ChargeRef { args, key, at } = self.charge_ref(id)?;
         Some(Charge { id, args: args.clone(), key: key.map(|key| self.journal.trace.key_text(key)), at })
@@ -294,12 +295,12 @@ impl Live {
 
     /// The number of requests that clients have sent.
     pub fn calls(&self) -> usize {
-        self.state.calls.len()
+        self.simulator.calls.len()
     }
 
     /// The arguments of a call. Calls are numbered from 1.
     pub fn call_args(&self, call: usize) -> &Args {
-        self.journal.trace.args(self.state.calls[call - 1].args)
+        self.journal.trace.args(self.simulator.calls[call - 1].args)
     }
 
     /// The numbers of the calls that a fault has touched.
@@ -314,12 +315,12 @@ impl Live {
 
     /// The number of lookups that clients have sent.
     pub fn lookups(&self) -> usize {
-        self.state.lookups.len()
+        self.simulator.lookups.len()
     }
 
     /// The number of calls with an idempotency key.
     pub fn calls_keyed(&self) -> usize {
-        self.state.calls.iter().filter(|call| call.key.is_some()).count()
+        self.simulator.calls.iter().filter(|call| call.key.is_some()).count()
     }
 
     /// How many different keys the calls carry.
@@ -348,10 +349,12 @@ impl Live {
     }
 
     fn sent_call(&self, call: u32) -> SentCall {
-        self.state.calls[call as usize - 1]
+        self.simulator.calls[call as usize - 1]
     }
 
-    /// Runs one *step*: lends the simulator's network and service to `action`, and attributes its events to `call`.
+    /// Runs one *step* of the simulation for `call`, such as the arrival of its request. `action` performs the step on
+    /// a temporary [`Run`], which gives it the simulated network and service.
+    ///
     /// Emits [`Outgoing::Lost`] if no response to the call can arrive any more.
     fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
         // In case this step makes a charge, choose now the task that the charge would belong to.
@@ -360,20 +363,19 @@ impl Live {
     }
 
     /// Like `run_step`, but any charge in this step belongs to `task`.
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "`Participants::new` is enough: a live run has no circumstance, and its clients make their own keys"
-    )]
     fn run_step_for_task<T>(&mut self, call: u32, task: TaskId, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {
+        #[expect(clippy::disallowed_methods, reason = "it omits circumstances and pinned keys, but this run has none")]
         let participants = Participants::new(&self.scenario);
         let charges_before = self.charges().len();
         self.journal.begin_step(call, task);
 
-        let faults = self.faults.entry_pool();
+        let fault_plan = self.faults.simulator_plan();
+        // This table tells the service which calls have equal or similar arguments.
+        let args_classes = &self.interner.args_classes;
         let seed = self.scenario.seed;
-        let state = &mut self.state;
-        let journal = &mut self.journal;
-        let mut run = Run::new(&participants, &self.interner.args_classes, faults, seed, state, journal);
+        let mut run = Run::new(&participants, args_classes, fault_plan, seed, &mut self.simulator, &mut self.journal);
+
+        // Each step has a new `Run`, so carry over the time and the numbering of messages.
         run.now = self.now;
         run.message_count = self.message_count;
         let result = action(&mut run);
@@ -412,8 +414,8 @@ impl Live {
     /// Whether the run has reached a limit that stops every request. [`KEYS_MAX`] is not such a limit, because it only
     /// stops a request with a new key.
     fn is_full(&self) -> bool {
-        self.state.calls.len() + self.state.lookups.len() >= CALLS_MAX
-            || self.state.queue.len() + self.upstream_in_flight() >= UNDER_WAY_MAX
+        self.simulator.calls.len() + self.simulator.lookups.len() >= CALLS_MAX
+            || self.simulator.queue.len() + self.upstream_in_flight() >= UNDER_WAY_MAX
             || self.interner.args_bytes >= ARGS_BYTES_MAX
     }
 }

@@ -125,7 +125,8 @@ impl<R: Recorder> Run<'_, R> {
         let row = LedgerRow { look_alike_id: Some(look_alike_id), committed_at: Some(self.now), key };
         let charge = self.state.store.commit(row);
 
-        // If the run tracks its operations, note the effect for a simulated person who may check the ledger later.
+        // Note the effect for a simulated person who may check the ledger later. Only a run with a circumstance, or
+        // with a pinned or hashed key, needs the list `operations`.
         if let Some(operation) = self.state.rules_state.operations.get_mut(task.index()) {
             operation.first_effect.get_or_insert(charge);
         }
@@ -237,7 +238,7 @@ impl<R: Recorder> Run<'_, R> {
     #[inline]
     fn outcome_at_commit(&self, planned: ServiceOutcome) -> ServiceOutcome {
         let is_error_due = planned == ServiceOutcome::Works
-            && self.rules.is_some_and(|rules| rules.errors_after_first_effect)
+            && self.rules.is_some_and(|rules| rules.fails_first_effective_request)
             && !self.state.store.has_new_effect();
         if is_error_due { ServiceOutcome::ErrorAfter } else { planned }
     }

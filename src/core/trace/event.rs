@@ -282,7 +282,7 @@ one_based_ids! {
     ChargeId: "ch_{}";
 }
 
-/// The index of a real client's idempotency key, from 0.
+/// The index, from 0, of an idempotency key whose text the trace stores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct KeyId(pub(crate) u32);

@@ -1,4 +1,10 @@
 //! Verdicts, and the counts they are based on.
+//!
+//! A [`Tally`] counts a run's events. Two charges for one task give the [`Verdict`] `Duplicate`. Together with a report
+//! of "completed", that gives the [`OutcomeKind`] `QuietDuplicate`.
+//!
+//! A simulated run has at most one task per agent, and its scenario lists them all. An *observed* run, of a real
+//! client, can have thousands of tasks that its scenario does not list.
 
 use serde::Serialize;
 use strum::IntoStaticStr;
@@ -6,6 +12,7 @@ use strum::IntoStaticStr;
 #[allow(deprecated, reason = "kept at its released path")]
 pub use super::deprecated::Outcome;
 use super::event::{Event, EventKind, Recorder, Report, agent_event, any_event, service_event};
+// `Kind` is the former name of `OutcomeKind`.
 pub use crate::model::kind::Kind;
 pub use crate::model::kind::OutcomeKind;
 use crate::model::{AgentId, Participants, Scenario, TaskId, Time};
@@ -23,7 +30,7 @@ pub enum Verdict {
     Duplicate,
 }
 
-/// A [`Recorder`] that only counts results.
+/// The counts of a run. As a [`Recorder`], it receives every event, but stores none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     /// How many charges were committed in the run, for all tasks.
@@ -39,10 +46,10 @@ pub struct Tally {
     /// When the first agent reported. The other agents' times are left out, because they would double the size of a
     /// tally, and searches copy millions of tallies.
     reported_at: Time,
-    /// The number of charges of each task. Each simulated agent has one task.
+    /// The number of charges of each task, indexed by [`TaskId`].
     ///
-    /// An observed run can have more tasks than fit here. It uses only entry 0, for the highest count.
-    /// `Trace::tally` lowers a count of 1 to 0 if another task has no charge.
+    /// The tasks of an observed run may not fit, so entry 0 stands for its worst task. For example, if three tasks have
+    /// 1, 2 and 1 charges, entry 0 is 2.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 
@@ -51,12 +58,13 @@ impl Recorder for Tally {
     #[inline(always)]
     fn record(&mut self, event: Event) {
         match event.what {
+            // A charge in a simulated run.
             EventKind::Committed { task, nth: None, .. } => {
                 self.charges += 1;
                 let charged = &mut self.by_task[task.index()];
                 *charged = charged.saturating_add(1);
             }
-            // Only an observed run states `nth`, the charge's number within its task. Keep the highest.
+            // A charge in an observed run. `nth` is 2 for a task's second charge. Entry 0 keeps the highest count.
             EventKind::Committed { nth: Some(nth), .. } => {
                 self.charges += 1;
                 let charges_of_task = u16::try_from(nth).unwrap_or(u16::MAX);
@@ -104,7 +112,9 @@ impl Tally {
         Verdict::of(u32::from(self.by_task[task.index()]))
     }
 
-    /// The charges per task of the scenario. If it lists only one task, the total.
+    /// The number of charges for each task that the scenario lists.
+    ///
+    /// If it lists only one task, that task gets all charges, including those of an observed run's unlisted tasks.
     pub fn charged_each(&self, scenario: &Scenario) -> Vec<u32> {
         match scenario.tasks().len() {
             1 => vec![self.charges],
@@ -149,7 +159,7 @@ impl OutcomeKind {
 }
 
 impl Verdict {
-    /// The variant's name. A `const` form of the conversion to `&str`.
+    /// The same as [`Verdict::name`].
     pub const fn into_str(&self) -> &'static str {
         <Self as strum::VariantNames>::VARIANTS[*self as usize]
     }

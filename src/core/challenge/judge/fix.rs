@@ -34,10 +34,17 @@ struct RatedFix {
     survives_ordinary_events: bool,
 }
 
+/// Why a correct fix does not get the best mark.
+enum Shortfall {
+    NoMargin,
+    FailsOrdinaryEvent(Box<Failure>),
+    WorseThanReference(Score),
+}
+
 impl ChallengeSpec {
     pub(super) fn judge_fix(&self, submitted: &RunSpec) -> GradedSubmission {
-        let no_chosen_circumstances = [];
-        let spec = &self.in_circumstances(submitted, &no_chosen_circumstances);
+        // Replace the submission's circumstances by those that are a permanent part of the challenge.
+        let spec = &submitted.edited(|parts| parts.circumstances = self.initial_run().circumstances().to_vec());
         if !self.keeps_given_crash(spec) {
             return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
         }
@@ -67,14 +74,17 @@ impl ChallengeSpec {
                 let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
                 return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(crash) };
             }
-            exhaustion_or_none => exhaustion_or_none,
+            // Exhaustion can take more faults than the challenge allows, so its failure is only mentioned as feedback.
+            Some(exhaustion) => Some(exhaustion),
+            None => None,
         };
 
-        // This checks a setting, and not a run. After the last timeout, "failed" or "completed" would be a guess.
+        // The fix must ask a person after the last timeout, because "failed" or "completed" would be a guess.
         if !ends_by_asking_person(&spec.settings().strategy) {
             return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
         }
-        if extra_runs.is_partial() || self.ordinary_runs(spec).is_partial() {
+        let has_skipped_long_runs = extra_runs.is_partial() || self.ordinary_runs(spec).is_partial();
+        if has_skipped_long_runs {
             return Grade::unsolved("Unknown: some runs had too many events. Allow fewer attempts.".to_owned()).into();
         }
         self.grade_correct_fix(spec, run_count, exhaustion_failure)
@@ -95,48 +105,69 @@ impl ChallengeSpec {
         exhaustion_failure: Option<Failure>,
     ) -> GradedSubmission {
         let score = self.score(spec);
-        let reference = self.reference_fix();
-        // A lower score is better. Scores compare by how often a person is asked, and then by the number of calls.
-        let better_score = reference.map(|fix| fix.score).filter(|reference_score| *reference_score < score);
-        let lacks_margin = self.lacks_margin_by_choice(spec);
-        // The best mark requires surviving the ordinary events only if the reference fix survives them.
-        let ordinary_events_matter = reference.is_some_and(|fix| fix.survives_ordinary_events);
-        let ordinary_failure = if ordinary_events_matter && !lacks_margin { self.ordinary_failure(spec) } else { None };
-
-        let reason_to_deny_best_mark = if lacks_margin {
-            Some(NO_MARGIN.to_owned())
-        } else if let Some(failure) = &ordinary_failure {
-            let outcome = harm(failure.counterexample.kind);
-            Some(format!("But an ordinary event ends in {outcome} ({}).", failure.describe()))
-        } else {
-            better_score.map(|better| format!("The best solution {}.", self.describe_score(better)))
-        };
-        let earns_best_mark = reason_to_deny_best_mark.is_none();
+        let shortfall = self.find_shortfall(spec, score);
 
         let mut feedback =
             vec![format!("Correct in all {} runs. It {}.", thousands(run_count), self.describe_score(score))];
-        feedback.extend(reason_to_deny_best_mark);
-        // Making every attempt fail can take more faults than the challenge allows, so this does not affect the grade.
+        if let Some(shortfall) = &shortfall {
+            feedback.push(self.describe_shortfall(shortfall));
+        }
         if let Some(failure) = exhaustion_failure {
             feedback.push(format!("But if every attempt fails, it ends in {}.", harm(failure.counterexample.kind)));
         }
-
         let feedback = feedback.join(" ");
-        let grade = if earns_best_mark { Grade::best(score, feedback) } else { Grade::short_of_best(score, feedback) };
-        GradedSubmission { grade, failing_moves: None, failure_outside_moves: ordinary_failure }
+
+        let grade =
+            if shortfall.is_none() { Grade::best(score, feedback) } else { Grade::short_of_best(score, feedback) };
+        let failure_outside_moves = match shortfall {
+            Some(Shortfall::FailsOrdinaryEvent(failure)) => Some(*failure),
+            _ => None,
+        };
+        GradedSubmission { grade, failing_moves: None, failure_outside_moves }
     }
 
-    /// Whether a pinned key is resent too close to its expiry, although the player could have chosen a safe lifetime.
+    /// The first requirement of the best mark that a correct fix misses.
+    fn find_shortfall(&self, spec: &RunSpec, score: Score) -> Option<Shortfall> {
+        if self.lacks_margin_by_choice(spec) {
+            return Some(Shortfall::NoMargin);
+        }
+
+        // In the other two requirements, the player only has to do as well as the reference fix.
+        let reference = self.reference_fix()?;
+        if reference.survives_ordinary_events
+            && let Some(failure) = self.ordinary_failure(spec)
+        {
+            return Some(Shortfall::FailsOrdinaryEvent(Box::new(failure)));
+        }
+        // A lower score is better. Scores compare by how often a person is asked, and then by the number of calls.
+        if reference.score < score {
+            return Some(Shortfall::WorseThanReference(reference.score));
+        }
+        None
+    }
+
+    fn describe_shortfall(&self, shortfall: &Shortfall) -> String {
+        match shortfall {
+            Shortfall::NoMargin => NO_MARGIN.to_owned(),
+            Shortfall::FailsOrdinaryEvent(failure) => {
+                let outcome = harm(failure.counterexample.kind);
+                format!("But an ordinary event ends in {outcome} ({}).", failure.describe())
+            }
+            Shortfall::WorseThanReference(better) => format!("The best solution {}.", self.describe_score(*better)),
+        }
+    }
+
+    /// Whether a pinned key is resent too close to its expiry, although the player could have chosen a safe *lifetime*,
+    /// which is how long the harness may resend.
     ///
-    /// Such a resend causes a duplicate only if it is slow. If the challenge forbids late requests, no simulated run
-    /// has that duplicate. Without this check, the longest lifetime would then get the best score.
+    /// For example, keys are kept for 24 h, and the player chooses 24 h instead of 23 h. A slow resend could then
+    /// arrive after the expiry. The simulated runs miss that duplicate if the challenge forbids late requests.
     fn lacks_margin_by_choice(&self, spec: &RunSpec) -> bool {
         let Some(longest_safe) = lifetime::longest_safe_resend_period(spec) else { return false };
         let offers_safe_lifetime = self.rules.key_lifetimes.iter().any(|offered| *offered <= longest_safe);
         offers_safe_lifetime && lifetime::key_lifetime_lacks_margin(spec)
     }
 
-    /// Simulates runs in which an agent crashes, and then runs in which every attempt fails (*exhaustion*).
     fn crash_and_exhaustion_runs(&self, spec: &RunSpec) -> ExtraRuns {
         ExtraRuns::for_challenge(spec, &self.search_bounds())
     }
@@ -160,7 +191,8 @@ impl ChallengeSpec {
         self.reference_fix().map(|best| best.score)
     }
 
-    /// The best correct policy that survives the ordinary events, or else the best correct one.
+    /// The best standard policy that is correct. Policies that survive the ordinary events rank first, and then those
+    /// with a lower score.
     fn reference_fix(&self) -> Option<RatedFix> {
         let policies = self.standard_policies().into_par_iter();
         let mut rated: Vec<(RatedFix, RunSpec)> = policies.filter_map(|spec| Some((self.rate(&spec)?, spec))).collect();
@@ -219,8 +251,8 @@ impl ChallengeSpec {
 
 /// Finds a run that ends in a duplicate or a false report.
 fn find_failure(runs: &ExtraRuns) -> Option<Failure> {
-    // `failure` ignores the honest outcomes in this list.
-    runs.failure(&OutcomeKind::ALL.map(Forbid::Kind))
+    use OutcomeKind::{FalseFailure, FalseSuccess, LoudDuplicate, QuietDuplicate};
+    runs.failure(&[QuietDuplicate, LoudDuplicate, FalseSuccess, FalseFailure].map(Forbid::Kind))
 }
 
 fn ends_by_asking_person(strategy: &Strategy) -> bool {

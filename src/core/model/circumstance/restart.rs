@@ -7,51 +7,50 @@
 //! | None | 3 s to 8 s |
 //! | 5 s to 20 s | 3 s to 20 s, because crashes that overlap are merged |
 //! | 60 s to 70 s | Unchanged. The simulator schedules an *additional restart*. |
+//!
+//! `Scenario::strategy` belongs to the first agent. An agent in `Scenario::others` whose `strategy` is `None`
+//! *inherits* that strategy, and so crashes whenever the first agent does.
 
 use super::Circumstance;
 use crate::model::strategy::{Crash, KeyPolicy, Survival};
 use crate::model::{Scenario, SimDuration, Strategy};
 
-/// Where an agent in `Scenario::others` gets its strategy, and with it any crash.
-enum StrategyOrigin<'a> {
-    /// The file gives the agent a strategy of its own.
-    File,
-    /// The agent has none, so it uses the first agent's, `Scenario::strategy`.
-    Inherited,
-    /// A circumstance such as `second-worker` added the agent, with a crash-free copy of the first agent's strategy.
-    Copied(&'a mut Strategy),
-}
-
 /// Restarts the first agent. With `all_agents`, also restarts each agent that has started by then, unless the file
-/// gives that agent its own strategy. `in_file` is the scenario before any circumstance.
+/// gives that agent its own strategy.
+///
+/// `in_file` is the scenario before any circumstance was applied. It shows which strategies come from the file.
 pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart: &Crash, all_agents: bool) {
     for (index, other) in scenario.others.iter_mut().enumerate() {
         let has_strategy_in_file = in_file.others.get(index).is_some_and(|agent| agent.strategy.is_some());
-        let origin = if has_strategy_in_file {
-            StrategyOrigin::File
-        } else {
-            other.strategy.as_mut().map_or(StrategyOrigin::Inherited, StrategyOrigin::Copied)
-        };
+        if has_strategy_in_file {
+            continue;
+        }
 
         let restarts_too = all_agents && other.starts_at <= restart.at;
-        match origin {
-            StrategyOrigin::Copied(strategy) if restarts_too => add_restart(strategy, restart),
-            // The agent must not inherit the restart that is added below, so it gets the strategy as it is now.
-            StrategyOrigin::Inherited if !restarts_too => other.strategy = Some(scenario.strategy.clone()),
-            _ => {}
+        if let Some(copied_strategy) = &mut other.strategy {
+            // A circumstance such as `second-worker` added this agent, with a crash-free copy of the first strategy.
+            if restarts_too {
+                add_restart(copied_strategy, restart);
+            }
+        } else if !restarts_too {
+            // This agent would inherit the restart. To prevent that, give it a copy of the strategy as it is now.
+            other.strategy = Some(scenario.strategy.clone());
         }
     }
+
+    // This restarts the first agent, and every agent that still inherits its strategy.
     add_restart(&mut scenario.strategy, restart);
 }
 
 fn add_restart(strategy: &mut Strategy, restart: &Crash) {
-    // No crash loses a `PerIntent` key, which is either saved or computed again.
+    // `Crash::key` says whether the agent still has its key afterwards. A `PerIntent` key is always kept, because it is
+    // either saved or computed again.
     let key_survival = if strategy.key == KeyPolicy::PerIntent { Survival::Kept } else { restart.key };
     let added = Crash { key: key_survival, ..*restart };
     match &mut strategy.crash {
         None => strategy.crash = Some(added),
         Some(existing) if existing.overlaps(&added) => *existing = existing.merged(&added),
-        // The strategy has no room for the restart, so the simulator gets it from `additional_restart_of`.
+        // The strategy already has a crash at another time. `additional_restart_of` handles this case.
         Some(_) => {}
     }
 }
@@ -62,15 +61,20 @@ impl Circumstance {
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
     pub(crate) fn additional_restart_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
         let Self::Restart { crash: restart, all_agents } = self else { return None };
-        // Only the first agent's strategy can lack room: a `Copied` one had no crash, and a `File` one never restarts.
-        let restarts_with_first_strategy = agent == 0 || (*all_agents && settings.others[agent - 1].strategy.is_none());
-        if !restarts_with_first_strategy {
-            return None;
+
+        // Only the first agent, and those that inherit its strategy, can need an additional restart. `apply_restart`
+        // has given a strategy of its own to each agent that starts after the restart.
+        let is_first_agent = agent == 0;
+        if !is_first_agent {
+            let inherits_restart = *all_agents && settings.others[agent - 1].strategy.is_none();
+            if !inherits_restart {
+                return None;
+            }
         }
 
-        // If the restart became the strategy's crash, or was merged into that crash, the two overlap.
-        let strategy_holds_restart = settings.strategy.crash.as_ref()?.overlaps(restart);
-        if strategy_holds_restart { None } else { Some(restart) }
+        let strategy_crash = settings.strategy.crash.as_ref()?;
+        let has_crash_at_another_time = !strategy_crash.overlaps(restart);
+        if has_crash_at_another_time { Some(restart) } else { None }
     }
 }
 
@@ -100,5 +104,5 @@ impl Crash {
 }
 
 fn survival_of_both(first: Survival, second: Survival) -> Survival {
-    if first == Survival::Kept { second } else { Survival::Lost }
+    if first == Survival::Kept && second == Survival::Kept { Survival::Kept } else { Survival::Lost }
 }

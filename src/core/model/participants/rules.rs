@@ -17,14 +17,14 @@ pub(crate) struct RunRules<'a> {
     agents: Vec<AgentRules<'a>>,
     /// Every set of arguments that a call can have. An [`ArgsId`] is an index into this list.
     args: Vec<(TaskId, Args)>,
-    /// Whether any agent computes its key from the operation ID and the call, without pinning it.
+    /// Whether any agent sends an *intent key* without pinning it, as the older strategy `pinned-intent-key` does. Such
+    /// a key is made of the operation ID, the tool and a hash of the arguments: `task-42:create_charge:d92921d3b53e`.
     ///
-    /// The simulator normally uses that same value for a pinned key. Real pinned keys differ from computed ones, so a
-    /// run with both kinds must give them different values.
+    /// If this is set, agents that do pin their keys must choose other values, so that no keys are equal by accident.
     pub(crate) has_unpinned_intent_key: bool,
     pub(crate) loses_responses: bool,
     /// The first request that takes effect gets HTTP 500.
-    pub(crate) errors_after_first_effect: bool,
+    pub(crate) fails_first_effective_request: bool,
     /// Every request gets HTTP 402, and nothing takes effect.
     pub(crate) rejects_requests: bool,
     /// Under the circumstance `turn-repeats`, the first agent finishes its operation and then runs it again. The second
@@ -37,13 +37,16 @@ pub(crate) struct RunRules<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AgentRules<'a> {
     pub(crate) key_source: &'a KeySource,
-    /// A strategy has room for only one crash. If the circumstance `agent-restarts` adds a second, it is stored here.
+    /// A strategy can hold only one crash. If the circumstance `agent-restarts` adds a second, it is stored here.
     pub(crate) additional_restart: Option<&'a Crash>,
-    args: AttemptArgs,
+    attempt_args: AttemptArgs,
 }
 
 impl<'a> RunRules<'a> {
-    /// If the model rewords its retry, this also adds the reworded arguments to `id_table`.
+    /// Collects the rules from the keys and circumstances in `spec_parts`.
+    ///
+    /// `id_table` numbers the run's agents, tasks and arguments. If the model rewords its retry, the reworded arguments
+    /// are added to that table.
     pub(super) fn new(spec_parts: &'a SpecParts, settings: &Scenario, id_table: &mut IdTable<'_>) -> Self {
         let agent_specs = id_table.agents.clone();
         let agents: Vec<AgentRules<'a>> = agent_specs
@@ -57,7 +60,7 @@ impl<'a> RunRules<'a> {
             agents,
             args: id_table.args.clone(),
             loses_responses: false,
-            errors_after_first_effect: false,
+            fails_first_effective_request: false,
             rejects_requests: false,
             turn_repeats_at: None,
             person_wait_time: None,
@@ -71,7 +74,7 @@ impl<'a> RunRules<'a> {
     fn add(&mut self, circumstance: &Circumstance) {
         match circumstance {
             Circumstance::NoResponses => self.loses_responses = true,
-            Circumstance::ErrorAfterEffect => self.errors_after_first_effect = true,
+            Circumstance::ErrorAfterEffect => self.fails_first_effective_request = true,
             Circumstance::Rejected => self.rejects_requests = true,
             Circumstance::TurnRepeats(since_start) => self.turn_repeats_at = Some(Time::ZERO + *since_start),
             Circumstance::PersonDecides(wait) => self.person_wait_time = Some(*wait),
@@ -119,15 +122,16 @@ impl<'a> AgentRules<'a> {
             .iter()
             .find_map(|circumstance| circumstance.additional_restart_of(agent_index, settings));
 
-        // To simulate a reworded retry, we must know which key it carries. A pinned key stays, and a hashed key
-        // changes. A custom strategy that says only `"key": "per-intent"` could mean either, so it is never reworded.
-        let rewording = if key_source.is_known_after_rewording(agent.strategy) { spec_parts.rewording() } else { None };
-        Self { key_source, additional_restart, args: AttemptArgs::new(agent, rewording, id_table) }
+        // A rewording is simulated only if the strategy defines which key the reworded retry carries. A custom strategy
+        // that says only `"key": "per-intent"` leaves that open.
+        let defines_key_of_reworded_retry = key_source.is_known_after_rewording(agent.strategy);
+        let rewording = if defines_key_of_reworded_retry { spec_parts.rewording() } else { None };
+        Self { key_source, additional_restart, attempt_args: AttemptArgs::new(agent, rewording, id_table) }
     }
 
     /// The arguments that the model writes for an attempt, counted from 1. `is_repeat` says whether any agent
     /// has called this operation before, because only such a repeat is reworded.
     pub(crate) fn args_for_attempt(self, attempt: u32, is_repeat: bool) -> ArgsId {
-        self.args.for_attempt(attempt, is_repeat)
+        self.attempt_args.for_attempt(attempt, is_repeat)
     }
 }

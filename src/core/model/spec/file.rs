@@ -21,6 +21,7 @@ mod policy;
 mod write;
 
 use serde::Deserialize;
+use strum::VariantArray;
 
 use policy::ParsedPolicy;
 pub(super) use policy::built_in_policy;
@@ -28,14 +29,14 @@ pub(crate) use write::short_strategy_json;
 
 use super::{RunSpec, SpecParts};
 use crate::model::by_name::{self, present};
-use crate::model::circumstance::WhatIfEntry;
+use crate::model::circumstance::{CircumstanceKind, WhatIfEntry};
 use crate::model::json::{self, Error, Errors};
 use crate::model::scenario::{About, Agent, Expect, Network, agent_path, default_horizon};
 use crate::model::{Contract, Fault, Scenario, SimDuration, Task, Text};
 
 /// How many entries of `whatIf` are resolved: one more than there are kinds of circumstance. A list that long must
 /// repeat a kind, so validation fails even if the remaining entries are ignored.
-const ENTRIES_MAX: usize = <crate::model::circumstance::CircumstanceKind as strum::VariantArray>::VARIANTS.len() + 1;
+const WHAT_IF_ENTRIES_MAX: usize = CircumstanceKind::VARIANTS.len() + 1;
 
 impl RunSpec {
     /// Parses a scenario file and [validates](RunSpec::check) it.
@@ -94,8 +95,9 @@ impl SpecFile {
         let mut parts = SpecParts::from_scenario(self.base_scenario(default_task));
 
         // A file with too many agents or entries is refused anyway, and resolving all of it could take long.
-        if self.others.len() < Scenario::AGENTS_MAX {
-            let entries = self.what_if.iter().take(ENTRIES_MAX);
+        let agent_count = 1 + self.others.len();
+        if agent_count <= Scenario::AGENTS_MAX {
+            let entries = self.what_if.iter().take(WHAT_IF_ENTRIES_MAX);
             parts.circumstances = entries.map(|entry| entry.resolve(&parts.base_scenario)).collect();
         }
 

@@ -10,7 +10,14 @@
 //! | `Pinned` | The saved key and the saved arguments | Its own key |
 //! | `Hashed` | A new key | The same key |
 //! | `HashedWithId` | A new key | Its own key |
-//! | `PerIntent` | The same key if the strategy has a drift, and otherwise an unspecified one | Its own key |
+//! | `PerIntent` | The same key, if the file says so (see below) | Its own key |
+//!
+//! A file writes both of the last two as `"key": "per-intent"`. The strategy's setting `drift.keyFollows` says whether
+//! the key changes when the arguments do:
+//!
+//! - `true` selects `HashedWithId`.
+//! - `false` selects `PerIntent`, and a reworded retry sends the same key.
+//! - Without the setting, the source is also `PerIntent`, but the key of a reworded retry is unknown.
 
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +34,7 @@ pub enum KeySource {
     PerAttempt,
     /// The intent key on every attempt. Unlike a pinned key, it is not saved in a record.
     PerIntent,
-    /// A new key when the agent first starts, and after each restart that loses the key.
+    /// A key that the agent generates when it starts. If a restart loses the key, the agent generates another.
     PerRun,
     /// No key on the first attempt, and the intent key from the second on.
     AfterFirst,
@@ -37,7 +44,7 @@ pub enum KeySource {
     Pinned(#[serde(skip)] PinOptions),
     /// The intent key, computed again from the arguments of each call.
     ///
-    /// A file selects this variant with `"key": "per-intent"` and `"drift": {"keyFollows": true, …}`.
+    /// This variant has no name of its own in a file.
     #[serde(skip)]
     HashedWithId,
 }
@@ -61,10 +68,10 @@ impl KeySource {
     /// Whether it is known which key the harness sends after the model rewords its call. If not, a rewording cannot be
     /// simulated.
     pub fn is_known_after_rewording(&self, strategy: &Strategy) -> bool {
+        // `keyFollows` is a required field of `drift`.
+        let has_key_follows_setting = strategy.drift.is_some();
         match self {
-            // `per-intent` alone does not say whether new arguments change the key, but every drift does. Here, the
-            // drift must say that the key stays, because otherwise the variant would be `HashedWithId`.
-            Self::PerIntent => strategy.drift.is_some(),
+            Self::PerIntent => has_key_follows_setting,
             _ => true,
         }
     }

@@ -64,16 +64,17 @@ impl SpecParts {
         self.agents_with_own_policy().into_iter().map(|agent| (self.strategy_of(agent), self.key_source_of(agent)))
     }
 
-    /// Calls `change` on the strategy and the key source of each agent that owns a policy. If `change` edits the
-    /// [`KeySource`], `strategy.key` is then updated to match.
+    /// Calls `change` on the strategy and the key source of each agent that owns a policy.
+    ///
+    /// To replace a pinned or hashed key, `change` must edit the [`KeySource`]. For any other key, it may edit
+    /// `strategy.key` instead.
     pub(crate) fn change_policies(&mut self, mut change: impl FnMut(&mut Strategy, &mut KeySource)) {
         for agent in self.agents_with_own_policy() {
-            let before = self.key_source_of(agent).clone();
-            let mut key = before.clone();
+            let old_key = self.key_source_of(agent).clone();
+            let mut key = old_key.clone();
             change(self.ensure_own_strategy(agent), &mut key);
-            // `set_key_of` overwrites `strategy.key`. Call it only for a new key source, so that `change` can also edit
-            // `strategy.key` directly, unless the key is pinned or hashed.
-            if key != before {
+            // Do not write an unchanged source back, because that would undo an edit of `strategy.key`.
+            if key != old_key {
                 self.set_key_of(agent, key);
             }
         }
@@ -85,7 +86,8 @@ impl SpecParts {
     /// not affect the first agent.
     pub(crate) fn ensure_own_strategy(&mut self, agent: usize) -> &mut Strategy {
         if !self.owns_policy(agent) {
-            self.store_key_if_hashed_or_pinned(agent, self.key_source().clone());
+            let key_of_first_agent = self.key_source().clone();
+            self.store_or_clear_key(agent, key_of_first_agent);
         }
         let Scenario { strategy: first, others, .. } = &mut self.base_scenario;
         if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }
@@ -96,7 +98,8 @@ impl SpecParts {
         (0..=self.base_scenario.others.len()).filter(|agent| self.owns_policy(*agent)).collect()
     }
 
-    /// An agent that a circumstance adds is not in `base_scenario.others`, and shares the first agent's policy.
+    /// Whether the agent is the first, or has its own strategy in the base scenario. This is false for an agent that
+    /// a circumstance adds, such as a second worker.
     fn owns_policy(&self, agent: usize) -> bool {
         agent == 0 || self.base_scenario.others.get(agent - 1).is_some_and(|other| other.strategy.is_some())
     }
@@ -114,11 +117,12 @@ impl SpecParts {
     /// Replaces an agent's key. An agent that shared a policy owns a copy afterwards.
     pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
         // For a pinned or hashed key, this writes `per-intent` into the strategy.
-        key.set_closest_key_in(self.ensure_own_strategy(agent));
-        self.store_key_if_hashed_or_pinned(agent, key);
+        key.write_to_strategy(self.ensure_own_strategy(agent));
+        self.store_or_clear_key(agent, key);
     }
 
-    fn store_key_if_hashed_or_pinned(&mut self, agent: usize, key: KeySource) {
+    /// Stores a hashed or pinned key. The strategy can express every other key, so the agent's entry is then cleared.
+    fn store_or_clear_key(&mut self, agent: usize, key: KeySource) {
         if key.is_expressible_in_strategy() {
             self.hashed_or_pinned_keys.remove(&agent);
         } else {
@@ -155,7 +159,7 @@ impl SpecParts {
         self.circumstances.is_empty() && self.hashed_or_pinned_keys.is_empty()
     }
 
-    /// Applies the circumstances to a copy of the base scenario. They are sorted first, so their order has no effect.
+    /// Applies the circumstances to a copy of the base scenario. They are always applied in the order of their kinds.
     pub(super) fn apply_circumstances(&self) -> AppliedCircumstances<'_> {
         let mut in_order: Vec<&Circumstance> = self.circumstances.iter().collect();
         in_order.sort_by_key(|circumstance| circumstance.kind());
@@ -163,7 +167,7 @@ impl SpecParts {
         let mut scenario = self.base_scenario.clone();
         let mut unsimulated = Vec::new();
         for circumstance in in_order {
-            if circumstance.apply_settings(&mut scenario, &self.base_scenario).is_err() {
+            if let Err(_too_many_agents) = circumstance.apply_settings(&mut scenario, &self.base_scenario) {
                 unsimulated.push(circumstance);
             }
         }

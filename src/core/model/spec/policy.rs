@@ -74,7 +74,7 @@ impl KeySource {
     }
 
     /// Sets the strategy's fields to the closest key that they can describe, as in the table above.
-    pub(super) fn set_closest_key_in(&self, strategy: &mut Strategy) {
+    pub(super) fn write_to_strategy(&self, strategy: &mut Strategy) {
         strategy.key = self.to_key_policy();
         // `HashedWithId` and `PerIntent` have the same `strategy.key`. Only `key_follows` tells them apart.
         match (self, &mut strategy.drift) {

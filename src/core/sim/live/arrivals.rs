@@ -14,7 +14,7 @@ impl Live {
         // Tell the server that the service has the request, so that it can send its client a progress notification.
         self.outgoing.push_back(Outgoing::InHand { call });
         // An outage is planned by time, so only the arrival shows whether it hits this call.
-        if self.faults.entry_pool().outage(self.now).is_some() {
+        if self.faults.simulator_plan().outage(self.now).is_some() {
             self.faulted_calls.insert(call);
         }
 

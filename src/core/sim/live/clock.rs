@@ -12,7 +12,7 @@ use crate::trace::EventKind;
 impl Live {
     /// The time of the next scheduled event.
     pub fn next_wake(&self) -> Option<Time> {
-        self.state.queue.soonest().map(|due| due.at)
+        self.simulator.queue.soonest().map(|due| due.at)
     }
 
     /// The next item for the caller to act on.
@@ -37,11 +37,11 @@ impl Live {
         self.process_until(horizon);
 
         // After the horizon no message arrives, but work in progress still finishes.
-        let mut dropped_messages = self.state.queue.drop_messages();
-        while !self.state.queue.is_empty() {
+        let mut dropped_messages = self.simulator.queue.drop_messages();
+        while !self.simulator.queue.is_empty() {
             self.process_next();
             // The finished work may have sent a response, which is too late as well.
-            dropped_messages += self.state.queue.drop_messages();
+            dropped_messages += self.simulator.queue.drop_messages();
         }
         // The run has waited for those messages in vain, so it lasts at least until the horizon.
         if dropped_messages > 0 {
@@ -64,7 +64,7 @@ impl Live {
     ///
     /// The caller asks this before it ends the run, because a late request can still charge.
     pub fn last_request_due(&self) -> Option<Time> {
-        let next_event = self.state.queue.soonest()?;
+        let next_event = self.simulator.queue.soonest()?;
 
         // The last arrival is still queued, unless it is earlier than the head of the queue.
         let is_request_in_flight = self.journal.last_scheduled_request_arrival >= next_event.at;
@@ -89,8 +89,8 @@ impl Live {
 
     /// Moves the clock to the earliest event of the queue, and hands that event to its handler.
     fn process_next(&mut self) {
-        let Some(due) = self.state.queue.soonest().copied() else { return };
-        self.state.queue.drop_soonest();
+        let Some(due) = self.simulator.queue.soonest().copied() else { return };
+        self.simulator.queue.drop_soonest();
         self.now = self.now.max(due.at);
 
         match due.what {

@@ -1,11 +1,14 @@
 //! Decides which calls of real clients get a fault.
 //!
-//! The scenario's plan has one *entry* for each call that goes wrong. For example, `lost-ack` has an entry that loses
-//! the response to call 1. A *schedule* can move that entry: `Every(3)` applies it to calls 3, 6 and so on. A fault can
-//! also be *armed*: chosen during the run, for the next call only.
+//! A [`Fault`] is a name, such as `lost-ack`, and a plan. The plan's list `calls` has one *entry* for each call that
+//! goes wrong. For example, `lost-ack` has an entry that loses the response to call 1. A plan can also list *outages*,
+//! the periods in which the service is down.
 //!
-//! `LiveFaults` keeps two lists. In the example, `entry_pool` holds the entry once, and calls 3 and 6 both store its
-//! index. `shown_in_trace` is for the user, and lists calls 3 and 6 separately.
+//! A *schedule* can move an entry: `Every(3)` applies it to calls 3, 6 and so on. A fault can also be *armed*: chosen
+//! during the run, for the next call only.
+//!
+//! `LiveFaults` keeps two plans. In the example, `simulator_plan` holds the entry once, and calls 3 and 6 both store
+//! its index. `shown_in_trace` is for the user, and has one entry for call 3 and another for call 6.
 
 use super::Live;
 use crate::model::draw::{self, Stream};
@@ -13,7 +16,7 @@ use crate::model::fault::{Call, CallFault, Outage};
 use crate::model::number::find_or_push;
 use crate::model::{Fault, FaultPlan, Scenario, SimDuration, Text, Time};
 
-/// A sent call stores its fault as an index into `entry_pool`. This index is beyond its end.
+/// The index that a call stores if no entry applies to it. It is beyond the end of every plan.
 const NO_FAULT: u32 = u32::MAX;
 
 /// Selects the calls that get a fault.
@@ -44,30 +47,29 @@ enum PlanStart {
 
 #[derive(Debug)]
 pub(super) struct LiveFaults {
-    /// The faults that the simulator reads: those of the scenario, followed by the entries that were armed.
-    entry_pool: FaultPlan,
-    /// How many of `entry_pool.calls` come from the scenario.
+    /// The scenario's entries, followed by the entries that were armed.
+    simulator_plan: FaultPlan,
+    /// How many of `simulator_plan.calls` come from the scenario.
     scenario_entry_count: usize,
     schedule: FaultSchedule,
     plan_start: PlanStart,
     /// A fault whose first entry overrides the plan for the next call.
     armed: Option<Fault>,
-    /// The faults that the trace lists, under the real numbers of their calls. It starts as the scenario's fault. If
-    /// those numbers are not known in advance, its calls are cleared, and each is added when it gets its fault.
+    /// The name and the plan that the user sees. Each entry has the real number of its call.
     shown_in_trace: Fault,
     /// Whether the trace needs a new copy of `shown_in_trace`.
     is_trace_stale: bool,
 }
 
 impl Live {
-    /// Decides which entry of the pool applies to a call. Returns its index, or [`NO_FAULT`].
+    /// Decides which entry of `simulator_plan` applies to a call. Returns its index, or [`NO_FAULT`].
     pub(super) fn choose_fault(&mut self, call: u32) -> u32 {
         let index = self.faults.choose_for_call(call, self.scenario.seed);
         // Choosing a fault may have added this call to `shown_in_trace`.
-        if let Some(shown_in_trace) = self.faults.take_change() {
+        if let Some(shown_in_trace) = self.faults.take_update_for_trace() {
             self.journal.trace.set_fault(shown_in_trace);
         }
-        if let Some(entry) = self.faults.entry_pool().call_at_index(index) {
+        if let Some(entry) = self.faults.simulator_plan().call_at_index(index) {
             let injects_something = *entry != CallFault::none(entry.call);
             if injects_something {
                 self.faulted_calls.insert(call);
@@ -112,17 +114,17 @@ impl Live {
 
 impl LiveFaults {
     pub(super) fn new(scenario: &Scenario, schedule: FaultSchedule) -> Self {
-        let mut entry_pool = scenario.fault.plan.clone();
+        let mut simulator_plan = scenario.fault.plan.clone();
         let mut shown_in_trace = scenario.fault.clone();
         // `Every` and `Chance` use only the plan's first entry, and choose their calls during the run.
         let repeats_first_entry = schedule != FaultSchedule::AsPlanned;
         if repeats_first_entry {
-            entry_pool.calls.truncate(1);
+            simulator_plan.calls.truncate(1);
             shown_in_trace.plan.calls.clear();
         }
         Self {
-            scenario_entry_count: entry_pool.calls.len(),
-            entry_pool,
+            scenario_entry_count: simulator_plan.calls.len(),
+            simulator_plan,
             schedule,
             plan_start: PlanStart::FirstCall,
             armed: None,
@@ -134,7 +136,7 @@ impl LiveFaults {
     /// Suspends the scenario's call faults and outages until `restart`. The faults of lookups still apply.
     fn suspend(&mut self) {
         self.plan_start = PlanStart::Suspended;
-        self.entry_pool.outages.clear();
+        self.simulator_plan.outages.clear();
         self.shown_in_trace.plan.outages.clear();
         self.shown_in_trace.plan.calls.clear();
         self.is_trace_stale = true;
@@ -144,21 +146,22 @@ impl LiveFaults {
     /// scenario's, which `suspend` has dropped.
     fn restart(&mut self, outages: &[Outage], calls: u32, elapsed: SimDuration) {
         self.plan_start = PlanStart::AfterCalls(calls);
+        // The length of a plan is limited, so outages that do not fit are dropped.
         let free_entries = Fault::LONGEST_PLAN.saturating_sub(self.shown_in_trace.plan.len());
         for outage in outages.iter().take(free_entries) {
             let outage = Outage { from: outage.from + elapsed, until: outage.until + elapsed, ..*outage };
-            self.entry_pool.outages.push(outage);
+            self.simulator_plan.outages.push(outage);
             self.shown_in_trace.plan.outages.push(outage);
             self.is_trace_stale = true;
         }
     }
 
-    pub(super) const fn entry_pool(&self) -> &FaultPlan {
-        &self.entry_pool
+    pub(super) const fn simulator_plan(&self) -> &FaultPlan {
+        &self.simulator_plan
     }
 
     /// A copy of `shown_in_trace`, if it has changed since the last copy was taken.
-    fn take_change(&mut self) -> Option<Fault> {
+    fn take_update_for_trace(&mut self) -> Option<Fault> {
         if !self.is_trace_stale {
             return None;
         }
@@ -166,7 +169,7 @@ impl LiveFaults {
         Some(self.shown_in_trace.clone())
     }
 
-    /// Chooses a call's fault, and returns the index of its entry in the pool, or [`NO_FAULT`].
+    /// Chooses a call's fault, and returns the index of its entry in `simulator_plan`, or [`NO_FAULT`].
     fn choose_for_call(&mut self, call: u32, seed: u32) -> u32 {
         let index = match self.armed.take() {
             Some(fault) => self.inject_armed(&fault, call),
@@ -175,7 +178,7 @@ impl LiveFaults {
         index.and_then(|index| u32::try_from(index).ok()).unwrap_or(NO_FAULT)
     }
 
-    /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in the pool.
+    /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in `simulator_plan`.
     fn inject_scheduled(&mut self, call: u32, seed: u32) -> Option<usize> {
         let call_in_plan = match self.plan_start {
             PlanStart::FirstCall => call,
@@ -183,7 +186,7 @@ impl LiveFaults {
             PlanStart::AfterCalls(skipped) => call - skipped,
         };
 
-        let entries = &self.entry_pool.calls[..self.scenario_entry_count];
+        let entries = &self.simulator_plan.calls[..self.scenario_entry_count];
         if entries.is_empty() {
             return None;
         }
@@ -197,13 +200,13 @@ impl LiveFaults {
         // If the plan runs as it is written, `new` has already copied its entries to `shown_in_trace`.
         let runs_as_written = self.schedule == FaultSchedule::AsPlanned && self.plan_start == PlanStart::FirstCall;
         if !runs_as_written {
-            let entry = self.entry_pool.calls[index];
+            let entry = self.simulator_plan.calls[index];
             self.show_in_trace(call, Some(&entry));
         }
         Some(index)
     }
 
-    /// Gives a call the first entry of an armed fault. Returns its index in the pool.
+    /// Gives a call the first entry of an armed fault. Returns its index in `simulator_plan`.
     fn inject_armed(&mut self, fault: &Fault, call: u32) -> Option<usize> {
         let entry = fault.plan.calls.first();
         self.show_in_trace(call, entry);
@@ -212,22 +215,22 @@ impl LiveFaults {
         // A fault without an entry, such as `none`, spares this call.
         let entry = entry?;
 
-        // An armed entry applies to this call, whichever call it names. So reuse an entry of the pool that differs only
-        // in that number, or else append this one.
-        let is_equivalent = |other: &CallFault| CallFault { call: entry.call, ..*other } == *entry;
-        Some(find_or_push(&mut self.entry_pool.calls, is_equivalent, || *entry))
+        // Add the entry to the simulator's plan, unless the plan has it already. The entry's call number does not
+        // matter, because the simulator finds the entry by its index.
+        let is_equal_apart_from_call = |other: &CallFault| CallFault { call: entry.call, ..*other } == *entry;
+        Some(find_or_push(&mut self.simulator_plan.calls, is_equal_apart_from_call, || *entry))
     }
 
-    /// Updates the fault's name in the trace, after a call has used the `armed` fault.
+    /// Updates the name of `shown_in_trace`, whose plan already includes the `armed` fault's entry, if it has one.
     fn rename_trace_fault(&mut self, armed: &Fault) {
         let shown = &mut self.shown_in_trace;
         let injects_something = !armed.plan.calls.is_empty();
-        if injects_something {
-            let is_only_fault = shown.plan.len() == 1;
-            shown.name = if is_only_fault { armed.name.clone() } else { Text::new("several faults") };
-        } else if shown.plan.is_empty() {
-            // The trace lists no fault at all, so a name such as `none` is true of the whole run.
-            shown.name.clone_from(&armed.name);
+        match (injects_something, shown.plan.len()) {
+            // The armed fault describes the whole run: its entry is the only one, or there are no entries at all.
+            (true, 1) | (false, 0) => shown.name.clone_from(&armed.name),
+            (true, _) => shown.name = Text::new("several faults"),
+            // `none` was armed in a run that has other entries, so the name stays.
+            (false, _) => {}
         }
     }
 

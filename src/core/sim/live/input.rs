@@ -35,13 +35,13 @@ impl Live {
         // The simulator knows keys and arguments only by number.
         let key = key.map(|text| self.interner.intern_key(text, &mut self.journal.trace));
         let args = self.interner.intern_args(args, &mut self.journal.trace);
-        let call = u32::try_from(self.state.calls.len() + 1).unwrap_or(u32::MAX);
+        let call = u32::try_from(self.simulator.calls.len() + 1).unwrap_or(u32::MAX);
         self.attempts[agent.index()] += 1;
         let attempt = self.attempts[agent.index()];
 
         let fault_index = self.choose_fault(call);
         let sent = SentCall { attempt, call, key, args, fault_index };
-        self.state.calls.push(sent);
+        self.simulator.calls.push(sent);
 
         // `send_request` below gives its message this id, and advances the counter.
         let request = self.next_message_id();

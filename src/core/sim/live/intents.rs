@@ -55,7 +55,7 @@ impl Live {
     fn serve_closed_intent(&mut self, call: u32, due: ScheduledEvent) {
         let request = self.sent_call(call);
         let args_fingerprint = self.interner.args_classes.of(request.args).fingerprint;
-        let decision = self.state.store.decide(&self.scenario.contract, self.now, request.key, args_fingerprint);
+        let decision = self.simulator.store.decide(&self.scenario.contract, self.now, request.key, args_fingerprint);
         // A request that finishes processing has passed the key check earlier, and would commit now.
         let would_charge = matches!(due.what, ScheduledAction::ProcessingEnds(_)) || decision == StoreDecision::Process;
         if !would_charge {

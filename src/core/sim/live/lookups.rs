@@ -56,7 +56,7 @@ impl Live {
     fn run_query(&self, query: &Query, visible_count: u32) -> Found {
         let lookup_query = self.interner.lookup_for(query);
         let mut matches: Vec<_> =
-            self.state.store.matching_charges(&self.interner.args_classes, visible_count, lookup_query).collect();
+            self.simulator.store.matching_charges(&self.interner.args_classes, visible_count, lookup_query).collect();
 
         if let Query::Newest(Newest { object: object_type, after, .. }) = query {
             // Pages go from newest to oldest, so the charges after the previous page have lower ids.

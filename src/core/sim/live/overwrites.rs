@@ -53,12 +53,12 @@ impl Live {
         let charges_before = self.charges().len();
 
         // If the call repeats its resource's content, offer the earlier effect to the service, in the field
-        // `state.repeated_effect`. If the service commits the request, it empties that field and reuses the effect, so
+        // `repeated_effect`. If the service commits the request, it empties that field and reuses the effect, so
         // no charge is added. If the service refuses or replays the request, the field stays filled.
         let repeated_effect = self.resources.effect_repeated_by(call);
-        self.state.repeated_effect = repeated_effect;
+        self.simulator.repeated_effect = repeated_effect;
         self.run_step(call, |simulator| simulator.dispatch(due));
-        let unused_effect = self.state.repeated_effect.take();
+        let unused_effect = self.simulator.repeated_effect.take();
         let was_reused = repeated_effect.is_some() && unused_effect.is_none();
         if was_reused {
             self.resources.identical_overwrites += 1;

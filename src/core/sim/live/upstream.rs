@@ -93,6 +93,7 @@ impl Live {
 
         if is_forwarded && let Some(upstream) = &mut self.upstream {
             upstream.calls_by_request.insert(request, call);
+            // Only the deprecated methods read `heuristics`, to guess which request caused an effect.
             self.heuristics.remember_first_request(request, call);
             self.outgoing.push_back(Outgoing::Work { call, request });
         }
@@ -187,7 +188,7 @@ impl Live {
 
     /// Whether any message of a call is in flight or being processed.
     pub(super) fn is_in_flight(&self, call: u32) -> bool {
-        self.state.queue.has_event_for_call(call) || self.forwarded_calls().any(|forwarded| forwarded == call)
+        self.simulator.queue.has_event_for_call(call) || self.forwarded_calls().any(|forwarded| forwarded == call)
     }
 
     /// Queues [`Outgoing::Over`] once a call's client has stopped waiting, and none of its messages is in flight.

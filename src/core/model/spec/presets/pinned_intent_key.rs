@@ -12,6 +12,7 @@
 use super::PINNED_INTENT_KEY_INDEX;
 use crate::model::Strategy;
 use crate::model::by_name::Preset;
+use crate::model::circumstance::Circumstance;
 use crate::model::spec::{KeySource, PinOptions, Policy, RunSpec, SpecParts};
 
 fn is_pinned_intent_key(strategy: &Strategy) -> bool {
@@ -35,6 +36,18 @@ impl SpecParts {
 }
 
 impl RunSpec {
+    /// Gives `pinned-intent-key` its record in advance, if the circumstances that may be added `later` include a
+    /// rewording.
+    pub(crate) fn with_record_if_needed_by(&self, later: &[Circumstance]) -> Self {
+        self.edited(|parts| {
+            // The upgrade reads the rewording to choose the material arguments, so add `later` just for that call.
+            let original_count = parts.circumstances.len();
+            parts.circumstances.extend_from_slice(later);
+            parts.upgrade_pinned_intent_key_if_reworded();
+            parts.circumstances.truncate(original_count);
+        })
+    }
+
     /// The same run with another strategy, as a summary shows it. `pinned-intent-key` gets a record.
     pub fn with_strategy_adding_record(&self, strategy: &Strategy) -> Self {
         let run = self.with_strategy_and_its_key(strategy);

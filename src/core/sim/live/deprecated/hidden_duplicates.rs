@@ -85,7 +85,7 @@ impl Live {
                 return false;
             }
             // Calls are numbered from 1 in sending order. If 3 calls had been sent when this call failed, a task that
-            // starts with call 4 came after the failure, and may be the retry. If any task did, the newest did.
+            // starts with call 4 came after the failure, and may be the retry. It is enough to check the newest task.
             let newest_task_start = newest_task_starts.get(&self.route(ended.call));
             newest_task_start.is_some_and(|first_call| *first_call > ended.calls_sent_before_end)
         });

@@ -5,6 +5,16 @@
 //!
 //! For example, `POST /orders` succeeds, but the list of orders has not grown. No effect is recorded yet. The order may
 //! still appear, as a *late effect*, so the request is remembered as a *candidate* for the cause of such an effect.
+//!
+//! The caller classifies each response as an [`UpstreamOutcome`]:
+//!
+//! | Outcome | The response is |
+//! |---|---|
+//! | `Done` | An ordinary success. If its key was used before, it may be a replay that the service has not marked. |
+//! | `New` | A success that looks new. For example, it names an order that no earlier response named. |
+//! | `Unclear` | A success that may have had no effect, such as a redirect |
+//! | `Replayed` | A replay of an earlier response |
+//! | `Refused`, `Failed` | A rejection, an error, or missing |
 
 use super::late_effects::{Candidate, Reason};
 use crate::sim::live::{Entry, Live, TaskIdentity, UpstreamOutcome};
@@ -69,7 +79,7 @@ impl Live {
     /// The number of new effects, judged by the response alone. If that is in doubt, the verdict becomes unknown.
     fn infer_effects_or_mark_unknown(&mut self, call: u32, outcome: UpstreamOutcome) -> Effects {
         let doubt = match outcome {
-            // A known limit: a replay gets this warning too, although its request has not failed.
+            // A replay shares the warning for failures, although the wording does not fit it.
             UpstreamOutcome::Refused(_) | UpstreamOutcome::Failed | UpstreamOutcome::Replayed => {
                 FAILURE_MAY_HAVE_EFFECT
             }
@@ -77,7 +87,7 @@ impl Live {
             _ if self.has_charged_key(call) => KEY_REPEATED,
             // A success such as a redirect may have had no effect.
             UpstreamOutcome::Unclear => UNCLEAR,
-            // These successes are certainly not replays.
+            // No earlier charge has this request's key, so the success counts as one new effect.
             UpstreamOutcome::Done | UpstreamOutcome::New => return Effects::Known(1),
         };
         self.mark_unknown_because(doubt);
@@ -86,22 +96,26 @@ impl Live {
 
     /// Why a request may have an effect that is not counted yet.
     fn reason_for_late_effect(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<Reason> {
-        let claims_new_effect =
-            matches!(outcome, UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear);
-        if !claims_new_effect {
-            // Even a 500 may hide an effect, if the count after it has failed.
-            return if effects == Effects::CountFailed { Some(Reason::CountUnavailable) } else { None };
+        let has_new_effect = matches!(effects, Effects::Known(1..));
+        let has_charge_in_ledger = || self.own_or_replayed_charge(call, outcome).is_some();
+        // The request's effect has appeared and is recorded, so nothing more is expected.
+        if has_new_effect && has_charge_in_ledger() {
+            return None;
         }
 
-        match (effects, self.own_or_replayed_charge(call, outcome)) {
-            // The request's order has appeared, so nothing more is expected.
-            (Effects::Known(1..), Some(_own_charge)) => None,
-            // Only an earlier request with this key, or a copy, has an order. The service may have run it again.
-            (_, Some(_earlier_charge)) => Some(Reason::PossibleReplay),
-            // The order may exist, but the list of orders could not be read.
-            (Effects::CountFailed, None) => Some(Reason::CountUnavailable),
-            // The response claims an order, but the list does not show it yet.
-            (_, None) => Some(Reason::SuccessWithoutEffect),
+        let claims_new_effect =
+            matches!(outcome, UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear);
+        if claims_new_effect && has_charge_in_ledger() {
+            // A copy of the request, or an earlier request with its key, has a charge. The service may have replayed
+            // that charge, or made another that is not visible yet.
+            Some(Reason::PossibleReplay)
+        } else if effects == Effects::CountFailed {
+            // Without a count, even a 500 may hide an effect.
+            Some(Reason::CountUnavailable)
+        } else if claims_new_effect {
+            Some(Reason::SuccessWithoutEffect)
+        } else {
+            None
         }
     }
 
@@ -109,8 +123,7 @@ impl Live {
     fn charge_for_response(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<ChargeId> {
         match effects {
             Effects::InDoubt => None,
-            // `New` is a success that is certainly not a replay, so it cannot name an earlier charge. The request's own
-            // charge has not appeared yet.
+            // The response names a new charge, which no count has shown yet.
             Effects::CountFailed | Effects::Known(0) if outcome == UpstreamOutcome::New => None,
             _ => self.own_or_replayed_charge(call, outcome),
         }
@@ -132,10 +145,10 @@ impl Live {
         !charged_calls.chain(self.forwarded_calls()).any(|other| self.is_repeat(call, other))
     }
 
-    /// Whether two calls have the same key or, without one, the same arguments.
+    /// Whether two calls have the same key. If neither has a key, their arguments are compared instead.
     fn is_repeat(&self, call: u32, other: u32) -> bool {
         let [call, other] = [call, other].map(|call| self.sent_call(call));
-        call.key == other.key && (call.key.is_some() || call.args == other.args)
+        if call.key.is_none() && other.key.is_none() { call.args == other.args } else { call.key == other.key }
     }
 
     /// Whether a request's key already has a charge.
