@@ -4,9 +4,11 @@
 //! are normal. Here a call only joins an earlier one for a reason that concerns those two calls: a [`LinkReason`].
 //!
 //! For example, call 0 times out, call 1 has the same key and times out too, and call 2 is a rewording without the key.
-//! All three are one task. Calls 0 and 1 certainly belong together, and form one *part*. Call 2 is a second part.
+//! All three are one task. The calls that certainly belong together form a *part* of the task, so calls 0 and 1 are one
+//! part, and call 2 is another.
 //!
-//! Most retries are in the same *scope* as their first attempt: one conversation, or else one OpenTelemetry trace.
+//! Most retries are in the same *scope* as their first attempt: one conversation, or else one OpenTelemetry trace. They
+//! also have the same *content*: the payload or, if the log has none, attributes such as `order.id=7`.
 //!
 //! [`group_into_tasks`] applies the most reliable rules first, in time that is linear in the number of calls.
 
@@ -40,16 +42,17 @@ pub(crate) struct LoggedCall<'a> {
     pub client: Option<Fingerprint>,
     /// The service that handled the call. `None` if only the client's side was logged.
     pub server: Option<Fingerprint>,
-    /// A name that all attempts at the task share, and no other task has, such as an order number.
+    /// The operation's ID, such as an order number. All attempts at the task share it, and no other task has it.
     pub task_name: Option<Fingerprint>,
-    /// A hash that is equal for the corresponding calls of a job that ran more than once.
+    /// If a job such as `nightly-billing` ran twice, a call of the first run and its counterpart in the second run
+    /// share this hash.
     pub rerun_fingerprint: Option<Fingerprint>,
     pub key: Option<Fingerprint>,
     pub arguments: Option<&'a Arguments>,
-    /// The conversation, or else the OpenTelemetry trace. A scope may hold several turns.
+    /// The conversation, or else the OpenTelemetry trace.
     pub scope: Fingerprint,
-    /// A stretch of work, such as an agent's work on one prompt. The same e-mail, sent twice for one prompt, is one
-    /// task. For two prompts, it is two. `None` if an equal call after a success is always a new task.
+    /// The stretch of work that the call belongs to: one prompt in a conversation, or one OpenTelemetry trace. `None`
+    /// for a tool that agents repeat on purpose.
     pub turn: Option<Fingerprint>,
     /// How long after a success an equal call in the same turn still counts as the same task.
     pub repeat_window: u64,
@@ -93,6 +96,8 @@ pub(crate) enum LinkReason {
     NewMadeUpId,
     /// It followed a failure with a reworded payload. It may be another task.
     Reworded,
+    /// Any other uncertain link. For example, the same payload went to another host after a failure, or was sent under
+    /// a new key while the earlier call was still running.
     PossibleRetry,
 }
 
@@ -185,8 +190,8 @@ impl LoggedCall<'_> {
         self.arguments?.fingerprints
     }
 
-    /// A hash of what the call writes. It ignores fields that a retry may change, such as `timestamp` and `note`.
-    fn content(&self) -> Option<Fingerprint> {
+    /// A hash of the call's content. It ignores fields that a retry may change, such as `timestamp` and `note`.
+    fn payload_or_id_hash(&self) -> Option<Fingerprint> {
         if let Some(payload) = self.payload() {
             return Some(payload.essential);
         }
@@ -204,7 +209,7 @@ impl LoggedCall<'_> {
         if payload.is_none() && self.route_without_ids.is_none() {
             return None;
         }
-        let content = payload.map(|payload| payload.essential).or_else(|| self.content());
+        let content = payload.map(|payload| payload.essential).or_else(|| self.payload_or_id_hash());
         Some(Fingerprint::of((self.route_without_ids.unwrap_or(self.route), content)))
     }
 }
@@ -223,7 +228,8 @@ impl History<'_> {
         self.links[later].get_or_insert(link);
     }
 
-    /// Whether to look for a later attempt. A call with a task name needs no search: the name decides its task.
+    /// Whether to look for a later attempt. A call with an operation ID needs no search, because the ID decides its
+    /// task.
     fn is_failure_without_retry(&self, index: usize) -> bool {
         !self.calls[index].succeeded && !self.has_linked_retry[index] && self.calls[index].task_name.is_none()
     }
@@ -257,12 +263,13 @@ impl History<'_> {
         let mut latest_by_key_and_content = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let Some(key) = call.key.filter(|key| use_counts[key] > 1) else { continue };
-            // A log may have only one side of a call, so sharing either the client or the server is enough.
+            // Two calls with one key must also share their client or their server. Either is enough, because a log may
+            // have only one side of a call. So the key is looked up once for each side.
             let sides = [("client", call.client), ("server", call.server)];
             for (side, service) in sides.into_iter().filter(|(_, service)| service.is_some()) {
                 let key_use = KeyUse { side, service, route: call.route, task_name: call.task_name, key };
                 let key_hash = Fingerprint::of(key_use);
-                let key_and_content_hash = Fingerprint::of((key_hash, call.content()));
+                let key_and_content_hash = Fingerprint::of((key_hash, call.payload_or_id_hash()));
 
                 // Prefer an earlier call that also has the same content.
                 let best_match = latest_by_key_and_content.get(&key_and_content_hash).or(latest_by_key.get(&key_hash));
@@ -282,7 +289,7 @@ impl History<'_> {
     fn link_by_payload_within_scope(&mut self) {
         let mut latest = HashMap::new();
         for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.task_name.is_none()) {
-            let Some(content) = call.content() else { continue };
+            let Some(content) = call.payload_or_id_hash() else { continue };
             let match_hash = Fingerprint::of((call.route, call.client, call.scope, content));
             if let Some(earlier) = latest.insert(match_hash, index)
                 && self.links[index].is_none()
@@ -297,7 +304,7 @@ impl History<'_> {
     fn link_by_payload_across_scopes(&mut self) {
         let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            let Some(content) = call.content() else { continue };
+            let Some(content) = call.payload_or_id_hash() else { continue };
             let match_hash = Fingerprint::of((call.route, call.client, content));
             if let Some(&earlier) = failed.get(&match_hash)
                 && self.can_be_linked_as_retry(index)
@@ -338,7 +345,7 @@ impl History<'_> {
 
 /// Two calls have the same key. If the first ordered a book and succeeded, an order for a pen is still a new task.
 fn reuses_key_for_new_task(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
-    earlier.succeeded && known_to_differ(earlier.content(), later.content())
+    earlier.succeeded && known_to_differ(earlier.payload_or_id_hash(), later.payload_or_id_hash())
 }
 
 /// Two calls in one scope have the same content, such as an order for a book. Returns `None` if they are two tasks.

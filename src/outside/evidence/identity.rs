@@ -30,7 +30,7 @@ pub struct Identity {
     pub(super) endpoint: Fingerprint,
     /// The idempotency key.
     pub(super) key: Option<Fingerprint>,
-    pub(super) task_name: Option<TaskName>,
+    pub(super) operation_id: Option<OperationId>,
     pub(super) payload: Fingerprints,
     /// Looser fingerprints, which recognise the request if its job runs again.
     pub(super) outline: RequestOutline,
@@ -38,13 +38,14 @@ pub struct Identity {
     pub(super) is_declared_write: bool,
 }
 
-/// A value that all attempts at a task share, and no other task has.
+/// A value that all attempts at an operation share, such as an order number. The user documentation calls it the task's
+/// *name*.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum TaskName {
-    /// A business ID from the request. With `lab --key order_id`, the user says that the field `order_id` names each
-    /// task. Despite the name of that option, the field need not be an idempotency key.
-    Field(Fingerprint),
-    /// The customer, in the mock payment API.
+pub(super) enum OperationId {
+    /// The value of a field that the user has chosen. With `lab --key order_id`, the request `{"order_id": 7}` has the
+    /// ID 7. Despite the name of that option, the field need not be an idempotency key.
+    Explicit(Fingerprint),
+    /// Without an explicit ID, the mock payment API assumes that each customer has one operation.
     Customer(Fingerprint),
 }
 
@@ -62,7 +63,7 @@ impl Identity {
             route_without_prefix: route_without_prefix(route),
             endpoint: endpoint(route, payload),
             key: payload::find_key(payload).map(Fingerprint::of),
-            task_name: None,
+            operation_id: None,
             payload: payload::fingerprints(payload),
             outline: RequestOutline::of(route, payload, unix_s),
             is_declared_write: false,
@@ -104,22 +105,29 @@ impl Identity {
         Self { key: key.map(Fingerprint::of).or(self.key), ..self }
     }
 
-    /// Sets the name of the task, if one is given; for example, the order number under `lab --key order_id`.
+    /// Sets the operation ID, if one is given; for example, the order number under `lab --key order_id`.
     pub fn with_name(self, value: Option<&str>) -> Self {
-        Self { task_name: value.map(|value| TaskName::Field(Fingerprint::of(value))).or(self.task_name), ..self }
+        Self {
+            operation_id: value.map(|value| OperationId::Explicit(Fingerprint::of(value))).or(self.operation_id),
+            ..self
+        }
     }
 
-    /// Makes all of a customer's requests one task, unless the request already has a task name.
+    /// Makes all of a customer's requests one task, unless the request already has an operation ID.
     ///
     /// The customer also replaces the caller. Otherwise, one customer's requests from two callers would be two tasks.
     pub fn with_customer(self, customer: Option<&str>) -> Self {
         let Some(customer) = customer.map(|customer| Fingerprint::of(customer.to_lowercase())) else { return self };
-        Self { caller: Some(customer), task_name: self.task_name.or(Some(TaskName::Customer(customer))), ..self }
+        Self {
+            caller: Some(customer),
+            operation_id: self.operation_id.or(Some(OperationId::Customer(customer))),
+            ..self
+        }
     }
 
-    /// `None` unless both requests have a [`TaskName`].
+    /// `None` unless both requests have an [`OperationId`].
     pub(crate) fn has_same_name(&self, other: &Self) -> Option<bool> {
-        Some(self.task_name? == other.task_name?)
+        Some(self.operation_id? == other.operation_id?)
     }
 
     /// `None` unless both requests have an idempotency key.
@@ -135,46 +143,46 @@ impl Identity {
         is_equal_without_free_text || is_equal_without_clock_readings
     }
 
-    pub(super) const fn has_task_field(&self) -> bool {
-        matches!(self.task_name, Some(TaskName::Field(_)))
+    pub(super) const fn has_explicit_operation_id(&self) -> bool {
+        matches!(self.operation_id, Some(OperationId::Explicit(_)))
     }
 
-    pub(super) const fn name_from_user(&self) -> Option<Fingerprint> {
-        match self.task_name {
-            Some(TaskName::Field(name)) => Some(name),
-            Some(TaskName::Customer(_)) | None => None,
+    pub(super) const fn explicit_operation_id(&self) -> Option<Fingerprint> {
+        match self.operation_id {
+            Some(OperationId::Explicit(id)) => Some(id),
+            Some(OperationId::Customer(_)) | None => None,
         }
     }
 
-    /// The value by which a service may deduplicate: the idempotency key, or else the [`TaskName::Field`].
-    pub(super) const fn key_or_task_field(&self) -> Option<Fingerprint> {
+    /// The value by which a service may deduplicate: the idempotency key, or else the [`OperationId::Explicit`].
+    pub(super) const fn key_or_operation_id(&self) -> Option<Fingerprint> {
         match self.key {
             Some(key) => Some(key),
-            None => self.name_from_user(),
+            None => self.explicit_operation_id(),
         }
     }
 
     /// A value that stays the same if a job runs again, and sends this request with a new key and the new time.
     pub(super) fn rerun_fingerprint(&self) -> Fingerprint {
-        self.fingerprint_with_caller_and_name(self.outline.without_clock_readings)
+        self.fingerprint_with_caller_and_id(self.outline.without_clock_readings)
     }
 
     /// Like [`Identity::rerun_fingerprint`], and also ignores the UUIDs in fields such as `run_id`.
     pub(super) fn rerun_fingerprint_without_run_ids(&self) -> Fingerprint {
-        self.fingerprint_with_caller_and_name(self.outline.without_run_ids)
+        self.fingerprint_with_caller_and_id(self.outline.without_run_ids)
     }
 
-    fn fingerprint_with_caller_and_name(&self, content: Fingerprint) -> Fingerprint {
-        // A job that runs again may log in again, and then looks like another caller. A task name from the user
-        // identifies the operation anyway, so the caller is left out if there is such a name.
-        let caller = if self.has_task_field() { None } else { self.caller };
-        Fingerprint::of((caller, self.task_name, content))
+    fn fingerprint_with_caller_and_id(&self, content: Fingerprint) -> Fingerprint {
+        // A job that runs again may log in again, and then looks like another caller. An explicit ID identifies the
+        // operation anyway, so the caller is left out if there is one.
+        let caller = if self.has_explicit_operation_id() { None } else { self.caller };
+        Fingerprint::of((caller, self.operation_id, content))
     }
 
     /// A value that stays the same if this request is resent to another route, such as a backup URL.
-    /// `None` without a [`Self::key_or_task_field`].
+    /// `None` without a [`Self::key_or_operation_id`].
     pub(super) fn caller_key_and_payload(&self) -> Option<Fingerprint> {
-        Some(Fingerprint::of((self.caller, self.key_or_task_field()?, self.payload.stable)))
+        Some(Fingerprint::of((self.caller, self.key_or_operation_id()?, self.payload.stable)))
     }
 
     /// Route and payload without volatile fields or free text.

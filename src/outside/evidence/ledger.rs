@@ -176,7 +176,7 @@ impl Ledger {
 
     /// Whether any call had the field by which the user identifies operations, such as `order_id`.
     pub fn has_named_task(&self) -> bool {
-        self.tasks.all.iter().any(|task| task.identity.has_task_field())
+        self.tasks.all.iter().any(|task| task.identity.has_explicit_operation_id())
     }
 
     /// Adds the next call and returns the index of its task. `identity` has the hashes of its route, key and payload.
@@ -244,12 +244,12 @@ impl Ledger {
 
     /// Whether the client has received no success for a task. The task may have taken effect all the same.
     fn failed_for_client(&self, task: TaskId) -> bool {
-        !self.tasks.all[task].is_acknowledged()
+        !self.tasks.all[task].client_saw_success()
     }
 
     /// Whether a task succeeded, even if the response was lost and the task `failed_for_client`.
     fn succeeded_at_service(&self, task: TaskId) -> bool {
-        self.task_results[task].first_success.is_some() || self.tasks.all[task].is_acknowledged()
+        self.task_results[task].first_success.is_some() || self.tasks.all[task].client_saw_success()
     }
 
     fn has_duplicated_task(&self) -> bool {
@@ -261,7 +261,7 @@ impl Ledger {
     }
 
     /// The N of `--expect N`, with which the user says that the client intends N effects.
-    const fn stated_effect_count(&self) -> Option<usize> {
+    const fn expect_option(&self) -> Option<usize> {
         match self.expectation {
             Some(Expectation::Stated(effects)) => Some(effects),
             _ => None,
@@ -269,7 +269,7 @@ impl Ledger {
     }
 
     const fn has_expect_option(&self) -> bool {
-        self.stated_effect_count().is_some()
+        self.expect_option().is_some()
     }
 
     /// Whether the same request took effect in an earlier run against the same service.
@@ -289,5 +289,5 @@ impl Ledger {
 
 /// The *essential* payload leaves out fields such as `timestamp` and `note`, which may change between runs.
 fn fingerprint_across_runs(identity: &Identity) -> Fingerprint {
-    Fingerprint::of((identity.caller, identity.key_or_task_field(), identity.route_and_essential_payload()))
+    Fingerprint::of((identity.caller, identity.key_or_operation_id(), identity.route_and_essential_payload()))
 }

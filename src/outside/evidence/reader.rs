@@ -184,7 +184,8 @@ pub(crate) enum Reason {
     OtherError,
     /// JSON-RPC's code -32603, which SDKs give to any exception of a tool.
     InternalError,
-    /// Worded like a refusal, by code that may have had an effect first.
+    /// The error sounds like a refusal, as "invalid amount" and "no such table" do. It shows no effect. But unlike a
+    /// `Rejection`, it does not rule one out, because the tool was already running.
     RefusalAfterPossibleEffect,
     /// A text such as "rate limit exceeded". Unlike status 429, it may come from a later step of the tool.
     RateLimit,

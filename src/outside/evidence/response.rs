@@ -3,6 +3,22 @@
 //! A [`Response`] keeps an [`Outcome`], and *fingerprints* (hashes) of the object that the service returned.
 //! [`estimate`] counts effects from those. For example, the successes `{"id": 1}` and `{"id": 2}` prove two effects,
 //! while status 504 followed by `{"id": 1}` means one or two.
+//!
+//! It is not always clear which id is the object's. Take the body `{"authorId": 7, "commentId": 1, "logId": 5}`:
+//!
+//! - All three are *candidate ids*.
+//! - The first, `authorId`, is taken for the object's id. It is the *primary id*, and the others are *further ids*.
+//! - `logId` is also a *tracing id*, which probably identifies only the request.
+//!
+//! If a second response changes one of these ids, the comparisons say:
+//!
+//! | Comparison                   | No change    | New `logId`  | New `commentId` | New `authorId` |
+//! |------------------------------|--------------|--------------|-----------------|----------------|
+//! | `same_object`                | `Some(true)` | `Some(true)` | `Some(true)`    | `Some(false)`  |
+//! | `is_surely_same_object`      | Yes          | No           | No              | No             |
+//! | `differs_only_in_further_id` | No           | Yes          | Yes             | No             |
+//! | `suggests_second_object`     | No           | No           | Yes             | No             |
+//! | `is_distinct_from`           | No           | No           | No              | Yes            |
 
 use std::collections::HashSet;
 
@@ -66,12 +82,11 @@ pub struct Response {
     pub status: Option<u16>,
     /// `Retry-After`, in seconds.
     pub retry_after_s: Option<u16>,
-    /// The best guess at the returned object's id. In `{"authorId": 7, "commentId": 1}`, it is the first: `authorId`.
-    /// Any other, such as `commentId`, is a *further id*.
+    /// The best guess at the returned object's id.
     primary_id: Option<Fingerprint>,
     location: Option<Fingerprint>,
     body: Option<BodyFingerprints>,
-    /// Set by [`Self::as_execution`]. [`estimate`] ignores it.
+    /// Set by [`Self::as_execution`], and read only by the lab's ledger.
     pub(super) each_success_is_effect: bool,
     /// Whether the response seems to say that another request is using its idempotency key, as status 409 does.
     pub(super) claims_key_in_use: bool,
@@ -91,6 +106,7 @@ struct BodyFingerprints {
     has_several_ids: bool,
     /// The candidates without tracing ids such as `logId`. `None` unless several remain.
     non_tracing_ids: Option<Fingerprint>,
+    /// How many candidates are `null`, as in `"paymentId": null`.
     null_id_count: usize,
     field_names: Option<Fingerprint>,
 }
@@ -123,8 +139,8 @@ impl Response {
         Self { primary_id: object_id(body).map(Fingerprint::of), body: Some(BodyFingerprints::of(body)), ..self }
     }
 
-    /// Marks this as the result of a tool that is assumed to execute every call. Each success without an idempotency
-    /// key is then an effect, even if the tool always returns the same "OK".
+    /// Marks this as the result of a tool that is assumed to execute every call. The lab's ledger then counts each
+    /// success without an idempotency key as an effect, even if the tool always returns the same "OK".
     pub const fn as_execution(self) -> Self {
         Self { each_success_is_effect: true, ..self }
     }
@@ -155,7 +171,7 @@ impl Response {
         body.map_or(response, |body| response.with_body(&body))
     }
 
-    /// Whether two responses name the same object. `None` unless both have an id, or both have a `Location`.
+    /// Whether two responses have the same primary id, or else the same `Location`. `None` if neither can be compared.
     pub fn same_object(&self, other: &Self) -> Option<bool> {
         if let (Some(id), Some(other_id)) = (self.primary_id, other.primary_id) {
             return Some(id == other_id);
@@ -303,7 +319,8 @@ pub fn object_id(body: &Value) -> Option<String> {
     })
 }
 
-/// An object's own `id`. Without one, any id in it could be the object's, so all of them are listed.
+/// Lists the ids, at any depth, that could identify the returned object. An object with a plain `id` contributes only
+/// that one. Fields whose name `is_ignored` are skipped.
 fn candidate_ids(value: &Value, is_ignored: fn(&str) -> bool) -> Vec<String> {
     match value {
         Value::Object(_) if !value["id"].is_null() => vec![unquoted_text(&value["id"])],

@@ -11,25 +11,25 @@
 //!
 //! A call joins an earlier task of the same caller by the first rule that applies:
 //!
-//! 1. Both have the same endpoint and the same *name*. A name is a value that identifies the operation, such as an
-//!    order number. The user chooses the *task field* that holds it.
+//! 1. Both have the same endpoint and the same operation ID, such as an order number. The ID is *explicit* if the user
+//!    has chosen the field that holds it.
 //! 2. The idempotency key is the same, and so is the stable payload.
 //! 3. The exact payload is the same, whatever the key.
 //! 4. The client has had no success yet. The key is the same, and so is the essential payload.
 //!
-//! Rules 2 to 4 apply only to calls without a name, on the same route. Rules 1 and 3 are stricter if the user expects
-//! several tasks, as `find_or_start_task` explains.
+//! Rules 2 to 4 apply only to calls without an operation ID, on the same route. Rules 1 and 3 are stricter if the user
+//! expects several operations, as `find_or_start_task` explains.
 //!
 //! Anything else starts a new task. For example, `POST /charges {"amount": 20}` under key A and again under key B is
 //! one task by rule 3. That is only the likeliest grouping, since the calls may be two equal orders. So each call
-//! records its [`TaskBond`] to the task, and a weak bond can later make the verdict unknown.
+//! records what it shares with the task's first call: its [`TaskBond`]. A weak bond can later make the verdict unknown.
 
 mod bond;
 
 use std::collections::HashMap;
 
 pub(super) use self::bond::TaskBond;
-use super::identity::{Identity, TaskName};
+use super::identity::{Identity, OperationId};
 use super::payload::Fingerprint;
 
 #[derive(Debug)]
@@ -47,11 +47,11 @@ pub(super) struct Task {
     pub next_call_after_failure: Option<usize>,
     /// Whether a fault touched any of its calls.
     pub was_faulted: bool,
-    /// Whether the client sent it again after a success, with no key or name to show that it is a repeat.
+    /// Whether the client sent it again after a success, with no key or operation ID to show that it is a repeat.
     pub is_repeated_after_success: bool,
     /// Whether it began while another task had failed, and had not yet succeeded through a retry.
-    pub began_after_unresolved_failure: bool,
-    /// Whether its first call reuses a [`GroupedCall::key_or_task_field`] whose previous call failed.
+    pub began_while_other_task_awaited_retry: bool,
+    /// Whether it began with a key (or else an operation ID) that was last used by a call that failed.
     pub reuses_key_of_failed_call: bool,
 }
 
@@ -71,7 +71,7 @@ enum CallEnding {
 
 impl Task {
     /// Whether the client has received a success.
-    pub(super) const fn is_acknowledged(&self) -> bool {
+    pub(super) const fn client_saw_success(&self) -> bool {
         self.successes > 0
     }
 
@@ -81,7 +81,7 @@ impl Task {
     }
 
     pub(super) const fn awaits_retry(&self) -> bool {
-        self.latest_failure.is_some() && !self.is_acknowledged()
+        self.latest_failure.is_some() && !self.client_saw_success()
     }
 }
 
@@ -89,8 +89,8 @@ impl Task {
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(super) struct GroupedCall {
     pub task: usize,
-    /// The value by which the service could recognise a repeat: the idempotency key, or else the task field.
-    pub key_or_task_field: Option<Fingerprint>,
+    /// The value by which the service could recognise a repeat: the idempotency key, or else the operation ID.
+    pub key_or_operation_id: Option<Fingerprint>,
     pub bond: TaskBond,
     pub reuses_first_calls_key: bool,
     /// Whether its payload is the first call's, volatile fields aside.
@@ -102,19 +102,26 @@ pub(super) struct GroupedCall {
     has_ended: bool,
 }
 
+impl GroupedCall {
+    /// Whether the call has an idempotency key that is not just a copy of its own `operation_id`.
+    pub(super) fn has_key_other_than(&self, operation_id: Fingerprint) -> bool {
+        self.key_or_operation_id != Some(operation_id)
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Tasks {
     pub all: Vec<Task>,
     pub calls: Vec<GroupedCall>,
-    /// Whether any call was grouped by inference. A call's task is certain only if the call is named by the user, or
-    /// has the same key and payload as the task's first call.
-    pub is_inferred: bool,
+    /// Whether the task of any call is a guess. That is so unless the call has an explicit operation ID, or has a key
+    /// and matches its task's first call in both key and payload.
+    pub has_uncertain_grouping: bool,
     /// Set by `--expect 2` or more, with which the user says how many effects the client intends.
     pub user_expects_several_operations: bool,
     awaiting_retry_count: usize,
     /// The index of a task, by the hash of the parts that one of the four rules compares.
     task_by_hash: HashMap<Fingerprint, usize>,
-    /// How each [`GroupedCall::key_or_task_field`] has been used.
+    /// How each [`GroupedCall::key_or_operation_id`] has been used.
     key_uses: HashMap<Fingerprint, KeyUse>,
 }
 
@@ -130,31 +137,34 @@ impl Tasks {
     /// Adds a call and returns the index of its task.
     pub(super) fn add_call(&mut self, identity: &Identity) -> usize {
         let task_index = self.find_or_start_task(identity);
-        let key_or_task_field = identity.key_or_task_field();
-        if let Some(key) = key_or_task_field {
+        let key_or_operation_id = identity.key_or_operation_id();
+        if let Some(key) = key_or_operation_id {
             self.note_key_use(key, task_index);
         }
 
         let task = &mut self.all[task_index];
         task.last_call = self.calls.len();
-        let reuses_first_calls_key = identity.key.is_some() && identity.key == task.identity.key;
-        let is_marked_as_repeat = reuses_first_calls_key || identity.has_task_field();
-        task.is_repeated_after_success |= task.is_acknowledged() && !is_marked_as_repeat;
 
+        // Compare the call with its task's first call. A call that starts a task is compared with itself.
+        let reuses_first_calls_key = identity.key.is_some() && identity.key == task.identity.key;
+        let is_marked_as_repeat = reuses_first_calls_key || identity.has_explicit_operation_id();
+        task.is_repeated_after_success |= task.client_saw_success() && !is_marked_as_repeat;
+
+        // Starting a task is a guess too, if the call has neither a key nor an ID: it may be a reworded retry.
         let has_original_payload = identity.payload.stable == task.identity.payload.stable;
-        let is_task_certain = identity.has_task_field() || (reuses_first_calls_key && has_original_payload);
-        self.is_inferred |= !is_task_certain;
+        let is_task_certain = identity.has_explicit_operation_id() || (reuses_first_calls_key && has_original_payload);
+        self.has_uncertain_grouping |= !is_task_certain;
 
         let has_essential_change =
             identity.route_and_essential_payload() != task.identity.route_and_essential_payload();
         self.calls.push(GroupedCall {
             task: task_index,
-            key_or_task_field,
+            key_or_operation_id,
             bond: TaskBond::between(task, identity),
             reuses_first_calls_key,
             has_original_payload,
             has_essential_change,
-            follows_success: task.is_acknowledged(),
+            follows_success: task.client_saw_success(),
             has_ended: false,
         });
         task_index
@@ -162,7 +172,7 @@ impl Tasks {
 
     /// Returns the index of the new task.
     fn start_task(&mut self, identity: &Identity) -> usize {
-        let earlier_key_use = identity.key_or_task_field().and_then(|key| self.key_uses.get(&key));
+        let earlier_key_use = identity.key_or_operation_id().and_then(|key| self.key_uses.get(&key));
         self.all.push(Task {
             identity: *identity,
             first_call: self.calls.len(),
@@ -172,7 +182,7 @@ impl Tasks {
             next_call_after_failure: None,
             was_faulted: false,
             is_repeated_after_success: false,
-            began_after_unresolved_failure: self.awaiting_retry_count > 0,
+            began_while_other_task_awaited_retry: self.awaiting_retry_count > 0,
             reuses_key_of_failed_call: earlier_key_use.is_some_and(|key| key.has_last_call_failed),
         });
         self.all.len() - 1
@@ -190,49 +200,51 @@ impl Tasks {
     /// The index of a call's task under the four rules above.
     fn find_or_start_task(&mut self, identity: &Identity) -> usize {
         // All rules share one map, so each starts its hash with an arbitrary tag.
-        const RULE_1: &str = "name";
-        const RULE_2: &str = "request";
-        const RULE_3: &str = "payload";
-        const RULE_4: &str = "key";
+        const ID_TAG: &str = "name";
+        const KEY_AND_STABLE_TAG: &str = "request";
+        const EXACT_TAG: &str = "payload";
+        const KEY_AND_ESSENTIAL_TAG: &str = "key";
 
-        let Identity { caller, route, endpoint, key, task_name, payload, .. } = identity;
+        let Identity { caller, route, endpoint, key, operation_id, payload, .. } = identity;
 
-        let is_grouped_by_name = match task_name {
-            Some(TaskName::Field(_)) => true,
-            // If the user has chosen no field, the lab's mock payment API uses the customer as the name. That works
-            // only for a single task, because one customer may place several orders.
-            Some(TaskName::Customer(_)) => !self.user_expects_several_operations,
+        // Rule 1.
+        let is_grouped_by_id = match operation_id {
+            Some(OperationId::Explicit(_)) => true,
+            // If the user has chosen no field, the lab's mock payment API uses the customer as the ID. That works only
+            // for a single operation, because one customer may place several orders.
+            Some(OperationId::Customer(_)) => !self.user_expects_several_operations,
             None => false,
         };
-        if is_grouped_by_name {
-            let name_hash = Fingerprint::of((RULE_1, caller, endpoint, task_name));
-            if let Some(&task) = self.task_by_hash.get(&name_hash) {
+        if is_grouped_by_id {
+            let id_hash = Fingerprint::of((ID_TAG, caller, endpoint, operation_id));
+            if let Some(&task) = self.task_by_hash.get(&id_hash) {
                 return task;
             }
             let task = self.start_task(identity);
-            self.task_by_hash.insert(name_hash, task);
+            self.task_by_hash.insert(id_hash, task);
             return task;
         }
 
-        let key_and_stable_hash = key.map(|key| Fingerprint::of((RULE_2, caller, route, key, payload.stable)));
-        let exact_hash = Fingerprint::of((RULE_3, caller, route, payload.exact));
-        let key_and_essential_hash =
-            key.map(|key| Fingerprint::of((RULE_4, caller, key, identity.route_and_essential_payload())));
+        let key_and_stable_hash =
+            key.map(|key| Fingerprint::of((KEY_AND_STABLE_TAG, caller, route, key, payload.stable)));
+        let exact_hash = Fingerprint::of((EXACT_TAG, caller, route, payload.exact));
+        let key_and_essential_hash = key
+            .map(|key| Fingerprint::of((KEY_AND_ESSENTIAL_TAG, caller, key, identity.route_and_essential_payload())));
 
         let task = if let Some(hash) = key_and_stable_hash
             && let Some(&task) = self.task_by_hash.get(&hash)
         {
-            task
+            task // Rule 2.
         } else if let Some(&task) = self.task_by_hash.get(&exact_hash)
             // If the user expects several tasks, an equal payload is a second order, unless the first has failed.
             && (!self.user_expects_several_operations || self.all[task].awaits_retry())
         {
-            task
+            task // Rule 3.
         } else if let Some(hash) = key_and_essential_hash
             && let Some(&task) = self.task_by_hash.get(&hash)
-            && !self.all[task].is_acknowledged()
+            && !self.all[task].client_saw_success()
         {
-            task
+            task // Rule 4.
         } else {
             self.start_task(identity)
         };
@@ -257,7 +269,7 @@ impl Tasks {
     /// Records that the client received a call's success, even if the call has already ended as a failure.
     /// For example, a response stream breaks, and the client reconnects to fetch the result.
     pub(super) fn acknowledge(&mut self, call: usize) {
-        if !self.all[self.calls[call].task].is_acknowledged() {
+        if !self.all[self.calls[call].task].client_saw_success() {
             // Reopen the call, because `end` ignores a second ending.
             self.calls[call].has_ended = false;
             self.end(call, CallEnding::Success);
@@ -268,7 +280,7 @@ impl Tasks {
         let next_call = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
-        if let Some(usage) = call.key_or_task_field.and_then(|key| self.key_uses.get_mut(&key)) {
+        if let Some(usage) = call.key_or_operation_id.and_then(|key| self.key_uses.get_mut(&key)) {
             usage.has_last_call_failed = ending != CallEnding::Success;
         }
 
@@ -289,25 +301,26 @@ impl Tasks {
         }
     }
 
-    /// Whether a call that was grouped by its name may be a separate operation. For example, the name is an account,
-    /// which is charged 20, and after that success is charged 35. A client does not retry after a success.
-    pub(super) fn may_be_separate_operation(&self, call: &GroupedCall) -> bool {
+    /// Whether a call has another route or essential payload than its task's first call, although the client had no
+    /// failure to retry. For example, calls are grouped by account, and a successful charge of 20 is followed by a
+    /// charge of 35. If the calls overlap, it is enough that the task has two successes.
+    pub(super) fn changes_payload_despite_success(&self, call: &GroupedCall) -> bool {
         let has_several_successes = self.all[call.task].successes > 1;
         call.has_essential_change && (call.follows_success || has_several_successes)
     }
 
-    /// Whether an earlier task used this task's [`GroupedCall::key_or_task_field`].
+    /// Whether an earlier task used this task's [`GroupedCall::key_or_operation_id`].
     pub(super) fn earlier_task_has_same_key(&self, task: usize) -> bool {
         self.key_use(task).is_some_and(|usage| usage.first_task != task)
     }
 
-    /// Whether an earlier or a later task used the same key or task field, so that the service may confuse the two.
+    /// Whether an earlier or a later task used the same key or operation ID, so that the service may confuse the two.
     pub(super) fn any_other_task_has_same_key(&self, task: usize) -> bool {
         self.key_use(task).is_some_and(|usage| usage.is_shared)
     }
 
     fn key_use(&self, task: usize) -> Option<&KeyUse> {
-        self.all[task].identity.key_or_task_field().map(|key| &self.key_uses[&key])
+        self.all[task].identity.key_or_operation_id().map(|key| &self.key_uses[&key])
     }
 
     /// Whether the client received several successes for a task that has an idempotency key.
@@ -322,7 +335,7 @@ impl Tasks {
         let first_task = self.key_uses[&idempotency_key].first_task;
         let first = &self.all[first_task];
         first_task != task
-            && first.is_acknowledged()
+            && first.client_saw_success()
             && first.identity.caller == identity.caller
             && first.identity.endpoint == identity.endpoint
     }

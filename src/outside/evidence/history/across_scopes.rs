@@ -8,7 +8,8 @@
 //! This file also looks for the retry of a successful call, if only the server logged that call. The client may have
 //! timed out before the success arrived.
 //!
-//! These rules are heuristics. A call is identified by its index in sending order.
+//! A log may show a call's payload, or only *labels* (attributes such as `order.id`), or neither. These rules are
+//! heuristics. A call is identified by its index in sending order.
 
 use std::collections::HashMap;
 
@@ -31,8 +32,11 @@ impl History<'_> {
     pub(super) fn link_by_order_across_scopes(&mut self) {
         let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            // A call with a task name, such as an order number, has already been linked by that name.
-            if call.retry_location != RetryLocation::SameScope && call.task_name.is_none() {
+            // An agent, for example, retries only within its conversation.
+            let may_retry_in_other_scope = call.retry_location != RetryLocation::SameScope;
+            // Calls with an operation ID, such as an order number, have already been linked by that ID.
+            let has_operation_id = call.task_name.is_some();
+            if may_retry_in_other_scope && !has_operation_id {
                 routes.entry(call.route).or_default().push(index);
             }
         }
@@ -41,8 +45,8 @@ impl History<'_> {
             let outage_times = self.outage_times(calls_on_route);
             for (position, &index) in calls_on_route.iter().enumerate() {
                 let call = &self.calls[index];
-                // In an outage, several callers fail at once, so the next call is most likely somebody else's. If the
-                // log has only the route, nothing would reveal that mistake.
+                // Do not guess during an outage if the log shows only the call's route. Several callers fail at once
+                // then, so the next call is most likely somebody else's.
                 if has_only_route(call) && is_near_outage(&outage_times, call.sent_at) {
                     continue;
                 }
@@ -50,18 +54,19 @@ impl History<'_> {
                 let following = &calls_on_route[position + 1..];
                 let (compared, beyond_limit) = following.split_at(following.len().min(CANDIDATES_MAX));
                 self.link_to_following(index, compared);
-
-                // The limit cannot hide a retry with an equal payload or order ID, because
-                // `link_by_payload_across_scopes` has already matched those by their hash.
-                if call.content().is_some() {
-                    continue;
-                }
-                if let Some(&first_skipped) = beyond_limit.first()
-                    && is_in_retry_window(call, &self.calls[first_skipped])
-                {
-                    self.is_search_incomplete[index] = true;
-                }
+                self.note_if_limit_may_hide_retry(index, beyond_limit);
             }
+        }
+    }
+
+    /// Marks the search for a call's retry as incomplete if that retry may be among the calls that were not compared.
+    fn note_if_limit_may_hide_retry(&mut self, index: usize, beyond_limit: &[usize]) {
+        let Some(&first_skipped) = beyond_limit.first() else { return };
+        let call = &self.calls[index];
+        // An earlier step has looked for retries with an equal payload or `order.id`, however many calls lay between.
+        let was_searched_by_hash = call.payload_or_id_hash().is_some();
+        if !was_searched_by_hash && is_in_retry_window(call, &self.calls[first_skipped]) {
+            self.is_search_incomplete[index] = true;
         }
     }
 
@@ -94,8 +99,8 @@ impl History<'_> {
             candidates.clone().find_map(|later| Some((later, self.reason_to_link_across_scopes(index, later)?)));
         let Some((later, link)) = first_match else { return };
 
-        let others = candidates.filter(|other| *other != later).map(|other| &self.calls[other]);
-        let is_busy = is_route_busy(call, &self.calls[later], others);
+        let other_candidates = candidates.filter(|other| *other != later).map(|other| &self.calls[other]);
+        let is_busy = is_route_busy(call, &self.calls[later], other_candidates);
         // A server's log mixes all its callers, so the next call on a busy route says nothing.
         if is_busy && !is_logged_by_client {
             return;
@@ -123,6 +128,7 @@ impl History<'_> {
             (RetryLocation::Job { is_expected_to_run_again, .. }, RetryLocation::Job { .. }) => {
                 is_expected_to_run_again
             }
+            // Nothing in the log explains why a retry would be in another trace.
             _ => false,
         };
         let is_soon = later_call.sent_at.saturating_sub(earlier_call.ended_at) <= QUICK_RETRY_NS;
@@ -130,7 +136,8 @@ impl History<'_> {
 
         // As within one trace, another payload or another client rules out a retry.
         let link = self.reason_to_link(earlier, later)?;
-        Some(if is_new_trace_expected && is_soon && !has_new_key { link } else { LinkReason::PossibleRetry })
+        let is_typical_retry = is_new_trace_expected && is_soon && !has_new_key;
+        Some(if is_typical_retry { link } else { LinkReason::PossibleRetry })
     }
 }
 
@@ -151,7 +158,7 @@ fn is_route_busy<'a>(
     others.any(|other| other.sent_at <= quiet_until && may_be_alike(call, other))
 }
 
-/// False if the log shows that the calls differ in their client, their payload or an attribute such as `order.id`.
+/// False if the log shows that the calls differ in their client, their payload or a label such as `order.id`.
 fn may_be_alike(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
     reason_from_content(earlier, later).is_some()
 }
@@ -162,10 +169,10 @@ fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool 
 
 /// Whether the log has nothing on a call but its route and how it ended for the client.
 fn has_only_route(call: &LoggedCall<'_>) -> bool {
-    let has_payload_or_attributes =
+    let has_payload_or_labels =
         call.arguments.is_some_and(|arguments| arguments.fingerprints.is_some() || !arguments.labels.is_empty());
     let is_logged_by_server = call.server.is_some();
-    !is_logged_by_server && call.key.is_none() && !has_payload_or_attributes
+    !is_logged_by_server && call.key.is_none() && !has_payload_or_labels
 }
 
 fn is_near_outage(sorted_outage_times: &[u64], time: u64) -> bool {

@@ -2,7 +2,7 @@
 //!
 //! | The request | Explanation |
 //! |---|---|
-//! | An order gets 401, and then takes effect with credentials | `AttemptAtOtherTask` |
+//! | An order gets 401, and then takes effect with credentials | `SameOperationAsTaskWithEffect` |
 //! | A login succeeds, but the count lists only orders | `LikelyRead` |
 //! | An order gets 500, and nothing follows | `Missing` |
 //! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
@@ -10,7 +10,15 @@
 //!
 //! If a retry has a new access token or new wording, the lab lists the original and the retry as two tasks. Only one
 //! of the two needs an effect, so this file looks for the other. An original is a task whose client received no
-//! success, and its retry is a later task. A [`LinkRule`] says what the two must have in common to be *linked*.
+//! success, and its retry is a later task. A [`LinkRule`] says what the two must have in common:
+//!
+//! | Rule | The retry keeps | The retry may change |
+//! |---|---|---|
+//! | `SimilarRequestWithSameKey` | Its idempotency key, route and payload | Its token, and free text such as a `note` |
+//! | `SimilarRequestFromSameCaller` | Its token, route and payload | Its key, and free text |
+//! | `SameCallerAndKey` | Its token and key | Its whole payload |
+//! | `SameRouteAndPayload` | Its route and payload | Its token and key |
+//! | `SameOperationId` | An ID such as `order_id` | Everything else |
 
 mod success;
 
@@ -22,7 +30,7 @@ use crate::evidence::{Doubt, Outcome};
 /// Why a task has no effect.
 pub(super) enum AbsenceReason {
     /// The task is really the original or the retry of a task that took effect.
-    AttemptAtOtherTask,
+    SameOperationAsTaskWithEffect,
     /// Its endpoint, such as `POST /login`, writes nothing that is counted.
     LikelyRead,
     Missing,
@@ -49,6 +57,8 @@ impl Judge<'_> {
         if !ledger.succeeded_at_service(task) {
             return self.explain_task_without_success(task);
         }
+
+        // The service reported a success, and yet nothing took effect.
         if let Some(reason) = self.explain_as_overtaken_original(task) {
             return reason;
         }
@@ -58,27 +68,27 @@ impl Judge<'_> {
     /// This task may be a retry. The original took effect, and the service then recognised the idempotency key.
     fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<AbsenceReason> {
         // The key is the same, and the payload differs at most in free text, such as a `note`.
-        if self.retry_links.linked_failed_task_took_effect(retry, LinkRule::SimilarRequestWithSameKeyAndName) {
+        if self.retry_links.original_took_effect(retry, LinkRule::SimilarRequestWithSameKey) {
             return Some(self.explain_match_by_key(retry));
         }
         // The key is the same, but the payload is not. After "a book", this task may be the retry "one book", or a new
         // order for "a lamp".
-        if self.retry_links.linked_failed_task_took_effect(retry, LinkRule::SameCallerKeyAndName) {
+        if self.retry_links.original_took_effect(retry, LinkRule::SameCallerAndKey) {
             return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
         None
     }
 
     /// This task may be an original that was delayed. The client timed out, and its retry took effect first. When the
-    /// original arrived at last, the service only replayed the retry's success. The same two rules apply as above.
+    /// original arrived at last, the service only replayed the retry's success.
     fn explain_as_overtaken_original(&self, original: usize) -> Option<AbsenceReason> {
         if !self.ledger.failed_for_client(original) {
             return None;
         }
-        if self.retry_links.linked_later_task_took_effect(original, LinkRule::SimilarRequestWithSameKeyAndName) {
+        if self.retry_links.retry_took_effect(original, LinkRule::SimilarRequestWithSameKey) {
             return Some(self.explain_match_by_key(original));
         }
-        if self.retry_links.linked_later_task_took_effect(original, LinkRule::SameCallerKeyAndName) {
+        if self.retry_links.retry_took_effect(original, LinkRule::SameCallerAndKey) {
             return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
         None
@@ -86,9 +96,9 @@ impl Judge<'_> {
 
     /// Another task took effect with this task's key and a similar payload, but perhaps with another access token.
     fn explain_match_by_key(&self, task: usize) -> AbsenceReason {
-        // The user can choose a field that names each task. If both tasks have `order_id` 7, they are one operation.
-        if self.ledger.task_identity(task).has_task_field() {
-            return AbsenceReason::AttemptAtOtherTask;
+        // If both tasks also have the same operation ID, such as `order_id` 7, they are one operation.
+        if self.ledger.task_identity(task).has_explicit_operation_id() {
+            return AbsenceReason::SameOperationAsTaskWithEffect;
         }
         // The client may have refreshed its access token for a retry. Or two customers may have picked the same key.
         AbsenceReason::Unknown(Doubt::PossibleRetry)
@@ -97,9 +107,9 @@ impl Judge<'_> {
     fn explain_task_without_success(&self, task: usize) -> AbsenceReason {
         // The task may be an original whose retry is easy to recognise.
         if self.was_resent_with_credentials_or_input(task) {
-            return AbsenceReason::AttemptAtOtherTask;
+            return AbsenceReason::SameOperationAsTaskWithEffect;
         }
-        if self.retry_links.linked_later_task_took_effect(task, LinkRule::SimilarRequestWithSameKeyAndName) {
+        if self.retry_links.retry_took_effect(task, LinkRule::SimilarRequestWithSameKey) {
             return self.explain_match_by_key(task);
         }
 
@@ -109,11 +119,11 @@ impl Judge<'_> {
 
         // Almost any later task may be the retry, with or without this task's key. For example, "a book" got a 500, and
         // "one book" then took effect.
-        if self.retry_links.possible_retry_took_effect(task) {
+        if self.retry_links.any_possible_retry_took_effect(task) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
         // This task may itself be the retry of an order that took effect under the same `order_id`.
-        if self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameTaskName) {
+        if self.retry_links.original_took_effect(task, LinkRule::SameOperationId) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
         // A job may have run again, and sent a completed order with a new key or timestamp.
@@ -136,16 +146,16 @@ impl Judge<'_> {
             // reason to change its token, so another token means another customer.
             LinkRule::SimilarRequestFromSameCaller
         };
-        self.retry_links.linked_later_task_took_effect(task, rule)
+        self.retry_links.retry_took_effect(task, rule)
     }
 
     /// The tasks that have no effect, and may have needed one.
     pub(super) fn possibly_lost_writes(&self) -> impl Iterator<Item = usize> {
         let without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
         without_effect.filter(|task| match self.absence_reason(*task) {
-            AbsenceReason::AttemptAtOtherTask => false,
-            // A login needs no effect. But a request such as `POST /backup/orders` resembles the counted orders, and
-            // raises a doubt, because it may be a write after all.
+            AbsenceReason::SameOperationAsTaskWithEffect => false,
+            // A login needs no effect. But `POST /backup/orders` resembles the counted orders, so it may be a lost
+            // write although the count does not cover it.
             AbsenceReason::LikelyRead => self.doubt_about_uncounted_endpoint(*task).is_some(),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => true,
         })

@@ -4,8 +4,7 @@ use super::Ledger;
 use crate::evidence::Fingerprint;
 use crate::evidence::tasks::Task;
 
-/// Whether two calls have the same *name*: the value of a field that the user has chosen to identify operations, such
-/// as `order_id`.
+/// Whether two calls have the same operation ID: the value of a field that the user has chosen, such as `order_id`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TaskNameComparison {
     Same,
@@ -15,7 +14,7 @@ pub(crate) enum TaskNameComparison {
 impl Ledger {
     /// Whether the client has received a success for every task.
     pub(crate) fn has_success_for_every_task(&self) -> bool {
-        self.tasks.all.iter().all(Task::is_acknowledged)
+        self.tasks.all.iter().all(Task::client_saw_success)
     }
 
     /// Whether a task neither succeeded for the client nor took effect.
@@ -23,11 +22,11 @@ impl Ledger {
         self.task_indices().any(|task| self.failed_for_client(task) && !self.has_effect(task))
     }
 
-    /// Suppose that the lab has found an effect missing. Is that because the client kept the idempotency key of a
-    /// completed operation for its next operation?
+    /// Whether the client seems to have kept the idempotency key of a completed operation for its next operation. The
+    /// lab asks this to explain a missing effect.
     pub(crate) fn has_reused_completed_key(&self) -> bool {
-        // Two identical orders under one key look like one task with two successes. That is only a weak sign. If any
-        // task failed, the failure could explain the missing effect instead, so every task must have succeeded.
+        // Two identical orders under one key look like one task with two successes. This sign counts only if every task
+        // succeeded, because a failure could explain the missing effect as well.
         if self.has_success_for_every_task() && self.tasks.has_repeated_success_under_idempotency_key() {
             return true;
         }
@@ -39,7 +38,7 @@ impl Ledger {
 
     /// Whether any request may be a retry: it repeats a task, or it follows a failure.
     pub(crate) fn has_possible_retry(&self) -> bool {
-        self.has_resent_task() || self.tasks.all.iter().any(|task| task.began_after_unresolved_failure)
+        self.has_resent_task() || self.tasks.all.iter().any(|task| task.began_while_other_task_awaited_retry)
     }
 
     pub(crate) fn has_resent_task(&self) -> bool {
@@ -64,25 +63,23 @@ impl Ledger {
         self.expectation.is_some_and(|expectation| tasks_with_effect > expectation.effects())
     }
 
-    /// Compares the names of two calls that caused a duplicate. An equal name could have revealed the repeat.
+    /// Compares the operation IDs of two calls that caused a duplicate. If they are equal, the service could have
+    /// recognised the repeat by its ID.
     ///
-    /// Returns `None` if either call has no name. Also returns `None` if the client sent an idempotency key, because
+    /// Returns `None` if either call has no ID. Also returns `None` if the client sent an idempotency key, because
     /// the service is then expected to go by that key.
     pub(crate) fn compare_task_names(&self, [first, second]: [usize; 2]) -> Option<TaskNameComparison> {
-        let is_same = self.name_in_place_of_key(first)? == self.name_in_place_of_key(second)?;
+        let is_same = self.operation_id_if_keyless(first)? == self.operation_id_if_keyless(second)?;
         Some(if is_same { TaskNameComparison::Same } else { TaskNameComparison::Different })
     }
 
-    fn name_in_place_of_key(&self, call: usize) -> Option<Fingerprint> {
+    fn operation_id_if_keyless(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
-        // All calls of a task have the same name, so the name is stored with the task.
-        let task = self.task_identity(call.task);
-        let name = task.name_from_user()?;
-
-        let task_began_with_key = task.key.is_some();
-        // Without an idempotency key, this field would hold the name.
-        let call_has_key = call.key_or_task_field != Some(name);
-        if task_began_with_key || call_has_key { None } else { Some(name) }
+        let first_call = self.task_identity(call.task);
+        // All calls of a task have the same operation ID.
+        let operation_id = first_call.explicit_operation_id()?;
+        // A retry may add a key that the first call lacked.
+        if first_call.key.is_some() || call.has_key_other_than(operation_id) { None } else { Some(operation_id) }
     }
 
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {

@@ -23,11 +23,11 @@ impl Ledger {
         are_distinct && tasks.iter().all(|task| self.has_effects_of_one_delivery(*task))
     }
 
-    /// Whether `--key` gives each of these tasks its own name. Otherwise one may be a reworded retry of another.
+    /// Whether each of these tasks has its own operation ID. Otherwise one may be a reworded retry of another.
     fn have_different_names(&self, tasks: &[usize]) -> bool {
-        let mut names = HashSet::new();
+        let mut ids = HashSet::new();
         let mut identities = tasks.iter().map(|task| self.task_identity(*task));
-        identities.all(|identity| identity.has_task_field() && names.insert(identity.task_name))
+        identities.all(|identity| identity.has_explicit_operation_id() && ids.insert(identity.operation_id))
     }
 
     /// Whether all effects of a task are known to come from one of its own deliveries.

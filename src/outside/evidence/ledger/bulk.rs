@@ -1,11 +1,15 @@
 //! Decides whether a task's second effect may be harmless, rather than a duplicate.
 //!
 //! A *bulk request* such as `{"items": ["book", "lamp"]}` may have one effect for each item. If a second effect may be
-//! such an item, the lab does not mark it as a duplicate. It leaves the verdict to `--expect N`, by which the user
-//! states the intended number of effects. If that option is missing, the lab asks for it.
+//! such an item, the lab does not mark it as a duplicate. What happens then depends on `--expect N`, by which the user
+//! states the intended number of effects:
+//!
+//! - Without the option, the lab asks for it. Even an unlikely explanation is reason enough to ask.
+//! - With the option, the run can pass if its total is right. So only likely explanations count.
 //!
 //! Deliveries that overlap in time form a *batch*. The service's count does not show which delivery of a batch raised
-//! it, so the lab credits their effects by guess.
+//! it, so the lab credits their effects by guess. A task's second effect may therefore be an item of another task. The
+//! lab does not record which task that was, and assumes that a client with one bulk request sends others too.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::Outcome;
@@ -28,7 +32,7 @@ impl Ledger {
 
         // From here on, the delivery is a repeat of `first_write`.
         if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
-            return self.repeat_with_new_id_may_be_replay(task);
+            return self.may_be_item_of_other_task_despite_new_id(task);
         }
         if self.task_results[task].was_credited_by_guess && self.guessed_effect_may_be_item_of_other_task(task) {
             return true;
@@ -44,37 +48,33 @@ impl Ledger {
     }
 
     /// The first response named order 1, and the repeat's response names order 2. That is almost always a duplicate.
-    fn repeat_with_new_id_may_be_replay(&self, task: TaskId) -> bool {
-        // Under `--expect`, an unlikely excuse could let a duplicate pass, because the total may match by accident.
-        if self.has_expect_option() {
-            return false;
-        }
-        // A few services give even a replay a new id. The effect may then be an item of another task in this batch.
-        self.attribution.batch_has_several_tasks && self.client_seems_to_send_bulk_requests(task)
+    /// The unlikely explanation is that the service gives even a replay a new id, and another task caused the effect.
+    fn may_be_item_of_other_task_despite_new_id(&self, task: TaskId) -> bool {
+        let client_sends_bulk_requests = self.is_bulk_request(task);
+        self.accepts_unlikely_explanations() && self.attribution.batch_has_several_tasks && client_sends_bulk_requests
     }
 
     /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
-    /// each. But if the other task is a bulk request, both effects may be its items.
+    /// each. But if this client sends bulk requests, both effects may be items of the other task.
     fn guessed_effect_may_be_item_of_other_task(&self, task: TaskId) -> bool {
-        if self.client_seems_to_send_bulk_requests(task) || self.any_request_had_several_effects() {
+        let client_sends_bulk_requests = self.is_bulk_request(task) || self.any_request_had_several_effects();
+        if client_sends_bulk_requests {
             return true;
         }
-        // A service that writes after it responds may still be adding the items of an earlier bulk request. This excuse
-        // is unlikely too, so it does not apply under `--expect`.
+        // A service that writes after it responds may still be adding the items of an earlier bulk request.
         let may_be_late_item = self.attribution.service_writes_late && self.any_bulk_request_took_effect;
-        may_be_late_item && !self.has_expect_option()
+        may_be_late_item && self.accepts_unlikely_explanations()
     }
 
-    /// One task serves as a sample of the client's requests, because the lab does not record which tasks ran beside it.
-    fn client_seems_to_send_bulk_requests(&self, sample: TaskId) -> bool {
-        self.is_bulk_request(sample)
+    const fn accepts_unlikely_explanations(&self) -> bool {
+        !self.has_expect_option()
     }
 
     /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the
     /// book and the lamp, while the service deduplicated the other copy?
     fn one_copy_may_have_both_effects(&self, first: &Delivery, second: &Delivery) -> bool {
-        let user_expects_more_effects =
-            self.stated_effect_count().is_some_and(|intended| self.total_effects < intended);
+        let user_expects_more_effects = self.expect_option().is_some_and(|intended| self.total_effects < intended);
+        // If both responses name order 1, one of them is probably a replay.
         let got_same_object = second.response.same_object(&first.response) == Some(true);
         self.has_more_items_than_effects(second.task)
             || user_expects_more_effects

@@ -16,12 +16,15 @@ use super::judge::Judge;
 use super::{Delivery, Ledger, ReturnedObject};
 use crate::evidence::{Doubt, Fingerprint, Outcome, estimate};
 
+/// A task resembles the counted tasks if it shares this many of its three [`TaskFeature`]s with them.
+const SHARED_FEATURES_MIN: usize = 2;
+
+/// Which kinds of request the count covers, and which seem to write.
 #[derive(Default)]
 pub(super) struct CountCoverage {
     /// The features of the tasks that changed the count.
     counted_features: HashSet<TaskFeature>,
-    /// The endpoints that seem to write: their requests create objects, or have an idempotency key or a *task field*.
-    /// That is the field by which the user identifies an operation, as with `--key order_id`.
+    /// The endpoints that seem to write: their requests create objects, or have an idempotency key or an operation ID.
     apparent_writing_endpoints: HashSet<Fingerprint>,
 }
 
@@ -47,8 +50,8 @@ impl CountCoverage {
             if ledger.has_effect(task) {
                 coverage.counted_features.extend(features(ledger, task));
             }
-            let has_key_or_task_field = ledger.task_identity(task).key_or_task_field().is_some();
-            if has_key_or_task_field || ledger.deliveries_of(task).any(creates_object) {
+            let has_key_or_operation_id = ledger.task_identity(task).key_or_operation_id().is_some();
+            if has_key_or_operation_id || ledger.deliveries_of(task).any(creates_object) {
                 coverage.apparent_writing_endpoints.insert(ledger.endpoint(task));
             }
         }
@@ -63,7 +66,7 @@ impl CountCoverage {
         }
         // The task resembles the counted orders, as `POST /backup/orders` does.
         let shared_features = features(ledger, task).filter(|feature| self.counted_features.contains(feature)).count();
-        if shared_features >= 2 {
+        if shared_features >= SHARED_FEATURES_MIN {
             return true;
         }
         // The task may be a write that the count is not meant to cover, such as the email. Only its responses can then
@@ -85,14 +88,15 @@ impl Judge<'_> {
             return false;
         }
 
-        // Logins succeeded without raising the count. If orders did raise it, the count works, and leaves out logins.
+        // This endpoint succeeded without raising the count. If another endpoint did raise it, the count works, and
+        // leaves out this endpoint.
         let count_works = !ledger.endpoints_with_credited_effect.is_empty();
         if count_works {
             return true;
         }
-        // The count never rose, so it cannot tell logins from orders. The task field can: if other tasks have an
-        // `order_id` and this task has none, this task is taken for a login, and its endpoint for uncounted.
-        self.run_has_task_field && !ledger.task_identity(task).has_task_field()
+        // The count never rose, so it does not show which endpoints it covers. If some requests have an operation ID,
+        // such as an `order_id`, assume that only those are meant to be counted.
+        self.run_has_explicit_operation_ids && !ledger.task_identity(task).has_explicit_operation_id()
     }
 
     /// A doubt if a task on an uncounted endpoint may be a write that was lost or repeated.
@@ -116,7 +120,7 @@ fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = TaskFeature> {
     [route, request_fields, response_fields].into_iter().flatten()
 }
 
-/// Whether the response has a new id, or says "201 Created" or "202 Accepted".
+/// Whether the response says "201 Created" or "202 Accepted", or has another id than its task received before.
 pub(super) fn creates_object(delivery: &Delivery) -> bool {
     let has_new_id =
         delivery.returned_object == ReturnedObject::DiffersFromEarlier && delivery.response.id_and_body().is_some();

@@ -74,17 +74,13 @@ impl Ledger {
         self.in_flight -= 1;
         let response = self.reclassify_conflict(id, response);
         self.deliveries[id].response = response;
-        self.deliveries[id].returned_object = self.register_response(id);
-
-        // `mark_tested` needs this, because a fault tests nothing if its call never reached the code that writes.
-        // `Interim` means that the service needs more input first, as when an MCP tool asks the user a question.
-        let has_reached_handler = !matches!(response.outcome, Outcome::Interim | Outcome::Rejected);
-        *self.reached_handler.entry(self.deliveries[id].call).or_default() |= has_reached_handler;
+        self.deliveries[id].returned_object = self.compare_and_remember_response(id);
+        self.note_whether_handler_was_reached(self.deliveries[id].call, response.outcome);
 
         match self.counting {
             // The lab counts the service's effects.
             Counting::Total => self.credit_after_delivery(id, total),
-            // It has only the responses to go by.
+            // The lab has only the responses to go by.
             Counting::Responses => self.infer_effect_from_success(id),
             // The lab's mock service reports each effect itself.
             Counting::PerCall => {}
@@ -94,6 +90,13 @@ impl Ledger {
 
         self.confirm_effect_if_done(id);
         std::mem::take(&mut self.new_effects)
+    }
+
+    /// Notes whether a call may have reached the code that writes. If it did not, a fault on that call tested nothing.
+    fn note_whether_handler_was_reached(&mut self, call: CallId, outcome: Outcome) {
+        // `Interim` means that the service needs more input first, as when an MCP tool asks the user a question.
+        let has_reached_handler = !matches!(outcome, Outcome::Interim | Outcome::Rejected);
+        *self.reached_handler.entry(call).or_default() |= has_reached_handler;
     }
 
     /// Notes that a success confirms the effect that was credited to its task.
@@ -123,7 +126,7 @@ impl Ledger {
 
         let task = self.deliveries[id].task;
         let mut others = self.task_results[task].deliveries.iter().filter(|other| **other != id);
-        // A rejected delivery holds no key.
+        // Another task could hold the key, and so could another delivery of this task, unless it was rejected.
         let is_sole_holder_of_key = !self.tasks.any_other_task_has_same_key(task)
             && others.all(|other| self.deliveries[*other].response.outcome == Outcome::Rejected);
         if is_sole_holder_of_key {
@@ -132,19 +135,21 @@ impl Ledger {
         response
     }
 
-    /// Records the response that a client fetched for a call after its stream had broken.
+    /// Records a response that the client fetched later. An MCP server can send its response as a stream of events. If
+    /// that stream breaks, the client may reconnect and *resume* it.
     pub(crate) fn resume_call(&mut self, call: CallId, response: Response) -> Vec<Effect> {
         if response.outcome.looks_successful() {
             self.tasks.acknowledge(call);
         }
 
-        // If the call's first delivery ended without a response, the fetched response takes that place.
+        // If the call's first delivery timed out or broke off, its handler may have kept running. The fetched response
+        // is that handler's result, so it replaces the recorded one.
         let deliveries = &self.task_results[self.tasks.calls[call].task].deliveries;
         if let Some(id) = deliveries.iter().copied().find(|id| self.deliveries[*id].call == call)
             && self.deliveries[id].response.handler_may_be_running()
         {
             self.deliveries[id].response = response;
-            self.deliveries[id].returned_object = self.register_response(id);
+            self.deliveries[id].returned_object = self.compare_and_remember_response(id);
             if self.infers_effects_from_responses() {
                 self.infer_effect_from_success(id);
             }

@@ -77,7 +77,7 @@ impl Ledger {
     fn update_effect_totals(&mut self, call: usize) {
         let task = self.tasks.calls[call].task;
         self.calls_with_effect.insert(call);
-        if let Some(key) = self.tasks.calls[call].key_or_task_field {
+        if let Some(key) = self.tasks.calls[call].key_or_operation_id {
             self.keys_with_effect.insert((task, key));
         }
         self.task_results[task].effects += 1;
@@ -87,7 +87,7 @@ impl Ledger {
     /// Whether a call has a key under which its task has taken effect.
     pub(super) fn has_effect_under_same_key(&self, call: usize) -> bool {
         let call = &self.tasks.calls[call];
-        call.key_or_task_field.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
+        call.key_or_operation_id.is_some_and(|key| self.keys_with_effect.contains(&(call.task, key)))
     }
 
     /// Whether a bulk request in this run seems to have had several effects, one for each item.

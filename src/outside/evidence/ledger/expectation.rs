@@ -37,7 +37,7 @@ impl Judge<'_> {
     /// Discards the inferred verdict, and judges by comparing the total with the intended number.
     fn judge_by_total(&self, intended: usize, assessment: &mut Assessment) {
         let total = self.ledger.total_effects;
-        // `effective` counts the tasks with an effect. Three effects under `--expect 2` are reported as two tasks.
+        // `effective` is the number of operations that took effect, which cannot exceed the intended number.
         assessment.effective = total.min(intended);
         assessment.missing = 0;
         assessment.verdict = None;
@@ -47,13 +47,14 @@ impl Judge<'_> {
             return;
         }
 
-        // The responses suggest too many effects, but prove no duplicate. Only a count can decide.
+        // Too many counted effects were reported as a duplicate above. A surplus that gets here was only inferred from
+        // the responses, so ask for a count.
         if total > intended {
             assessment.doubts.insert(Doubt::Uncounted);
         }
-        // Under `--expect 2`, one task with two effects need not be a duplicate, because the user may intend two
-        // identical orders. But if the client reported a failure, it may have duplicated its first order, and never
-        // sent its second.
+        // The total is right, but one task has two effects. Under `--expect 2`, those may be two identical orders, both
+        // intended. If the client reported a failure, though, it may have duplicated its first order and never sent its
+        // second. The lab cannot tell which.
         if total == intended && self.ledger.has_duplicated_task() && self.ledger.has_client_failed {
             assessment.doubts.insert(Doubt::IdenticalTasks);
         }
@@ -106,7 +107,8 @@ impl Judge<'_> {
                 may_intend_identical_orders && !self.has_duplicate_within_one_operation()
             }
             Some(Verdict::Missing) => {
-                // "One book" seems lost if it got the response of "a book". With the right total, it may be a retry.
+                // The client orders "a book", and retries as "one book". The retry looks like a second task that got
+                // the first one's response, and so seems lost. If the total is right, that loss is in doubt.
                 let got_response_of_other_task = assessment.remarks.contains(&Remark::ForeignReplay);
                 total == intended && got_response_of_other_task
             }

@@ -58,7 +58,7 @@ impl Judge<'_> {
         let rejected = &tasks.calls[first.call];
         let accepted = &tasks.calls[success.call];
         // A service that requires a key rightly rejects a request without one, and then accepts it with one.
-        let has_added_key = rejected.key_or_task_field.is_none() && accepted.key_or_task_field.is_some();
+        let has_added_key = rejected.key_or_operation_id.is_none() && accepted.key_or_operation_id.is_some();
         let is_unchanged = rejected.has_original_payload && accepted.has_original_payload && !has_added_key;
         let is_separate_request = first.call != success.call;
         was_called_invalid && is_separate_request && is_unchanged

@@ -13,7 +13,8 @@ use super::{CallId, Delivery, TaskId};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    /// `may_have_duplicate` says that two requests with an effect may be one operation, like "a book" and "one book".
+    /// The caller sets `may_have_duplicate` if two of the effects may belong to one operation. For example, "a book"
+    /// timed out, and both it and its rewording "one book" took effect.
     pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
         // A duplicate takes two effects.
         if self.ledger.total_effects < 2 {
@@ -23,9 +24,9 @@ impl Judge<'_> {
             return Some(Doubt::HiddenLoss);
         }
         if self.retry_may_hide_loss(may_have_duplicate) {
-            // `IdenticalTasks` advises the user to give each task a *name*, by choosing a field such as `order_id`.
-            // If the tasks have names already, that advice would not help.
-            return Some(if self.run_has_task_field { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
+            // The two doubts differ in their advice. `IdenticalTasks` asks the user for a field with an operation ID,
+            // such as `order_id`, which would not help if the tasks have such IDs already.
+            return Some(if self.run_has_explicit_operation_ids { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
         }
         None
     }
@@ -66,7 +67,7 @@ impl Judge<'_> {
             return self.suspected_losses().next().is_some();
         }
 
-        // The lab knows which two requests took effect. If they are clearly two operations, nothing is lost.
+        // Every effect is credited to the right task. A loss can then hide only behind a duplicate.
         if !may_have_duplicate {
             return false;
         }
@@ -81,8 +82,12 @@ impl Judge<'_> {
             return true;
         }
 
-        // After a failure, any later call may be a retry. If none of those took effect, the task stayed undone.
-        let Some(first_possible_retry) = self.ledger.tasks.all[task].next_call_after_failure else { return false };
+        let Some(first_possible_retry) = self.ledger.tasks.all[task].next_call_after_failure else {
+            // No call of this task has failed.
+            return false;
+        };
+        // Any call after the failure may be a retry. The task stayed undone if there was no such call, or if none of
+        // them took effect.
         let no_effect_after_failure = last_call_with_effect.is_some_and(|last| last < first_possible_retry);
         self.ledger.failed_for_client(task) && no_effect_after_failure
     }
@@ -91,26 +96,26 @@ impl Judge<'_> {
     fn suspected_losses(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
-        let mut names_with_effect = HashSet::new();
+        let mut ids_with_effect = HashSet::new();
         for task in self.tasks_with_effect() {
             let identity = &tasks[task].identity;
             if let Some(key) = identity.key {
                 *tasks_with_effect_per_key.entry(key).or_default() += 1;
             }
-            if identity.has_task_field() {
-                names_with_effect.insert(identity.task_name);
+            if identity.has_explicit_operation_id() {
+                ids_with_effect.insert(identity.operation_id);
             }
         }
 
         // Start from the tasks that have no effect and may have needed one, unlike a login.
         self.possibly_lost_writes().filter(move |&task| {
             let identity = &tasks[task].identity;
-            // A task is a retry if another task took effect under its idempotency key or its name. The key must
-            // belong to exactly one such task, because some clients use one key for everything.
+            // A task is a retry if another task took effect under its idempotency key or its operation ID. But a key
+            // under which several tasks took effect proves nothing, because the client may use it for everything.
             let key_took_effect = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
-            let name_took_effect = names_with_effect.contains(&identity.task_name);
+            let id_took_effect = ids_with_effect.contains(&identity.operation_id);
             let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_response_of_other_task(task);
-            let is_clearly_retry = key_took_effect || name_took_effect || is_replayed;
+            let is_clearly_retry = key_took_effect || id_took_effect || is_replayed;
             !is_clearly_retry
         })
     }
@@ -195,7 +200,7 @@ mod tests {
         let assessment = assess_rejected_retry([None, None]);
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
 
-        // The doubt asks for `--key`.
+        // Naming each task with an operation ID removes the doubt.
         assert_eq!(assess_rejected_retry([Some("1"), Some("2")]).verdict, Some(Verdict::ExactlyOnce));
     }
 

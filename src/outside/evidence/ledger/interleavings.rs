@@ -181,7 +181,7 @@ impl Run {
 }
 
 impl Client {
-    /// `name` turns an order number into its task's name, which the lab would read from the field that `--key` selects.
+    /// `name` turns an order number into its operation ID, which the lab would read from the `--key` field.
     fn new(name: fn(usize) -> Option<String>, retried_statuses: &'static [u16]) -> Self {
         let request = |order: usize, attempt: usize| {
             let payload = json!({ "order": order, "item": "book", "wording": format!("try{attempt}") });
@@ -205,7 +205,7 @@ fn check_runs(client: &Client, is_acceptable: impl Fn(Verdict, &Assessment) -> b
     assert_eq!(truths, [Verdict::ExactlyOnce, Verdict::Duplicate].into());
 }
 
-/// Without task names from `--key`, a reworded retry looks like another task. The lab may therefore report "missing"
+/// Without operation IDs, a reworded retry looks like another task. The lab may therefore report "missing"
 /// or "unknown" even for a run without a duplicate.
 #[test]
 fn no_interleaving_lets_a_duplicate_pass() {

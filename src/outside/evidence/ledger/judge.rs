@@ -25,8 +25,8 @@ pub(super) struct Judge<'a> {
     keys_and_payloads_with_effect: HashSet<Fingerprint>,
     /// Whether any request got `Outcome::Success`. A success that is marked as a replay is `Outcome::Replay` instead.
     pub run_has_non_replay_success: bool,
-    /// Whether any request had the field that `--key` selects, such as an order number.
-    pub run_has_task_field: bool,
+    /// Whether any request had an operation ID in a field that the user has chosen, as with `--key order_id`.
+    pub run_has_explicit_operation_ids: bool,
     /// If an order runs beside a faulted login, its effect may be credited to the login. These are the tasks like that
     /// order: they have neither a fault nor a credited effect, but may have written.
     pub unfaulted_possible_writers: HashSet<TaskId>,
@@ -46,7 +46,7 @@ impl<'a> Judge<'a> {
             rerun_fingerprints_with_effect: with_effect.clone().map(Identity::rerun_fingerprint).collect(),
             keys_and_payloads_with_effect: with_effect.filter_map(Identity::caller_key_and_payload).collect(),
             run_has_non_replay_success: ledger.deliveries.iter().any(|it| it.response.outcome == Outcome::Success),
-            run_has_task_field: ledger.has_named_task(),
+            run_has_explicit_operation_ids: ledger.has_named_task(),
             unfaulted_possible_writers: ledger.unfaulted_possible_writers(),
         }
     }
@@ -80,7 +80,7 @@ impl<'a> Judge<'a> {
     }
 
     /// The tasks that took effect, although their client received no success.
-    pub(super) fn unacknowledged_tasks_with_effect(&self) -> impl Iterator<Item = TaskId> {
+    pub(super) fn tasks_with_effect_despite_failure(&self) -> impl Iterator<Item = TaskId> {
         self.tasks_with_effect().filter(|task| self.ledger.failed_for_client(*task))
     }
 

@@ -65,7 +65,7 @@ impl Judge<'_> {
         let ledger = self.ledger;
         // The report says whether the verdict relies on guessing which requests are one task. If the intended number of
         // effects is known, the verdict rests on the total instead.
-        let relies_on_guessed_grouping = ledger.tasks.is_inferred && !self.knows_intended_effect_count();
+        let relies_on_guessed_grouping = ledger.tasks.has_uncertain_grouping && !self.knows_intended_effect_count();
         let grouping_source = if relies_on_guessed_grouping { Source::Inferred } else { Source::Observed };
         // The report also says whether the effects were counted, or only inferred from the responses.
         let effects_source = if ledger.infers_effects_from_responses() { Source::Inferred } else { Source::Observed };
@@ -77,8 +77,8 @@ impl Judge<'_> {
             untested: Vec::new(),
             has_fault_hit_task_with_effect: false,
             uncounted_first_calls: Vec::new(),
-            // A task's name is a value that the user has chosen to identify it, such as its order number.
-            has_task_names_but_no_keys: self.run_has_task_field
+            // The user can name tasks by an operation ID, such as an order number.
+            has_task_names_but_no_keys: self.run_has_explicit_operation_ids
                 && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: grouping_source,
             effects: effects_source,
@@ -95,16 +95,16 @@ impl Judge<'_> {
             assessment.remarks.insert(Remark::RepeatAfterSuccess);
         }
 
-        if self.needs_test(task_index) {
+        if self.is_untested(task_index) {
             assessment.untested.push(task.first_call);
             return;
         }
 
-        // A fault hit this task. That tests a write only if the effect is really this task's own. A faulted login, say,
-        // may have been credited by guess with the effect of an unfaulted order that ran beside it.
-        let is_credit_certain = !was_credited_by_guess;
-        let no_unfaulted_task_can_own_effect = self.unfaulted_possible_writers.is_empty();
-        if is_credit_certain || no_unfaulted_task_can_own_effect {
+        // The task was tested by a fault. But was it a write? Suppose that a fault hits a login, while an order without
+        // a fault runs beside it. The lab may wrongly guess that the login caused the order's effect.
+        let unfaulted_task_may_have_written = !self.unfaulted_possible_writers.is_empty();
+        let effect_may_belong_to_unfaulted_task = was_credited_by_guess && unfaulted_task_may_have_written;
+        if !effect_may_belong_to_unfaulted_task {
             assessment.has_fault_hit_task_with_effect = true;
         }
     }
@@ -115,7 +115,7 @@ impl Judge<'_> {
         let first_call = self.ledger.tasks.all[task].first_call;
         let reason = self.absence_reason(task);
         match reason {
-            AbsenceReason::AttemptAtOtherTask => {}
+            AbsenceReason::SameOperationAsTaskWithEffect => {}
             // The task's route, such as `POST /login`, never changed the count. The report lists such requests.
             AbsenceReason::LikelyRead => {
                 assessment.uncounted_first_calls.push(first_call);
@@ -133,15 +133,15 @@ impl Judge<'_> {
             }
         }
 
-        let needs_test = match reason {
-            AbsenceReason::AttemptAtOtherTask => false,
-            // A read needs no test, unless it may really be a write whose effect was credited to another task.
+        let is_listed_as_untested = match reason {
+            AbsenceReason::SameOperationAsTaskWithEffect => false,
+            // A read is listed only if no fault hit it, and it may be a write whose effect went to another task.
             AbsenceReason::LikelyRead => self.unfaulted_possible_writers.contains(&task),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
-                self.needs_test(task)
+                self.is_untested(task)
             }
         };
-        if needs_test {
+        if is_listed_as_untested {
             assessment.untested.push(first_call);
         }
     }
@@ -152,7 +152,8 @@ impl Judge<'_> {
         if self.may_have_credited_repeat_to_other_task() {
             assessment.doubts.insert(Doubt::Attribution);
         }
-        // A possible retry went to a route outside `--match`, and only a count could show its effect.
+        // A possible retry went to a route that the user has not declared a write with `--match`. Only a count could
+        // show its effect.
         if self.ledger.uncounted_retry().is_some() {
             assessment.doubts.insert(Doubt::Uncounted);
         }

@@ -1,5 +1,5 @@
-//! Finds a failed task's retries that the lab has listed as separate tasks. A task has *failed* if its client received
-//! no success.
+//! Finds retries that the lab has listed as separate tasks. A task has *failed* if its client received no success, even
+//! if it took effect. Such a task may be the *original* that another task retries.
 //!
 //! Two tasks are *linked* if certain parts of their requests are equal. Those parts are hashed into a *fingerprint*, so
 //! that a linked task can be found in constant time.
@@ -13,75 +13,83 @@ use super::Ledger;
 use crate::evidence::{Fingerprint, Identity};
 
 /// Which parts of two requests must be equal for their tasks to be linked. Each rule catches another kind of retry.
-/// No rule compares the fields of a payload that change in each attempt, such as `timestamp`.
+///
+/// The *caller* is known by its access token. An operation ID is a value such as an order number. *Similar* payloads
+/// differ at most in free text, such as a `note`. No rule compares fields such as `timestamp`.
+///
+/// | Rule                          | Caller | Route         | Key  | Operation ID | Payload                   |
+/// |-------------------------------|--------|---------------|------|--------------|---------------------------|
+/// | `AnyTask`                     |        |               |      |              |                           |
+/// | `AnyTaskWithoutOperationId`   |        |               |      | Not in retry |                           |
+/// | `SameOperationId`             |        |               |      | Same         |                           |
+/// | `SimilarRequest`              |        | Same          |      |              | Similar                   |
+/// | `SameRouteAndPayload`         |        | Same          |      |              | Same                      |
+/// | `SimilarRequestFromSameCaller`| Same   | Same          |      |              | Similar                   |
+/// | `SameExceptUuids`             | Same   | Same          |      |              | Same but for UUIDs, times |
+/// | `SimilarRequestWithSameKey`   |        | Same          | Same | Same, if any | Similar                   |
+/// | `SameKeyAndPayloadOnAnyRoute` | Same   |               | Same |              | Same                      |
+/// | `SameCallerAndKey`            | Same   | Same endpoint | Same | Same, if any |                           |
+///
+/// An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum LinkRule {
-    /// The retry may have changed everything.
     AnyTask,
-    /// The retry has no *name*, so it may belong to any failed task. A name identifies an operation. It comes from a
-    /// field that the user has chosen, such as `order_id`, or else from the customer in the mock API.
-    AnyUnnamedTask,
-    /// The retry may have changed everything but its name.
-    SameTaskName,
-    /// The retry has the same route and *essential* payload, which leaves out free text such as a reworded `note`.
+    AnyTaskWithoutOperationId,
+    SameOperationId,
     SimilarRequest,
-    /// The retry has kept even its `note`, but may have a new key or access token.
     SameRouteAndPayload,
-    /// A `SimilarRequest` with the same access token, by which the lab knows the caller.
     SimilarRequestFromSameCaller,
-    /// The same caller has built its request again, with new UUIDs and the current time.
     SameExceptUuids,
-    /// A `SimilarRequest` that has kept its idempotency key and any name, but may have a new access token.
-    SimilarRequestWithSameKeyAndName,
-    /// The same caller has resent its request, perhaps to a backup URL.
+    SimilarRequestWithSameKey,
     SameKeyAndPayloadOnAnyRoute,
-    /// The retry may have any payload, such as "one book" after "a book".
-    SameCallerKeyAndName,
+    SameCallerAndKey,
 }
 
 impl LinkRule {
     const ALL: [Self; 10] = [
         Self::AnyTask,
-        Self::AnyUnnamedTask,
-        Self::SameTaskName,
+        Self::AnyTaskWithoutOperationId,
+        Self::SameOperationId,
         Self::SimilarRequest,
         Self::SameRouteAndPayload,
         Self::SimilarRequestFromSameCaller,
         Self::SameExceptUuids,
-        Self::SimilarRequestWithSameKeyAndName,
+        Self::SimilarRequestWithSameKey,
         Self::SameKeyAndPayloadOnAnyRoute,
-        Self::SameCallerKeyAndName,
+        Self::SameCallerAndKey,
     ];
 
-    /// A value that is equal for linked tasks. `None` if the request lacks the key or name that this rule needs.
+    /// A value that is equal for linked tasks. `None` if the request lacks the key or ID that this rule needs.
     pub(super) fn fingerprint(self, identity: &Identity) -> Option<Fingerprint> {
-        let Identity { caller, route, endpoint, key, task_name, payload, outline, .. } = *identity;
+        let Identity { caller, route, endpoint, key, operation_id, payload, outline, .. } = *identity;
         let shared = match self {
-            Self::AnyTask | Self::AnyUnnamedTask => Fingerprint::of(()),
-            Self::SameTaskName => Fingerprint::of(task_name?),
+            // These two compare nothing. `fingerprint_as_retry` checks that the retry has no ID.
+            Self::AnyTask | Self::AnyTaskWithoutOperationId => Fingerprint::of(()),
+            Self::SameOperationId => Fingerprint::of(operation_id?),
+            // Similar payloads have the same *essential* payload.
             Self::SimilarRequest => identity.route_and_essential_payload(),
             Self::SameRouteAndPayload => Fingerprint::of((route, payload.stable)),
             Self::SimilarRequestFromSameCaller => Fingerprint::of((caller, identity.route_and_essential_payload())),
             // `without_uuids` is a hash of both the route and the payload.
             Self::SameExceptUuids => Fingerprint::of((caller, outline.without_uuids)),
 
-            // If a request has no key, these two rules use the user's `order_id` in its place.
-            Self::SimilarRequestWithSameKeyAndName => {
-                // The name is compared too, because orders 1 and 2 are two operations even under one key.
-                Fingerprint::of((identity.key_or_task_field()?, task_name, identity.route_and_essential_payload()))
+            // In the next two rules, an operation ID from the user stands in for a missing key.
+            Self::SimilarRequestWithSameKey => {
+                // Orders 1 and 2 are two operations even under one key, so the ID is always compared.
+                Fingerprint::of((identity.key_or_operation_id()?, operation_id, identity.route_and_essential_payload()))
             }
             Self::SameKeyAndPayloadOnAnyRoute => identity.caller_key_and_payload()?,
 
-            // An endpoint is a route without its ids, so `PUT /orders/1` matches `PUT /orders/2`.
-            Self::SameCallerKeyAndName => Fingerprint::of((caller, endpoint, task_name, key?)),
+            Self::SameCallerAndKey => Fingerprint::of((caller, endpoint, operation_id, key?)),
         };
+        // The fingerprints of all rules share one index, so the rule is part of the hash.
         Some(Fingerprint::of((self, shared)))
     }
 
     /// `None` if this rule does not accept the request as a retry.
     fn fingerprint_as_retry(self, retry: &Identity) -> Option<Fingerprint> {
         match self {
-            Self::AnyUnnamedTask if retry.task_name.is_some() => None,
+            Self::AnyTaskWithoutOperationId if retry.operation_id.is_some() => None,
             _ => self.fingerprint(retry),
         }
     }
@@ -159,39 +167,40 @@ impl<'a> RetryLinks<'a> {
     }
 
     /// Whether a later task that is linked to this failed task took effect.
-    pub(super) fn linked_later_task_took_effect(&self, failed_task: usize, rule: LinkRule) -> bool {
+    pub(super) fn retry_took_effect(&self, failed_task: usize, rule: LinkRule) -> bool {
         let Some(fingerprint) = self.fingerprint(failed_task, rule) else { return false };
         self.last_retry_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
     }
 
-    /// Whether a linked task took effect, although its client received no success. That task may be the original
-    /// attempt, and `task` its retry. The order in which the two tasks started is not checked.
-    pub(super) fn linked_failed_task_took_effect(&self, task: usize, rule: LinkRule) -> bool {
+    /// Takes `task` for a retry, and returns whether its original took effect. Any linked task that failed counts as
+    /// the original, whichever of the two started first.
+    pub(super) fn original_took_effect(&self, task: usize, rule: LinkRule) -> bool {
         self.fingerprint(task, rule).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
     /// Whether a fault touched a linked task that failed, in which case this operation has been tested.
-    pub(super) fn linked_failed_task_was_faulted(&self, task: usize, rule: LinkRule) -> bool {
+    pub(super) fn original_was_faulted(&self, task: usize, rule: LinkRule) -> bool {
         self.fingerprint(task, rule).is_some_and(|fingerprint| self.failed_under_fault.contains(&fingerprint))
     }
 
     /// Whether a later task took effect that could be this failed task's retry, however much that retry has changed.
-    pub(super) fn possible_retry_took_effect(&self, task: usize) -> bool {
-        // A retry can change its payload, its caller and even its route. So without a name to compare, any later
-        // task may be the retry.
-        if self.ledger.task_identity(task).task_name.is_none() {
-            return self.linked_later_task_took_effect(task, LinkRule::AnyTask);
+    pub(super) fn any_possible_retry_took_effect(&self, task: usize) -> bool {
+        // A retry can change its payload, its caller and even its route. So without an operation ID to compare, any
+        // later task may be the retry.
+        if self.ledger.task_identity(task).operation_id.is_none() {
+            return self.retry_took_effect(task, LinkRule::AnyTask);
         }
 
-        // A task with a different name is another operation, unless the client makes up a name for each attempt.
+        // The retry normally has the same operation ID, or none.
         let rules = [
-            LinkRule::SameTaskName,
-            LinkRule::AnyUnnamedTask,
-            // The client may send a made-up name in a header, and leave the payload unchanged.
+            LinkRule::SameOperationId,
+            LinkRule::AnyTaskWithoutOperationId,
+            // But a faulty client draws a random `order_id` for each attempt. If it sends that in a header, the payload
+            // stays the same.
             LinkRule::SimilarRequestFromSameCaller,
-            // The client may send a made-up name as a UUID in the payload.
+            // If it sends that in the payload, the payloads differ only in a UUID.
             LinkRule::SameExceptUuids,
         ];
-        rules.into_iter().any(|rule| self.linked_later_task_took_effect(task, rule))
+        rules.into_iter().any(|rule| self.retry_took_effect(task, rule))
     }
 }

@@ -22,6 +22,9 @@ use super::judge::Judge;
 use super::links::LinkRule;
 use crate::evidence::{Doubt, Outcome};
 
+/// The lab cannot tell a retry from a new operation. This doubt asks the user for an operation ID, such as `order_id`.
+const NEEDS_OPERATION_IDS: Doubt = Doubt::IdenticalTasks;
+
 /// Whether a total of effects that equals the intended number can be trusted.
 pub(super) enum TotalCheck {
     Trusted,
@@ -32,6 +35,7 @@ pub(super) enum TotalCheck {
 
 impl Judge<'_> {
     pub(super) fn check_total_for_lost_task(&self) -> TotalCheck {
+        // A lost task can even seem to have an effect, if the lab has credited it with another task's duplicate.
         if self.has_repeat_credited_to_rejected_task() {
             return TotalCheck::HidesLostTask;
         }
@@ -47,10 +51,9 @@ impl Judge<'_> {
             let unmatched = self.unmatched_writes_without_effect();
             let seemingly_lost = self.without_rewordings(unmatched);
             if !seemingly_lost.is_empty() {
-                // If each of these tasks may still be a retry, the loss is not proven. The doubt asks the user for a
-                // field, such as `order_id`, that identifies each operation.
+                // If each of these tasks may still be a retry, the loss is not proven.
                 return if self.all_have_weak_sign_of_retry(&seemingly_lost) {
-                    TotalCheck::Doubtful(Doubt::IdenticalTasks)
+                    TotalCheck::Doubtful(NEEDS_OPERATION_IDS)
                 } else {
                     TotalCheck::HidesLostTask
                 };
@@ -58,7 +61,7 @@ impl Judge<'_> {
         }
 
         if self.duplicate_may_hide_other_callers_loss() {
-            return TotalCheck::Doubtful(Doubt::IdenticalTasks);
+            return TotalCheck::Doubtful(NEEDS_OPERATION_IDS);
         }
 
         // No task seems lost, but that may rest on a guess about which request was a retry, or which caused an effect.
@@ -99,32 +102,31 @@ impl Judge<'_> {
 
     /// Whether one caller's order may be lost, while another caller's equal order took effect twice.
     ///
-    /// For example, Ann and Bob each want one book, so two effects are expected. Ann's order is lost, and Bob's is
-    /// duplicated. The lab cannot prove that, because it knows a caller only by an access token. "Bob" could
-    /// be Ann with a new token, who retries her order and then buys a second book.
+    /// For example, Ann and Bob each order one book, with their own access tokens. Ann's order is lost, and Bob's is
+    /// duplicated. The main rule misses this, because it takes Bob's similar request for Ann's retry. The loss is only
+    /// a suspicion, since the second token could also be Ann's after a refresh.
     fn duplicate_may_hide_other_callers_loss(&self) -> bool {
         // Look for Bob's two books.
         if !self.equal_requests_took_effect() {
             return false;
         }
 
-        // Look for Ann's lost order: it failed, and a similar request then took effect, but not clearly as her retry.
+        // Look for Ann's order, which failed before a similar request took effect. If that request has Ann's token or
+        // key, it is her retry, and nothing is lost. Otherwise it may be Bob's.
         let each_effect_has_own_key = self.each_effect_has_own_key();
         let mut failed_tasks = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_tasks.any(|failed_task| {
-            let similar_request_took_effect =
-                self.retry_links.linked_later_task_took_effect(failed_task, LinkRule::SimilarRequest);
-            similar_request_took_effect && !self.was_retried_by_same_caller(failed_task, each_effect_has_own_key)
+            let similar_request_took_effect = self.retry_links.retry_took_effect(failed_task, LinkRule::SimilarRequest);
+            similar_request_took_effect
+                && !self.retry_with_same_token_or_key_took_effect(failed_task, each_effect_has_own_key)
         })
     }
 
-    fn was_retried_by_same_caller(&self, failed_task: usize, each_effect_has_own_key: bool) -> bool {
-        if self.retry_links.linked_later_task_took_effect(failed_task, LinkRule::SimilarRequestFromSameCaller) {
+    fn retry_with_same_token_or_key_took_effect(&self, failed_task: usize, each_effect_has_own_key: bool) -> bool {
+        if self.retry_links.retry_took_effect(failed_task, LinkRule::SimilarRequestFromSameCaller) {
             return true;
         }
         // If every order has its own idempotency key, the key identifies Ann's retry even with a new access token.
-        // If the orders have a name, such as an `order_id`, that must match too.
-        each_effect_has_own_key
-            && self.retry_links.linked_later_task_took_effect(failed_task, LinkRule::SimilarRequestWithSameKeyAndName)
+        each_effect_has_own_key && self.retry_links.retry_took_effect(failed_task, LinkRule::SimilarRequestWithSameKey)
     }
 }

@@ -15,18 +15,19 @@ use crate::evidence::{Doubt, Fingerprint};
 impl Judge<'_> {
     pub(super) fn reason_one_task_may_be_two(&self) -> Option<Doubt> {
         let Ledger { tasks, task_results, .. } = self.ledger;
-        // One effect looks right, but is too few for two operations.
+        // Check the tasks with exactly one effect. If such a task is really two operations, one of them is lost.
         let mut calls_of_tasks_with_one_effect = tasks.calls.iter().filter(|call| task_results[call.task].effects == 1);
 
         // The clearest case comes first. A client stops retrying once it has a success. So if it charges 20, receives a
         // success, and then charges 35, the second call is probably a new operation.
-        if calls_of_tasks_with_one_effect.clone().any(|call| tasks.may_be_separate_operation(call)) {
+        if calls_of_tasks_with_one_effect.clone().any(|call| tasks.changes_payload_despite_success(call)) {
             return Some(Doubt::ChangedPayload);
         }
 
         let shared_keys = self.keys_of_several_tasks();
         let suspect = calls_of_tasks_with_one_effect.find(|call| self.may_be_new_operation(call, &shared_keys))?;
-        // A repeat follows a success, whereas a retry follows a failure.
+        // Both doubts say that the call may be either a resend or a new operation. The report calls a resend a *repeat*
+        // after a success, and otherwise a *retry*.
         Some(if suspect.follows_success { Doubt::PossibleRepeat } else { Doubt::PossibleRetry })
     }
 
@@ -39,19 +40,20 @@ impl Judge<'_> {
             // But suppose that the client also orders a lamp under this key. The lamp is a separate task, because its
             // item differs. This client gives old keys to new orders, so the second book may be a new order too.
             TaskBond::SharesOnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
-            // The book is ordered again under a new key. Or the calls share only the field by which the user has told
-            // the lab to group calls, such as `cart_id`.
-            TaskBond::SharesOnlyPayload | TaskBond::SharesOnlyTaskField => {
+            // The book is ordered again under a new key. Or the calls differ, and share only the operation ID that the
+            // user has chosen, such as a `cart_id`.
+            TaskBond::SharesOnlyPayload | TaskBond::SharesOnlyOperationId => {
                 // A client that already has a success has no reason to retry.
                 if call.follows_success {
                     return true;
                 }
-                // The task has one effect. That fits a second order only if the first call was lost or failed.
+                // If the service had handled both calls, two orders would have had two effects. The task has only one,
+                // so a second order is suspected only if the first call was lost or failed.
                 !self.service_handled_first_call(call.task)
             }
-            // The request has changed, and no key or task field ties it to the first call. For example, the lab's
+            // The request has changed, and no key or operation ID ties it to the first call. For example, the lab's
             // mock payment API groups all calls for one customer, although a customer may well pay twice.
-            TaskBond::NeitherKeyNorTaskField => true,
+            TaskBond::NeitherKeyNorOperationId => true,
         }
     }
 
@@ -63,7 +65,7 @@ impl Judge<'_> {
     }
 
     fn caller_and_key(&self, task: usize) -> Option<Fingerprint> {
-        LinkRule::SameCallerKeyAndName.fingerprint(self.ledger.task_identity(task))
+        LinkRule::SameCallerAndKey.fingerprint(self.ledger.task_identity(task))
     }
 
     fn service_handled_first_call(&self, task: usize) -> bool {

@@ -28,8 +28,8 @@ impl Judge<'_> {
             || self.has_effect_credited_to_read_during_replay()
     }
 
-    /// The repeats that may have written again. A delivery counts as a repeat if it was credited with no effect, while
-    /// another delivery of its task was. It is suspect unless its response rules out a write.
+    /// The repeats that may have written again. These are the deliveries that were credited with no effect, in a task
+    /// that has one. A delivery is left out if its response rules out a write, as a rejection or a replay does.
     fn suspect_repeats(&self) -> impl Iterator<Item = &Delivery> {
         self.ledger.deliveries.iter().filter(|delivery| {
             let task_has_effect = self.ledger.has_effect(delivery.task);
@@ -57,8 +57,8 @@ impl Judge<'_> {
         has_kept_key && self.ledger.has_effect_under_same_key(repeat.call)
     }
 
-    /// Whether the book's repeat may have written, but is listed as a third task beside the book and the lamp. That
-    /// happens if the repeat looks different, as with a refreshed access token.
+    /// Whether a repeat that `suspect_repeats` misses may have written. If the book is resent with a new access token,
+    /// the lab mistakes the repeat for a new task, which has no effect.
     fn has_repeat_listed_as_own_task(&self) -> bool {
         let mut tasks_without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
         tasks_without_effect.any(|task| {
@@ -70,7 +70,7 @@ impl Judge<'_> {
     }
 
     fn is_same_operation_as_task_with_effect(&self, task: usize) -> bool {
-        matches!(self.absence_reason(task), AbsenceReason::AttemptAtOtherTask)
+        matches!(self.absence_reason(task), AbsenceReason::SameOperationAsTaskWithEffect)
     }
 
     fn looks_like_new_write(&self, repeat: &Delivery) -> bool {
@@ -116,8 +116,11 @@ impl Judge<'_> {
         self.ledger.task_indices().filter(|task| self.ledger.task_results[*task].was_credited_by_guess)
     }
 
-    /// Whether the credited task may be a read, such as `POST /search`, and the book's repeat got a replay at the same
-    /// time. A replay normally has no effect, but a defective service may write again as it replays.
+    /// Whether an effect was credited to a request that may only read, while a replay ran beside it.
+    ///
+    /// For example, a search (`POST /search`) overlaps with the book's repeat, and the count rises. The repeat got a
+    /// replay, so the lab credits the search. But a search writes nothing, so a defective service may have ordered the
+    /// book again as it replayed.
     fn has_effect_credited_to_read_during_replay(&self) -> bool {
         let ledger = self.ledger;
         let replays = ledger.deliveries.iter().filter(|delivery| {
@@ -136,9 +139,9 @@ impl Judge<'_> {
     /// Whether a request succeeded without any sign of being a write.
     fn may_be_read_only(&self, delivery: &Delivery) -> bool {
         let ledger = self.ledger;
-        // Only a write needs a value by which to deduplicate it, whether an idempotency key or an order ID.
-        let has_key_or_order_id = ledger.task_identity(delivery.task).key_or_task_field().is_some();
-        !has_key_or_order_id
+        // Only a write needs a value by which the service can deduplicate it.
+        let has_key_or_operation_id = ledger.task_identity(delivery.task).key_or_operation_id().is_some();
+        !has_key_or_operation_id
             && delivery.response.outcome == Outcome::Success
             && !creates_object(delivery)
             && !ledger.attribution.endpoints_with_certain_effect.contains(&ledger.endpoint(delivery.task))

@@ -3,8 +3,7 @@
 //! For example, an order times out, and the client resends it with a newly generated `order_id`. The ledger sees two
 //! tasks, and this module pairs them. The pairs are guesses: they explain a verdict, and never decide one.
 //!
-//! A task is *acknowledged* once its client has received a success. Until then, it is either still running, or has
-//! failed and *awaits a retry*.
+//! Until its client has seen a success, a task is either still running, or has failed and *awaits a retry*.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -29,14 +28,14 @@ impl ChangedRetries {
     pub(super) fn add(&mut self, task_index: TaskId, tasks: &[Task]) {
         let identity = &tasks[task_index].identity;
         // Each `insert` makes this task the latest, and returns the task that was the latest until now.
-        let with_same_key = identity.key_or_task_field().and_then(|key| self.latest_by_key.insert(key, task_index));
+        let with_same_key = identity.key_or_operation_id().and_then(|key| self.latest_by_key.insert(key, task_index));
         let with_same_content = self.latest_by_content.insert(identity.outline.without_uuids, task_index);
         let previous = self.latest_by_endpoint.insert(identity.endpoint, task_index);
 
-        // If this task resembles an unacknowledged task, it becomes that task's retry, and replaces any earlier guess.
+        // If this task resembles one without a success, it becomes that task's retry, and replaces any earlier guess.
         // If it merely follows a failed task, it becomes the retry only if there is no guess yet.
         let mut similar = with_same_key.into_iter().chain(with_same_content);
-        if let Some(original) = similar.find(|task| !tasks[*task].is_acknowledged()) {
+        if let Some(original) = similar.find(|task| !tasks[*task].client_saw_success()) {
             self.retry_by_task.insert(original, task_index);
         } else if let Some(original) = previous.filter(|task| tasks[*task].awaits_retry()) {
             self.retry_by_task.entry(original).or_insert(task_index);
@@ -65,7 +64,7 @@ impl Ledger {
 
     /// `None` if the original task has succeeded after all.
     fn changed_retry(&self, original: TaskId, retry: TaskId) -> Option<ChangedRetry> {
-        if self.tasks.all[original].is_acknowledged() {
+        if self.tasks.all[original].client_saw_success() {
             return None;
         }
         Some(ChangedRetry {

@@ -20,7 +20,7 @@ use crate::evidence::{Outcome, Response};
 
 impl Ledger {
     /// Compares a delivery's response with the earlier ones, and then remembers it.
-    pub(super) fn register_response(&mut self, delivery: DeliveryId) -> ReturnedObject {
+    pub(super) fn compare_and_remember_response(&mut self, delivery: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[delivery];
         if !matches!(response.outcome, Outcome::Success | Outcome::Replay | Outcome::Accepted) {
             return ReturnedObject::Unknown;

@@ -6,7 +6,7 @@
 //!
 //! Two tasks are suspected of being one operation in two cases:
 //!
-//! - `PossibleRetry`: a task like "a book" took effect but is *unacknowledged*: its client received no clear success.
+//! - `PossibleRetry`: a task like "a book" took effect, but *failed* for its client, which saw no clear success.
 //!   The client had a reason to retry, and another task may be that retry.
 //! - `PossibleRepeat`: two tasks look like the same order from a job that was started twice. Neither need have failed.
 
@@ -24,7 +24,7 @@ impl Judge<'_> {
             return None;
         }
         let has_possible_rewording =
-            self.unacknowledged_tasks_with_effect().any(|task| self.may_have_other_attempt(task));
+            self.tasks_with_effect_despite_failure().any(|task| self.may_have_other_attempt(task));
         // A retry also becomes a second task if it goes to `/backup/orders` instead of `/orders`.
         if has_possible_rewording || self.may_have_retried_on_backup_route() {
             return Some(Doubt::PossibleRetry);
@@ -32,26 +32,31 @@ impl Judge<'_> {
         self.may_have_run_job_twice().then_some(Doubt::PossibleRepeat)
     }
 
-    /// Whether an earlier or a later task may be an attempt at the same operation as this unacknowledged task.
+    /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
     fn may_have_other_attempt(&self, task_index: usize) -> bool {
         // The lab may have mistaken a success for an error. The client then had no reason to retry, so a later task is
         // suspected only if it has nearly the same request, or the same key.
         if self.only_looked_like_error(task_index) {
-            return self.retry_links.linked_later_task_took_effect(task_index, LinkRule::SimilarRequest)
-                || self.retry_links.linked_later_task_took_effect(task_index, LinkRule::SameCallerKeyAndName);
+            return self.retry_links.retry_took_effect(task_index, LinkRule::SimilarRequest)
+                || self.retry_links.retry_took_effect(task_index, LinkRule::SameCallerAndKey);
         }
 
         // This task may be the original. Its retry is then a later task, perhaps with new words and a new key.
-        if self.retry_links.possible_retry_took_effect(task_index) {
+        if self.retry_links.any_possible_retry_took_effect(task_index) {
             return true;
         }
 
-        // This task may also be the retry. Its original may have been acknowledged since, and then gets no check of its
-        // own: "a book" times out, this task "one book" times out too, and "a book" is resent with success.
+        // This task may also be the retry:
+        //
+        // 1. "A book" times out.
+        // 2. This task, "one book", times out too.
+        // 3. "A book" is resent, and succeeds.
+        //
+        // Only tasks without any success come to this function, so this pair must be found from the retry's side.
         let task = &self.ledger.tasks.all[task_index];
-        // A retry with a name, such as an `order_id`, would have joined its original's task.
-        let can_be_separate_retry = task.identity.task_name.is_none();
-        can_be_separate_retry && task.began_after_unresolved_failure
+        // A retry with an operation ID, such as an `order_id`, would have joined its original's task.
+        let can_be_separate_retry = task.identity.operation_id.is_none();
+        can_be_separate_retry && task.began_while_other_task_awaited_retry
     }
 
     /// Whether a task's only response was probably a success, although its body read like an error. For example,
@@ -66,11 +71,11 @@ impl Judge<'_> {
         if !is_ambiguous_2xx {
             return false;
         }
-        // If the endpoint has answered another request with a clear `200 {"id": 1}`, its successes do not normally read
-        // like errors. So `200 {"error": "timeout"}` is probably a real error. "201 Created" is believed regardless.
-        let is_probably_real_error =
-            status != Some(201) && self.endpoints_with_success.contains(&ledger.endpoint(task));
-        if is_probably_real_error {
+        // "201 Created" is believed whatever its body says. But `200 {"error": "timeout"}` is probably a real error if
+        // the endpoint's successes are known to look different, like `200 {"id": 1}`.
+        let says_created = status == Some(201);
+        let endpoint_has_clear_successes = self.endpoints_with_success.contains(&ledger.endpoint(task));
+        if !says_created && endpoint_has_clear_successes {
             return false;
         }
 

@@ -12,7 +12,7 @@ use super::judge::Judge;
 use super::links::LinkRule;
 
 impl Judge<'_> {
-    pub(super) fn needs_test(&self, task: usize) -> bool {
+    pub(super) fn is_untested(&self, task: usize) -> bool {
         if self.ledger.tasks.all[task].was_faulted || self.resends_faulted_request(task) {
             return false;
         }
@@ -34,15 +34,15 @@ impl Judge<'_> {
     /// Whether this task resends the request of a task that was hit by a fault, and failed. The two requests must be
     /// *similar*: equal in route and payload, apart from free text such as a `note`.
     fn resends_faulted_request(&self, task: usize) -> bool {
-        let rule = if self.ledger.task_identity(task).task_name.is_some() {
-            // The request names its operation, say order 7. A retry keeps that name and any idempotency key, even if
+        let rule = if self.ledger.task_identity(task).operation_id.is_some() {
+            // The request has an operation ID, say order 7. A retry keeps that ID and any idempotency key, even if
             // a refreshed access token makes it look like another caller.
-            LinkRule::SimilarRequestWithSameKeyAndName
+            LinkRule::SimilarRequestWithSameKey
         } else {
-            // Without a name, only the caller's credentials tell a retry from another customer's order.
+            // Without an ID, only the caller's credentials tell a retry from another customer's order.
             LinkRule::SimilarRequestFromSameCaller
         };
-        self.retry_links.linked_failed_task_was_faulted(task, rule)
+        self.retry_links.original_was_faulted(task, rule)
     }
 
     /// Whether this task seems to retry the previous task, which was hit by a fault and failed without an effect.

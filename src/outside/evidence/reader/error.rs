@@ -1,7 +1,12 @@
 //! Classifies a text that is known to report an error. The result is a [`Reason`], such as `Timeout` or `RateLimit`.
 //!
 //! An error is *ambiguous* if the call may have succeeded unseen, as after a timeout, a broken connection or a 5xx
-//! status. A text often fits several reasons, so this module sets their order: the first that fits decides.
+//! status. It is *ordinary* if the call has clearly failed, as with "invalid amount", although an earlier step of the
+//! tool may have had an effect. A text often fits several reasons, so this module sets their order: the first that fits
+//! decides.
+//!
+//! Words that merely quote the call's arguments, such as a ticket's title "Login timed out", are ignored. That is why
+//! several steps receive `context.arguments`.
 //!
 //! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
@@ -20,7 +25,7 @@ use super::{Reason, ResponseKind, explicit_failure, http, page, rpc};
 pub(super) const LINE_BYTES_MAX: usize = 32 << 10;
 
 pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
-    // The error quotes a page such as `<title>502 Bad Gateway</title>`.
+    // The error quotes an HTML page such as `<title>502 Bad Gateway</title>`.
     if let Some(reason) = page::server_error(text, context.arguments) {
         return reason;
     }
@@ -57,8 +62,9 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
         return Reason::InvalidOutput;
     }
 
-    // A failure is explicit if the text names it: "Request timed out", "HTTP 404", or just "404". An ambiguous one
-    // decides at once. Any other waits until the end, because the rest of the text may show something worse.
+    // A failure is *explicit* if the text names it, as in "Request timed out", "HTTP 404", or just "404". The timeout
+    // is ambiguous, and decides at once. The 404 is kept for the last step, because the rest of the text may still show
+    // an ambiguous error.
     let bytes_per_end = LINE_BYTES_MAX / 2;
     let lines = FirstAndLastLine::new(text, context.arguments, bytes_per_end);
     let message = ErrorMessage::new(&lines, context.arguments);
@@ -85,10 +91,10 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     if lines.is_truncated {
         return Reason::TooLargeToRead;
     }
-    classify_unambiguous(&message, explicit, context.tool)
+    classify_ordinary_error(&message, explicit, context.tool)
 }
 
-fn classify_unambiguous(message: &ErrorMessage<'_>, explicit: Option<Reason>, tool: Option<&str>) -> Reason {
+fn classify_ordinary_error(message: &ErrorMessage<'_>, explicit: Option<Reason>, tool: Option<&str>) -> Reason {
     let phrases = &message.unquoted_phrases;
     // "Refund issued, but the address is invalid".
     if earlier_steps::reports_finished_step(phrases) {
@@ -96,8 +102,9 @@ fn classify_unambiguous(message: &ErrorMessage<'_>, explicit: Option<Reason>, to
     }
 
     if let Some(reason) = explicit {
-        // Suppose that the tool `pay` says "could not send the receipt: connection refused". `ToolReportsNotSent` would
-        // suggest that the payment was never sent, although only the receipt has failed.
+        // An explicit failure is normally the result. The exception is a failure of a later step. If the tool `pay`
+        // says "could not send the receipt: connection refused", `reason` claims that nothing was sent, although the
+        // payment may have been. A general refusal makes no such claim.
         let is_later_step = earlier_steps::blames_later_step(phrases, tool);
         return if is_later_step { Reason::RefusalAfterPossibleEffect } else { reason };
     }
@@ -107,6 +114,7 @@ fn classify_unambiguous(message: &ErrorMessage<'_>, explicit: Option<Reason>, to
     } else if phrases.has(PhraseList::RateLimit) {
         Reason::RateLimit
     } else if message.is_refusal {
+        // "Invalid amount". The words alone cannot show whether the tool did something before it refused.
         Reason::RefusalAfterPossibleEffect
     } else {
         Reason::OtherError

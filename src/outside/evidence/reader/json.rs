@@ -1,7 +1,8 @@
 //! Walks a JSON response to find out whether its call has failed.
 //!
-//! If two parts disagree, `max` keeps the later of: no sign of an error, confirmed, still running, a plain error, and
-//! an *ambiguous* error such as a timeout.
+//! Each part of the JSON gets a [`Classification`], with a specific `reason`, such as `Timeout`, and a broad `kind`. If
+//! two parts disagree, `max` keeps the more severe. From least to most severe, the kinds here are: a success, work that
+//! is still running, a plain error such as "invalid address", and an *ambiguous* error such as a timeout.
 //!
 //! After an ambiguous error, the guard blocks a retry until a person has checked. But a successful call may return
 //! stored data about some other timeout. If that is possible, the error is marked as a *guess*, and the guard normally
@@ -32,14 +33,15 @@ pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     let classification = classify_at_depth(value, 0, context).max(context.classify_by_error_flag());
     // `object_id` finds an id at any depth, as in `{"order": {"id": 7}}`.
     match classification.reason {
-        // In `{"id": 7, "status": "pending"}`, the call has finished: it made an object that is pending.
+        // In `{"id": 7, "status": "pending"}`, the call has succeeded: it made an object that is pending.
         Reason::StillRunning if object_id(value).is_some() => Reason::UnfinishedObject.into(),
         Reason::NoSignOfError if object_id(value).is_some() => Reason::Confirmed.into(),
         _ => classification,
     }
 }
 
-/// `object_depth` counts the objects around `value`. `Context::descend` has a separate limit, which also counts lists.
+/// `object_depth` counts the objects around `value`. `Context::descend` runs its closure one level deeper, and guards
+/// against JSON that is nested too deeply to read.
 fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Classification {
     if object_depth > OBJECT_DEPTH_MAX {
         return Reason::NoSignOfError.into();
@@ -47,7 +49,8 @@ fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -
     match value {
         Value::Object(object) => {
             let classification = context.descend(|inner| classify_object(object, object_depth, inner));
-            // `{"id": 7, "error": "invalid address"}` sounds like a refusal, but the call may have created object 7.
+            // `{"error": "invalid address"}` sounds like a refusal, so `import` normally assumes that nothing was
+            // written. With `"id": 7` beside it, the call may have created object 7, so it is a partial failure.
             let is_refusal = classification.reason == Reason::RefusalAfterPossibleEffect;
             if is_refusal && object_id(value).is_some() { Reason::PartialFailure.into() } else { classification }
         }
@@ -66,9 +69,9 @@ fn classify_items(items: &[Value], object_depth: usize, context: Context<'_>) ->
     for item in items {
         // In `{"jobs": [{"id": 1, "status": "failed"}]}`, an old job has failed, and not this call.
         // The items of a top-level list are never skipped, because they may be the results of a batch.
-        let looks_stored = object_depth > 0 && item.as_object().is_some_and(has_own_id);
+        let looks_like_existing_record = object_depth > 0 && item.as_object().is_some_and(has_own_id);
         // An item like `{"id": 1, "ok": false}` still counts, because it may be a result of this call.
-        if looks_stored && !has_false_success_flag(item) {
+        if looks_like_existing_record && !has_false_success_flag(item) {
             continue;
         }
         let classification = classify_at_depth(item, object_depth, context);
@@ -82,7 +85,7 @@ fn classify_items(items: &[Value], object_depth: usize, context: Context<'_>) ->
 
 fn classify_object(object: &Map<String, Value>, object_depth: usize, context: Context<'_>) -> Classification {
     let members: Vec<_> = object.iter().map(|(name, value)| Member::new(name, value)).collect();
-    // Members such as `error`, `ok` and `status` state the outcome directly.
+    // Members such as `error`, `ok` and `status` state the outcome directly. `stated.worst` is the most severe.
     let stated = StatedOutcome::of(&members, context);
 
     // Something around the object, such as `"isError": true`, has already reported a failure.

@@ -1,12 +1,12 @@
 //! The lab has grouped a request (a *call*) into an earlier task. How sure is it that the two are one operation? The
 //! same order under the same key is a retry, but under a new key it may be a second order.
 //!
-//! The user can choose a *task field*, such as `order_id`, whose value says which operation a call belongs to
-//! (`TaskName::Field`). Without one, the lab's mock payment API groups calls by their customer (`TaskName::Customer`).
+//! The user can choose a field, such as `order_id`, that holds each call's operation ID (`OperationId::Explicit`).
+//! Without one, the lab's mock payment API groups calls by their customer (`OperationId::Customer`).
 
 use super::Task;
 use crate::evidence::Identity;
-use crate::evidence::identity::TaskName;
+use crate::evidence::identity::OperationId;
 
 /// What a call has in common with the first call of its task. Unless the bond is `Firm`, the two may really be separate
 /// operations, and the verdict has to allow for that.
@@ -18,12 +18,12 @@ pub(in crate::evidence) enum TaskBond {
     SharesOnlyKey,
     /// The request is identical, but has a new idempotency key.
     SharesOnlyPayload,
-    /// The task field is the same, but the request has changed. If that field is `account`, charges of 20 and of 35 to
-    /// one account may be two orders.
-    SharesOnlyTaskField,
-    /// The request has changed, and neither an idempotency key nor a task field ties it to the first call. This usually
-    /// means that the calls share only their customer in the mock payment API.
-    NeitherKeyNorTaskField,
+    /// The explicit operation ID is the same, but the request has changed. If the user chose the field `account`,
+    /// charges of 20 and of 35 to one account may be two orders.
+    SharesOnlyOperationId,
+    /// The request has changed, and neither an idempotency key nor an explicit operation ID ties it to the first call.
+    /// This usually means that the calls share only their customer in the mock payment API.
+    NeitherKeyNorOperationId,
 }
 
 /// How a call's idempotency key compares with the first call's.
@@ -46,20 +46,22 @@ impl TaskBond {
 
         let is_identical = call.route == first.route && call.payload.exact == first.payload.exact;
         if is_identical {
-            // A new key suggests a second order, with two exceptions. A task field or a customer shows that the calls
+            // A new key suggests a second order, with two exceptions. An operation ID shows that the calls
             // belong together. And after a rejection, a new key is the right way to retry.
             let retries_rejection = task.client_saw_rejection() && task.awaits_retry();
-            let may_be_second_order = key == KeyComparison::New && call.task_name.is_none() && !retries_rejection;
+            let may_be_second_order = key == KeyComparison::New && call.operation_id.is_none() && !retries_rejection;
             return if may_be_second_order { Self::SharesOnlyPayload } else { Self::Firm };
         }
 
-        match (call.task_name, key) {
-            (Some(TaskName::Field(_)), KeyComparison::Same) => Self::Firm,
-            (Some(TaskName::Field(_)), KeyComparison::Absent) if has_only_incidental_changes(call, first) => Self::Firm,
-            (Some(TaskName::Field(_)), KeyComparison::Absent | KeyComparison::New) => Self::SharesOnlyTaskField,
-            (Some(TaskName::Customer(_)) | None, KeyComparison::Same) => Self::SharesOnlyKey,
-            (Some(TaskName::Customer(_)) | None, KeyComparison::Absent | KeyComparison::New) => {
-                Self::NeitherKeyNorTaskField
+        match (call.operation_id, key) {
+            (Some(OperationId::Explicit(_)), KeyComparison::Same) => Self::Firm,
+            (Some(OperationId::Explicit(_)), KeyComparison::Absent) if has_only_incidental_changes(call, first) => {
+                Self::Firm
+            }
+            (Some(OperationId::Explicit(_)), KeyComparison::Absent | KeyComparison::New) => Self::SharesOnlyOperationId,
+            (Some(OperationId::Customer(_)) | None, KeyComparison::Same) => Self::SharesOnlyKey,
+            (Some(OperationId::Customer(_)) | None, KeyComparison::Absent | KeyComparison::New) => {
+                Self::NeitherKeyNorOperationId
             }
         }
     }

@@ -75,13 +75,13 @@ impl Judge<'_> {
 
     /// For example, an order for "a book" timed out, and this task orders "one book".
     fn may_be_changed_retry(&self, task: usize) -> bool {
-        // A name, such as an order number, identifies the operation. The original must have the same name.
-        if self.ledger.task_identity(task).task_name.is_some() {
-            return self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameTaskName);
+        // The original must have the same operation ID, such as an order number.
+        if self.ledger.task_identity(task).operation_id.is_some() {
+            return self.retry_links.original_took_effect(task, LinkRule::SameOperationId);
         }
-        // There is no name to compare, so any task for which the client had no success could be the original.
-        self.ledger.tasks.all[task].began_after_unresolved_failure
-            || self.retry_links.linked_failed_task_took_effect(task, LinkRule::AnyTask)
+        // There is no ID to compare, so any task for which the client had no success could be the original.
+        self.ledger.tasks.all[task].began_while_other_task_awaited_retry
+            || self.retry_links.original_took_effect(task, LinkRule::AnyTask)
     }
 
     /// For example, this task orders "a book" and is delayed. The client times out, and "one book" takes effect first.
@@ -90,9 +90,9 @@ impl Judge<'_> {
         if !self.ledger.failed_for_client(task) {
             return false;
         }
-        let has_name = self.ledger.task_identity(task).task_name.is_some();
-        let rule = if has_name { LinkRule::SameTaskName } else { LinkRule::AnyTask };
-        self.retry_links.linked_later_task_took_effect(task, rule)
+        let has_id = self.ledger.task_identity(task).operation_id.is_some();
+        let rule = if has_id { LinkRule::SameOperationId } else { LinkRule::AnyTask };
+        self.retry_links.retry_took_effect(task, rule)
     }
 
     /// A task got only replays. The doubt depends on where their original response came from.

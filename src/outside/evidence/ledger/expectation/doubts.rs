@@ -109,7 +109,8 @@ impl Judge<'_> {
 
     /// Surplus ids may mean that the count has missed a duplicate, or only that every response gets a new id.
     fn report_surplus_ids(&self, intended: usize, assessment: &mut Assessment) {
-        // Each of these doubts is `Unsettled` if the ids name queued jobs, and otherwise `CountIncomplete`.
+        // A task with surplus ids gives the doubt `Unsettled` if they name queued jobs, and otherwise
+        // `CountIncomplete`.
         let id_doubts = || self.tasks_with_effect().filter_map(|task| self.doubt_about_surplus_ids(task));
 
         // The ids make the verdict unknown only if the count is unreliable.

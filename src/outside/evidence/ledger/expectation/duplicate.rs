@@ -37,12 +37,12 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether two effects share one call, one idempotency key or one value of the *task field*. That is the field by
-    /// which the user identifies an operation, as with `--key order_id`.
+    /// Whether two effects share one call, one idempotency key or one operation ID, such as an `order_id`.
     pub(super) fn has_duplicate_within_one_operation(&self) -> bool {
         let Ledger { tasks, task_results, .. } = self.ledger;
         tasks.all.iter().zip(task_results).any(|(task, task_result)| {
-            let is_one_operation = task_result.has_duplicate_under_one_call_or_key || task.identity.has_task_field();
+            let is_one_operation =
+                task_result.has_duplicate_under_one_call_or_key || task.identity.has_explicit_operation_id();
             // If the count rose while two tasks were running, the lab guessed its cause. A guess proves no duplicate.
             task_result.is_duplicated && is_one_operation && !task_result.was_credited_by_guess
         })
@@ -74,11 +74,11 @@ impl Judge<'_> {
     fn is_reworded_retry(&self, task_index: usize) -> bool {
         let task = &self.ledger.tasks.all[task_index];
         // Requests with the same `order_id` are grouped whatever their words, so a new task is a new operation.
-        if task.identity.has_task_field() {
+        if task.identity.has_explicit_operation_id() {
             return false;
         }
         // A client retries after a failure, or while its first attempt is still running.
-        let could_be_retry = task.began_after_unresolved_failure
+        let could_be_retry = task.began_while_other_task_awaited_retry
             || self.deliveries(task_index).any(|delivery| delivery.overlaps_other_task);
         could_be_retry && self.ledger.tasks.earlier_task_has_same_key(task_index)
     }

@@ -34,7 +34,7 @@ impl Judge<'_> {
         //   "a book"     A timeout        Yes      <- the original
         //   "one book"   A success        No       <- its deduplicated retry
         //   "a lamp"     A success        Yes
-        self.unacknowledged_tasks_with_effect().any(|original| !self.has_deduplicated_retry(original))
+        self.tasks_with_effect_despite_failure().any(|original| !self.has_deduplicated_retry(original))
     }
 
     /// Whether the next task, which is taken for the original's retry, succeeded without an effect.

@@ -28,41 +28,43 @@ impl Judge<'_> {
         self.possibly_lost_writes().filter(|task| !is_accounted_for(*task)).collect()
     }
 
-    /// The lab may have credited a request's effect to the wrong task if two tasks ran at the same time, or if the
-    /// service only queued the request (`Accepted`).
+    /// Whether the task may have had an effect, which the lab then credited to another task.
     fn effect_may_be_credited_elsewhere(&self, task: usize) -> bool {
         self.deliveries(task).any(|delivery| {
-            (delivery.overlaps_other_task || delivery.response.outcome == Outcome::Accepted)
-                && delivery.may_have_uncredited_effect()
+            // The count does not show who raised it if two tasks ran at once, or if the work was done later.
+            let was_queued = delivery.response.outcome == Outcome::Accepted;
+            let may_have_written = delivery.may_have_uncredited_effect();
+            may_have_written && (delivery.overlaps_other_task || was_queued)
         })
     }
 
     /// Whether this task failed, and a later task took effect that has a similar request, or the same key and payload.
     fn its_retry_took_effect(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task)
-            && (self.retry_links.linked_later_task_took_effect(task, LinkRule::SimilarRequest)
-                || self.retry_links.linked_later_task_took_effect(task, LinkRule::SameKeyAndPayloadOnAnyRoute))
+            && (self.retry_links.retry_took_effect(task, LinkRule::SimilarRequest)
+                || self.retry_links.retry_took_effect(task, LinkRule::SameKeyAndPayloadOnAnyRoute))
     }
 
     /// Whether this task is a deduplicated retry: it matches a task that failed for its client, but took effect.
     fn its_original_took_effect(&self, task: usize, no_tasks_share_an_id: bool) -> bool {
-        // These rules compare the idempotency key, or a name such as the order number. Either identifies an operation.
+        // These rules compare the idempotency key or the operation ID. Either is strong evidence of a retry.
         let strong_rules =
-            [LinkRule::SimilarRequestWithSameKeyAndName, LinkRule::SameKeyAndPayloadOnAnyRoute, LinkRule::SameTaskName];
-        if strong_rules.into_iter().any(|rule| self.retry_links.linked_failed_task_took_effect(task, rule)) {
+            [LinkRule::SimilarRequestWithSameKey, LinkRule::SameKeyAndPayloadOnAnyRoute, LinkRule::SameOperationId];
+        if strong_rules.into_iter().any(|rule| self.retry_links.original_took_effect(task, rule)) {
             return true;
         }
 
-        // A deduplicated retry gets the first order's id again, so two tasks share that id. If this task got an id and
-        // none is shared, it is a second order.
-        if no_tasks_share_an_id && self.succeeded_with_id(task) {
+        // A deduplicated retry gets the id of the original's order. A task that got an id of its own is a second order.
+        let got_id_of_its_own = no_tasks_share_an_id && self.succeeded_with_id(task);
+        if got_id_of_its_own {
             return false;
         }
         // Otherwise, a similar request from the same caller is taken for a retry.
-        self.retry_links.linked_failed_task_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
+        self.retry_links.original_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
     }
 
-    /// If two tasks receive order 1, only the later response is marked `OfOtherTask`. That can be either task's.
+    /// Whether no object, such as order 1, was returned to two tasks. Only the later of two such responses is marked
+    /// `OfOtherTask`. A delayed original can get its response after its retry, so every delivery is checked.
     fn no_tasks_share_an_id(&self) -> bool {
         self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask)
     }

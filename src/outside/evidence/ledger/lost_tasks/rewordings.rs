@@ -24,14 +24,13 @@ impl Judge<'_> {
             return tasks;
         }
 
-        // If the two books differ slightly, a duplicate is still likely. A task is then excused only if it also reuses
-        // an earlier task's key.
+        // If two orders took effect that differ only in a `note` or a UUID, a duplicate is still likely. A task is then
+        // excused only if it also reuses an earlier task's key.
         let requires_reused_key = self.nearly_same_words_took_effect_twice();
         let has_constant_key = self.has_constant_key();
         tasks.retain(|&task| {
-            let is_eligible = !requires_reused_key || self.ledger.tasks.earlier_task_has_same_key(task);
-            let is_excused = is_eligible && self.may_be_rewording(task, has_constant_key);
-            !is_excused
+            let lacks_required_key = requires_reused_key && !self.ledger.tasks.earlier_task_has_same_key(task);
+            lacks_required_key || !self.may_be_rewording(task, has_constant_key)
         });
         tasks
     }
@@ -39,7 +38,7 @@ impl Judge<'_> {
     fn may_be_rewording(&self, task: usize, has_constant_key: bool) -> bool {
         let ledger = self.ledger;
         // The task may be the first wording: "a lamp" fails without an effect, and "one lamp" then takes effect.
-        if ledger.failed_for_client(task) && self.retry_links.possible_retry_took_effect(task) {
+        if ledger.failed_for_client(task) && self.retry_links.any_possible_retry_took_effect(task) {
             return true;
         }
 
@@ -48,9 +47,9 @@ impl Judge<'_> {
             return true;
         }
 
-        // Requests with a name, such as an order number, are grouped by that name whatever their words. So a separate
-        // named task is a separate operation.
-        if ledger.task_identity(task).task_name.is_some() {
+        // Requests with an operation ID, such as an order number, are grouped by that ID whatever their words. So a
+        // separate task with an ID is a separate operation.
+        if ledger.task_identity(task).operation_id.is_some() {
             return false;
         }
         // "One book" comes right after the failed "a book". Tasks are numbered in order of arrival.
@@ -61,18 +60,22 @@ impl Judge<'_> {
         if self.got_response_of_other_task(task) {
             return true;
         }
-        // "One book" succeeds under any used key, as a deduplicated retry does. A known limit is that this also excuses
-        // a lamp that the service mistook for a repeat.
+        // "One book" succeeds with a key that an earlier task used, as a deduplicated retry does. A known limit is that
+        // this also excuses a lamp that the service mistook for a repeat.
         ledger.tasks.earlier_task_has_same_key(task) && !ledger.failed_for_client(task)
     }
 
     /// Whether the key alone shows that the task retries "a book", even if the service rejected that retry.
     fn key_points_to_failed_original(&self, task: usize, has_constant_key: bool) -> bool {
-        if !self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameCallerKeyAndName) {
+        if !self.retry_links.original_took_effect(task, LinkRule::SameCallerAndKey) {
             return false;
         }
-        // If the client sends this key with new orders too, the previous call with the key must also have failed.
-        if has_constant_key { self.ledger.tasks.all[task].reuses_key_of_failed_call } else { true }
+        if !has_constant_key {
+            return true;
+        }
+        // This client uses one key for everything, so only the key's latest use counts. If "a book" fails, "a pen"
+        // succeeds, and "a lamp" has no effect, the lamp follows a success, and is not taken for a retry.
+        self.ledger.tasks.all[task].reuses_key_of_failed_call
     }
 
     fn same_words_took_effect_twice(&self) -> bool {
@@ -81,9 +84,9 @@ impl Judge<'_> {
 
     /// Whether a failed task took effect, and so did a later task that differs only in a `note` or a UUID.
     fn nearly_same_words_took_effect_twice(&self) -> bool {
-        self.unacknowledged_tasks_with_effect().any(|task| {
-            self.retry_links.linked_later_task_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
-                || self.retry_links.linked_later_task_took_effect(task, LinkRule::SameExceptUuids)
+        self.tasks_with_effect_despite_failure().any(|task| {
+            self.retry_links.retry_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
+                || self.retry_links.retry_took_effect(task, LinkRule::SameExceptUuids)
         })
     }
 
@@ -91,9 +94,7 @@ impl Judge<'_> {
     fn has_constant_key(&self) -> bool {
         let identities = self.tasks_with_effect().map(|task| self.ledger.task_identity(task));
         let mut seen = HashSet::new();
-        identities
-            .filter_map(|identity| LinkRule::SameCallerKeyAndName.fingerprint(identity))
-            .any(|key| !seen.insert(key))
+        identities.filter_map(|identity| LinkRule::SameCallerAndKey.fingerprint(identity)).any(|key| !seen.insert(key))
     }
 
     /// Whether the network delivered one call twice, and both copies took effect.
@@ -111,12 +112,12 @@ impl Judge<'_> {
     /// Whether a failed task took effect, and so did the next request, which had its key and payload but another route.
     fn took_effect_on_two_routes(&self) -> bool {
         let tasks = &self.ledger.tasks;
-        self.unacknowledged_tasks_with_effect().any(|task| {
+        self.tasks_with_effect_despite_failure().any(|task| {
             let Some(next) = tasks.all.get(task + 1) else { return false };
             let Some(original) = tasks.all[task].identity.caller_key_and_payload() else { return false };
             let has_same_key_and_payload = next.identity.caller_key_and_payload() == Some(original);
             // A request that was sent before the client had seen any failure is not a retry.
-            has_same_key_and_payload && next.began_after_unresolved_failure && self.ledger.has_effect(task + 1)
+            has_same_key_and_payload && next.began_while_other_task_awaited_retry && self.ledger.has_effect(task + 1)
         })
     }
 }

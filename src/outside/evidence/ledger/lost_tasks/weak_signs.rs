@@ -1,6 +1,6 @@
 //! The lab is about to report a task as lost, because it has no effect. Could the task be a harmless retry instead?
 //!
-//! 1. A client orders "book". The order takes effect, but *fails*: the client receives no success.
+//! 1. A client orders "book". The order takes effect, but the client sees a failure. Such a task is an *original*.
 //! 2. The client orders "lamp", which takes effect.
 //! 3. The client retries its first order in other words, as "one book". The retry has no effect.
 //!
@@ -17,11 +17,11 @@ use crate::evidence::ledger::links::LinkRule;
 impl Judge<'_> {
     pub(super) fn all_have_weak_sign_of_retry(&self, seemingly_lost: &[usize]) -> bool {
         let each_effect_has_own_key = self.each_effect_has_own_key();
-        // An *original* is a task like "book", which failed but took effect. A retry must come after some original.
-        // Tasks are numbered in order of arrival, so it is enough to compare with the first.
-        let first_original = self.unacknowledged_tasks_with_effect().next();
+        // A retry must come after some original. Tasks are numbered in order of arrival, so it is enough to compare
+        // with the first.
+        let first_original = self.tasks_with_effect_despite_failure().next();
         let first_concurrent_original = self
-            .unacknowledged_tasks_with_effect()
+            .tasks_with_effect_despite_failure()
             .find(|task| self.deliveries(*task).any(|delivery| delivery.overlaps_other_task));
 
         seemingly_lost.iter().all(|&task| {
@@ -30,9 +30,9 @@ impl Judge<'_> {
                 return true;
             }
 
-            // The user can choose a field that names each task, such as `order_id`. A reworded retry then joins the
-            // task of the same name, and does not become a task of its own. So the signs below do not apply.
-            if self.run_has_task_field {
+            // With an operation ID, such as `order_id`, a reworded retry joins its original's task, and does not become
+            // a task of its own. So the signs below do not apply.
+            if self.run_has_explicit_operation_ids {
                 return false;
             }
 
@@ -50,14 +50,14 @@ impl Judge<'_> {
         })
     }
 
+    /// Whether the task reuses the key of a request for which the client saw a failure.
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        // The key belongs to a task that took effect, and whose client never received a success.
-        if self.retry_links.linked_failed_task_took_effect(task, LinkRule::SameCallerKeyAndName) {
-            return true;
-        }
-        // It is also enough that the previous request with this key had failed at the time. For example, "book" times
-        // out, "one book" reuses its key, and only then is "book" resent with success.
-        self.ledger.tasks.all[task].reuses_key_of_failed_call
+        // "book" times out for good, and "one book" has its key.
+        let has_key_of_original = self.retry_links.original_took_effect(task, LinkRule::SameCallerAndKey);
+        // If the client later resends "book" with success, "book" no longer counts as an original. It is then enough
+        // that the key's latest call had failed when "one book" was sent.
+        let previous_call_had_failed = self.ledger.tasks.all[task].reuses_key_of_failed_call;
+        has_key_of_original || previous_call_had_failed
     }
 
     /// Whether the task was rejected, and an earlier task had used its key.

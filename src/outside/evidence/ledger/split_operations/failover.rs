@@ -45,13 +45,13 @@ impl Judge<'_> {
         self.has_repeat_with_same_name() || self.has_repeat_between_attempts()
     }
 
-    /// Whether B also has A's *name*: the field that the user says identifies an operation, as with `--key order_id`.
+    /// Whether B also has A's operation ID, from a field that the user has chosen, as with `--key order_id`.
     fn has_repeat_with_same_name(&self) -> bool {
         let mut seen = HashSet::new();
         let tasks = self.tasks_with_effect().map(|task| &self.ledger.tasks.all[task]);
-        for task in tasks.filter(|task| task.identity.has_task_field()) {
-            let is_repeat = !seen.insert((task.identity.task_name, task.identity.payload.stable));
-            if is_repeat && task.began_after_unresolved_failure {
+        for task in tasks.filter(|task| task.identity.has_explicit_operation_id()) {
+            let is_repeat = !seen.insert((task.identity.operation_id, task.identity.payload.stable));
+            if is_repeat && task.began_while_other_task_awaited_retry {
                 return true;
             }
         }
@@ -71,7 +71,7 @@ impl Judge<'_> {
             met.extend(request.key.map(Requirement::Key));
             met.extend(request.route_without_prefix.map(Requirement::RouteAfterPrefix));
             let mut last_calls = met.into_iter().filter_map(|met| last_call_by_pattern.get(&pattern(met)));
-            if task.began_after_unresolved_failure && last_calls.any(|last| task.first_call < *last) {
+            if task.began_while_other_task_awaited_retry && last_calls.any(|last| task.first_call < *last) {
                 return true;
             }
 

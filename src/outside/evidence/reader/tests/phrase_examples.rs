@@ -8,8 +8,8 @@
 //! The heading names a [`PhraseList`], and each line is `phrase | example`. This example must contain "timed out", and
 //! the reader must classify it as [`Reason::Timeout`]. In a phrase, `^` and `$` mark the start and the end of a clause.
 //!
-//! Each reason belongs to a broader [`ResponseKind`]. "Invalid amount" is an `OrdinaryError`: the call has failed.
-//! "Timed out" is an `AmbiguousError`: the call may have succeeded.
+//! Each reason belongs to a broader [`ResponseKind`]. "Timed out" is an `AmbiguousError`: the call may have succeeded.
+//! "Invalid amount" is an `OrdinaryError`: the call has failed, although an earlier step of it may have had an effect.
 //!
 //! Most examples are read as a result of the tool `pay`. A *flagged* result has `"isError": true`.
 
@@ -77,7 +77,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::GenericError => flagged == Reason::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         PhraseList::HttpBodyPrefix => flagged == Reason::ErrorWithoutCause,
-        // "[Invalid] amount".
+        // "[Invalid] amount" is an `OrdinaryError`. It sounds like a refusal, but words cannot rule out an effect.
         PhraseList::Refusal => flagged == Reason::RefusalAfterPossibleEffect,
         // "The user doesn't want to proceed". In a log, the harness wrote that. In a live result, the tool did.
         PhraseList::NotRun => {
@@ -90,8 +90,9 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::ConnectTimeout | PhraseList::NotConnected | PhraseList::MainRequestVerb => {
             flagged == Reason::ToolReportsNotSent
         }
-        // If the connection was for a later step, the payment may have been made: "[Could not] send the receipt:
-        // connection refused", or "Connection refused [after charging] the card".
+        // If the connection was for a later step, the reader must not say "not sent". It reports a general refusal, as
+        // for "Invalid amount". Examples are "[Could not] send the receipt: connection refused", and "Connection
+        // refused [after charging] the card".
         PhraseList::FailedTo | PhraseList::AfterEarlierStep => flagged == Reason::RefusalAfterPossibleEffect,
 
         // --- Phrases that cancel another match ---
@@ -102,7 +103,8 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // "Order placed, the address is wrong" reports a finished step before the error, which is a `PartialFailure`.
         // "Order [not] placed, the address is wrong" reports no finished step.
         PhraseList::Negation => flagged != Reason::PartialFailure && !flagged.is_ambiguous(),
-        // "Invalid" normally marks a refusal. But "invalid response" is a failure after the request was handled.
+        // "Invalid" normally marks a refusal, but "[invalid response]" does not. The phrase only cancels the refusal,
+        // which leaves an error of no particular sort.
         PhraseList::LateFailure => flagged == Reason::OtherError,
 
         // --- Success and progress ---
