@@ -1,8 +1,10 @@
 //! The grid of runs: every strategy under every fault.
 //!
-//! Strategies are the columns, and faults are the rows. A grid is built *around* the user's scenario, which the code
-//! calls `own`. Every cell takes that scenario's task, contract and network. If the scenario has a custom strategy or
-//! fault, the grid gets another column or row.
+//! Strategies are the columns, and faults are the rows. Each cell runs the grid's `base` scenario, with the column's
+//! strategy and the row's fault.
+//!
+//! A grid is built *around* the user's scenario, which means that `base` starts as a copy of that scenario. If the
+//! scenario has a custom strategy or fault, the grid gets another column or row.
 //!
 //! ```text
 //!             naive retry   …   pinned key   mine      `strategies`
@@ -70,24 +72,24 @@ impl Default for Sets {
 /// The public fields are released, and cannot be renamed. Accessors such as `cursor()` give them clearer names.
 #[derive(Clone, Debug)]
 pub struct Grid {
-    /// The settings that all cells share. A cell's scenario is `base`, with the column's strategy and the row's fault.
+    /// The settings that all cells share: the user's scenario, with the contract that is now selected.
     pub base: Scenario,
     /// The columns: first the presets, and then the user's strategies.
     pub strategies: Vec<Strategy>,
     /// The rows: first the presets, and then the user's faults.
     pub faults: Vec<Fault>,
 
-    // A `Scenario` cannot say whether a key is hashed or pinned, so a cell takes its keys from these two fields.
-    /// How each of `strategies` makes its key.
+    /// How each of `strategies` makes its key. A `Strategy` alone cannot say whether its key is hashed or pinned.
     column_keys: Vec<ColumnKey>,
-    /// Supplies only the keys of any further agents, such as a second worker.
-    spec_for_other_agents: RunSpec,
+    /// Tells each cell how any further agents, such as a second worker, make their keys. Nothing else in it is used.
+    cell_template: RunSpec,
 
-    // These fields are kept so that the grid can be rebuilt with the same choices, as after a change of contract.
+    // No cell reads the next three fields. They record which strategies, faults and contracts the user can select, so
+    // that a rebuilt grid offers the same ones.
     pub sets: Sets,
-    /// The user's scenario, `[as opened, as last edited]`. The strategy, fault and contract of each stay selectable.
+    /// The user's own scenario, `[as opened, as last edited]`. Selecting another contract does not change it.
     pub own: [Scenario; 2],
-    /// The same two scenarios, with their keys and circumstances.
+    /// The two scenarios of `own`, together with their keys and circumstances.
     own_specs: OwnSpecs,
 
     /// The cell whose run the user has opened.
@@ -112,8 +114,7 @@ pub struct Grid {
     /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
 
-    /// Keeps the user's place in time as they switch between cells. It holds `[requested, shown]`. A switch at 90 s to
-    /// a run that ends at 34 s stores `[90 s, 34 s]`, so that the next switch can return to 90 s.
+    /// Two times that `select_cell` remembers between calls. They are explained there.
     pub clock: [Time; 2],
 }
 
@@ -123,6 +124,8 @@ impl Grid {
         let sets = &self.sets;
         let all = self.outcomes.len();
         let standard = sets.strategies.len() * sets.faults.len();
+
+        // The custom columns and rows come after those of `sets`.
         let strategies = self.strategies.iter().skip(sets.strategies.len()).map(names::strategy_title);
         let faults = self.faults[sets.faults.len()..].iter().map(|fault| fault.name.to_string());
         let custom_names: Vec<String> = strategies.chain(faults).filter(|name| !name.is_empty()).collect();
@@ -163,10 +166,12 @@ impl Grid {
 
     /// Makes `cell` the chosen cell, and returns the time at which to show its run.
     ///
-    /// The new run normally opens at the same time, rounded down to a whole second or an event.
+    /// The *requested* time is normally `time_before_switch`. The time that is *shown* can be earlier, because it is
+    /// limited to the end of the new run, and rounded down to a whole second or an event.
     ///
-    /// A short run must not make the user lose their place. Suppose that they switch at 90 s to a run that ends at
-    /// 34 s. That run opens at 34 s. If they switch again without moving the clock, the next run opens at 90 s.
+    /// Both times are remembered, so that a short run does not make the user lose their place. Suppose that they switch
+    /// at 90 s to a run that ends at 34 s. Then 90 s is requested, and 34 s is shown. If they switch again without
+    /// moving the clock, 90 s is requested again.
     pub(crate) fn select_cell(&mut self, cell: Cell, time_before_switch: Time) -> Time {
         self.chosen = cell;
         self.shows_seen = false;
@@ -176,9 +181,7 @@ impl Grid {
         let requested = if has_clock_moved { time_before_switch } else { last_requested };
 
         let run = self.current_run();
-        let just_after_requested = requested.min(run.end()) + SimDuration::ms(1);
-        // Round down to the last whole second or event.
-        let shown = clock::stop_before(&[run], just_after_requested);
+        let shown = clock::stop_at_or_before(&[run], requested.min(run.end()));
         self.clock = [requested, shown];
         shown
     }
@@ -228,11 +231,12 @@ impl Grid {
         self.own.iter().all(|scenario| scenario.contract != self.base.contract)
     }
 
-    /// The selectable contracts: the original, the edited one, then the presets.
+    /// The selectable contracts: that of the scenario as opened, that of the edited scenario, and then the presets.
     pub fn contracts(&self) -> Vec<Contract> {
         let [opened, edited] = &self.own;
         let presets = named_contracts(&edited.contract);
-        own_first(&opened.contract, own_first(&edited.contract, presets))
+        let edited_and_presets = own_first(&edited.contract, presets);
+        own_first(&opened.contract, edited_and_presets)
     }
 
     /// The index of the current contract in [`Self::contracts`].

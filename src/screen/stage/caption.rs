@@ -149,7 +149,7 @@ impl Vocabulary for Scene<'_> {
         distinguishing_operation_id(self.trace, agent).map_or_else(|| agent.to_string(), str::to_owned)
     }
 
-    /// The stage's short name for a key, such as `25D8`. With `None`, a sentence that needs the key quotes it in full.
+    /// The stage's short name for a key, such as `25D8`. If this returns `None`, the key is quoted in full.
     fn key(&self, key: Key) -> Option<String> {
         // Short names are used only once a lesson has introduced keys. A `Given` key, which comes from a real client or
         // is a hash of the arguments, is always quoted in full.

@@ -137,11 +137,11 @@ impl<'a> RunHistory<'a> {
     /// to `second`. There are more if a request between them had no effect:
     ///
     /// ```text
-    /// request 1 charges      `first`
+    /// request 1 charges      `first`, and the first interval's `previous`
     ///   response 1 is lost     first interval
-    /// request 2 is lost
+    /// request 2 is lost      the first interval's `retry`, and the last interval's `previous`
     ///   the agent restarts     last interval
-    /// request 3 charges      `second`
+    /// request 3 charges      `second`, and the last interval's `retry`
     /// ```
     fn explain_retry(self, first: &FirstRequest<'a>, second: &Message) -> Repeat {
         let mut intervals = self.intervals_after(first.request).take_while(|interval| interval.retry.id <= second.id);
@@ -207,7 +207,7 @@ impl<'a> RunHistory<'a> {
             return Repeat::new(agent_id, kind, format!("{}, so {sender} retried", obstacle.clause), causes);
         }
 
-        // Nothing went wrong with the previous request. It had either succeeded, or was still waiting for its response.
+        // The previous request met no obstacle. So if its wait had ended before the retry, it had succeeded.
         let has_succeeded = self.end_of_wait(previous).is_some_and(|end| end.at <= retry.sent_at);
         let when = if has_succeeded { "although it had succeeded" } else { "without waiting for its response" };
         let clause = format!("{sender} repeated {} {when}", self.trace.message_label(previous.id));

@@ -36,7 +36,7 @@ impl GridBuilder {
     fn new(spec: &RunSpec) -> Self {
         Self {
             preset_sets: Sets::default(),
-            own_specs: OwnSpecs { opened: spec.clone(), edited: spec.clone() },
+            own_specs: OwnSpecs { opened: spec.clone(), latest: spec.clone() },
             circumstances: GridCircumstances::of(spec),
             preset_timeout: None,
         }
@@ -54,12 +54,12 @@ impl GridBuilder {
 
     /// Builds the grid, and computes every cell's outcome.
     ///
-    /// The cell of `chosen_run` is the one that opens on screen. All other cells copy that run's task, contract and
-    /// network.
+    /// `chosen_run` is the run to open on screen. In a new grid, that is the user's scenario. In a rebuilt grid, it can
+    /// be any cell's run. It always gets a column and a row, and all cells copy its task, contract and network.
     pub(super) fn build(self, chosen_run: &RunSpec) -> Grid {
         let Self { preset_sets, own_specs, circumstances, preset_timeout } = self;
 
-        let own_columns = [&own_specs.opened, &own_specs.edited].map(StrategyColumn::of_spec);
+        let own_columns = [&own_specs.opened, &own_specs.latest].map(StrategyColumn::of_spec);
         let chosen_column = StrategyColumn::of_spec(chosen_run);
         let columns =
             list_columns(&preset_sets, &own_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
@@ -76,11 +76,11 @@ impl GridBuilder {
         let cell_count = strategies.len() * faults.len();
 
         let mut grid = Grid {
-            // The released fields `base` and `own` hold `Scenario`s, which cannot say whether a key is hashed or
-            // pinned. So the grid keeps the full specs beside them.
             base: chosen_run.base_scenario().clone(),
-            spec_for_other_agents: without_drift(chosen_run),
-            own: [&own_specs.opened, &own_specs.edited].map(|spec| spec.base_scenario().clone()),
+            cell_template: cell_template(chosen_run),
+
+            // `own` is the public form of `own_specs`, and holds only the scenarios.
+            own: [&own_specs.opened, &own_specs.latest].map(|spec| spec.base_scenario().clone()),
             own_specs,
 
             sets: preset_sets,
@@ -116,7 +116,7 @@ impl Grid {
         GridBuilder::new(spec).build(spec)
     }
 
-    /// The grid for `spec` that shares all three settings with the presets.
+    /// The grid for `spec` that shares its timeout, crash and rewording with the presets.
     pub(crate) fn with_presets_adapted_to(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
     }
@@ -139,25 +139,16 @@ impl Grid {
     }
 
     /// The grid for an edited scenario, which shares all three settings. The scenario as opened stays selectable.
-    pub(crate) fn around_edited_spec(&self, edited: &RunSpec) -> Self {
-        let mut builder = GridBuilder::new(edited).share_timeout(edited).share_crash_and_rewording(edited);
-        // An edited strategy or fault replaces the opened one if both have the same name, as after an edit in a
-        // challenge. Otherwise the grid would have two columns or rows that the user could not tell apart.
-        builder.own_specs.opened = self.own_specs().opened.edited(|opened| {
-            if opened.base_scenario.strategy.name == edited.base_scenario().strategy.name {
-                opened.set_policy(edited.policy());
-            }
-            if opened.base_scenario.fault.name == edited.base_scenario().fault.name {
-                opened.base_scenario.fault = edited.base_scenario().fault.clone();
-            }
-        });
-        builder.build(edited)
+    pub(crate) fn around_edited_spec(&self, latest: &RunSpec) -> Self {
+        let mut builder = GridBuilder::new(latest).share_timeout(latest).share_crash_and_rewording(latest);
+        builder.own_specs.opened = replace_parts_with_same_name(&self.up_to_date_own_specs().opened, latest);
+        builder.build(latest)
     }
 
     pub(super) fn to_builder(&self) -> GridBuilder {
         GridBuilder {
             preset_sets: self.sets.clone(),
-            own_specs: self.own_specs(),
+            own_specs: self.up_to_date_own_specs(),
             circumstances: self.circumstances.clone(),
             preset_timeout: self.preset_timeout,
         }
@@ -169,7 +160,8 @@ impl Grid {
             self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
         let grid = GridBuilder { preset_sets, ..self.to_builder() }.build(&chosen_run);
         let cursor = self.matching_cell_in(&grid, self.cursor());
-        // If a recorded run is on screen, it stays there. The app supplies its trace with `inherit_recorded_run`.
+        // `shows_seen` says whether a real client's recording is on screen. Only that flag is copied here. The app
+        // copies the recording itself, with `inherit_recorded_run`.
         Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
     }
 
@@ -185,8 +177,23 @@ impl Grid {
     }
 }
 
-/// Drops the strategy's drift, which may be large. Every cell copies the result, and then replaces the strategy anyway.
-fn without_drift(spec: &RunSpec) -> RunSpec {
+/// A copy of `opened` that takes the strategy of `latest` if their names are equal, and likewise the fault.
+///
+/// For example, the user edits "mine" without renaming it. If both versions stayed, two columns would be called "mine".
+fn replace_parts_with_same_name(opened: &RunSpec, latest: &RunSpec) -> RunSpec {
+    opened.edited(|copy| {
+        if copy.base_scenario.strategy.name == latest.base_scenario().strategy.name {
+            copy.set_policy(latest.policy());
+        }
+        if copy.base_scenario.fault.name == latest.base_scenario().fault.name {
+            copy.base_scenario.fault = latest.base_scenario().fault.clone();
+        }
+    })
+}
+
+/// The spec that each cell clones, and then fills with its own strategy and fault.
+fn cell_template(spec: &RunSpec) -> RunSpec {
+    // No cell uses this strategy. Its drift can hold long arguments, so dropping the drift makes the clones cheaper.
     spec.edited(|parts| parts.base_scenario.strategy.drift = None)
 }
 
@@ -194,7 +201,7 @@ fn without_drift(spec: &RunSpec) -> RunSpec {
 fn list_rows(sets: &Sets, own_specs: &OwnSpecs) -> Vec<Fault> {
     let mut faults = sets.faults.clone();
     let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
-    let own_faults = [&own_specs.opened, &own_specs.edited].map(|spec| &spec.base_scenario().fault);
+    let own_faults = [&own_specs.opened, &own_specs.latest].map(|spec| &spec.base_scenario().fault);
     for fault in extra_presets.iter().chain(own_faults) {
         find_or_push(&mut faults, fault);
     }

@@ -2,6 +2,9 @@
 //!
 //! For example, a custom strategy with a timeout of 10 s gives five columns: four presets and the custom one. With a
 //! `preset_timeout` of 10 s, the presets wait just as long, so that none looks safe merely because it waits longer.
+//!
+//! A [`StrategyColumn`] holds a strategy, and how its key is made, such as hashed or pinned. The grid has only one
+//! column for each strategy. The preset `pinned-key` and its older form, `pinned-intent-key`, count as one strategy.
 
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::model::by_name::Preset as _;
@@ -25,9 +28,8 @@ pub(super) fn list_columns(
     let mut columns = preset_columns(presets, preset_timeout);
 
     if model_rewords {
-        // Some strategies say only that all attempts share a key (`per-intent`), and not whether that key is hashed or
-        // pinned. A reworded retry could then carry the old key or a new one. The outcome would be a guess, so leave
-        // those strategies out.
+        // Leave out each strategy that does not say whether a reworded retry carries the old key or a new one. Its
+        // outcome would be a guess.
         columns.retain(|column| !column.is_ambiguous_under_rewording());
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
         if !columns.iter().chain(user_columns).chain([selected]).any(StrategyColumn::is_hashed) {
@@ -35,27 +37,23 @@ pub(super) fn list_columns(
         }
     }
 
-    // Add the user's strategies. A strategy that already has a column does not get a second one.
-    for column in user_columns.iter().chain([selected]) {
-        // The run on screen needs a cell, so its strategy is never left out or changed.
-        if column == selected {
-            replace_or_push(&mut columns, column.clone());
-            continue;
-        }
-        if model_rewords && column.is_ambiguous_under_rewording() {
+    for column in user_columns {
+        // The selected strategy is never left out or changed.
+        let is_selected = column == selected;
+        if !is_selected && model_rewords && column.is_ambiguous_under_rewording() {
             continue;
         }
 
-        // If the user's strategy is just a preset, give it the same timeout as the other presets, so that it merges
-        // with that preset's column. Otherwise, opening "naive retry" and editing the timeout would give two
-        // "naive retry" columns, because the version as opened still has the old timeout.
-        let column = if is_preset(presets, &column.strategy) {
-            column.clone().with_timeout(preset_timeout)
-        } else {
-            column.clone()
-        };
+        // A preset that the user has opened gets the same timeout as the other presets. Otherwise, opening
+        // "naive retry" and editing the timeout to 10 s would give two "naive retry" columns, with 30 s and with 10 s.
+        let takes_preset_timeout = !is_selected && is_preset(presets, &column.strategy);
+        let column = if takes_preset_timeout { column.clone().with_timeout(preset_timeout) } else { column.clone() };
         replace_or_push(&mut columns, column);
     }
+
+    // One cell must reproduce the run on screen exactly. So `selected` overwrites any column with its strategy, because
+    // that column may make its key in another way.
+    replace_or_push(&mut columns, selected.clone());
     columns
 }
 
@@ -71,11 +69,12 @@ fn preset_columns(presets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyC
     columns
 }
 
-/// Whether `strategy` is one of the `presets`, with none of its settings changed.
+/// Whether `strategy` is one of the `presets`, with none of its settings changed. Either form of `pinned-key` counts.
 fn is_preset(presets: &Sets, strategy: &Strategy) -> bool {
     presets.strategies.iter().any(|preset| Policy::is_same_column(preset, strategy))
 }
 
+/// Overwrites the column that has the same strategy, or else adds `column` on the right.
 fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
     match position_of(columns, &column) {
         Some(index) => columns[index] = column,
@@ -83,8 +82,7 @@ fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
     }
 }
 
-/// Finds the column with the same strategy. The preset with a pinned key also matches under its other name:
-/// `pinned-key` and `pinned-intent-key` share a column if their timeouts are equal.
+/// Finds the column with an equal strategy, or else the other form of `pinned-key` with an equal timeout.
 fn position_of(columns: &[StrategyColumn], column: &StrategyColumn) -> Option<usize> {
     let same_strategy = columns.iter().position(|other| other.strategy == column.strategy);
     same_strategy.or_else(|| columns.iter().position(|other| other.is_same_pinned_key_preset(column)))

@@ -1,12 +1,15 @@
-//! Builds the spec of a cell.
+//! Builds the specs that a [`Grid`] stores in pieces: that of each cell, and those of the user's own scenario.
 //!
-//! A [`Grid`] has a column for each strategy, and a row for each fault. A cell's spec has three parts:
+//! A grid has a column for each strategy, and a row for each fault. A cell's spec has these parts:
 //!
 //! | Part | Comes from |
 //! |---|---|
 //! | The scenario | The grid's `base` scenario, with the column's strategy and the row's fault |
-//! | How each agent makes its key | The column for the first agent, and `spec_for_other_agents` for any other agent |
+//! | The first agent's *key source*, which says how it makes its key | The column |
+//! | The key sources of any other agents | The grid's `cell_template` |
 //! | The circumstances, such as a restart | The grid. They are the same for every cell. |
+//!
+//! `spec.edited(|parts| …)` returns a copy of a spec, in which the closure has changed some parts.
 
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
 use retryscope_core::model::{Scenario, Strategy};
@@ -23,17 +26,17 @@ impl Grid {
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
         let strategy = &self.strategies[cell.strategy];
 
-        // A spec stores the keys outside its scenario, so the other agents keep their keys.
-        self.spec_for_other_agents.edited(|parts| {
+        // Only the other agents' key sources are kept from the template. Everything else is replaced.
+        self.cell_template.edited(|parts| {
             parts.base_scenario = self.base_scenario_of(cell);
             parts.circumstances.clear();
 
             match self.column_keys.get(cell.strategy) {
-                // The built-in strategy `pinned-key` has no fixed list of material arguments. `pin_key` works out the
-                // list for this run.
+                // The column `pinned-key` stores no key source, because its material arguments depend on the run.
+                // `pin_key` works them out, and sets the key source.
                 Some(ColumnKey::PinnedKeyPreset) => parts.pin_key(),
-                // Every other column has one key source for all its runs, even if that source is a pinned key.
-                Some(ColumnKey::Source(source)) if agrees_with(source, strategy) => {
+                // Every other column stores one key source for all its runs.
+                Some(ColumnKey::Source(source)) if makes_key_for(source, strategy) => {
                     parts.set_key_source(source.clone());
                 }
                 // `strategies` is public, so a user of the library can change or add a strategy after the grid was
@@ -44,7 +47,7 @@ impl Grid {
     }
 
     fn base_scenario_of(&self, cell: Cell) -> Scenario {
-        // `..self.base.clone()` would also copy the base's strategy, which may be large.
+        // `..self.base.clone()` would also copy the base's strategy, which can take much memory.
         let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
         Scenario {
             strategy: self.strategies[cell.strategy].clone(),
@@ -90,34 +93,38 @@ impl Grid {
     }
 }
 
-/// The specs of the user's own scenario, as opened and as last edited.
+/// The specs of the user's own scenario, as it was opened and after the latest edit.
 #[derive(Clone, Debug)]
 pub(super) struct OwnSpecs {
     pub(super) opened: RunSpec,
-    pub(super) edited: RunSpec,
+    pub(super) latest: RunSpec,
 }
 
-// The grid stores the user's scenario twice. The public field `own` is released, and can hold only `Scenario`s. The
-// private field `own_specs` holds the whole specs.
 impl Grid {
-    /// The whole specs. Their scenarios come from `own`, because a user of the library may have changed that field.
-    pub(super) fn own_specs(&self) -> OwnSpecs {
-        let [opened, edited] = &self.own;
+    /// A copy of `own_specs`, updated with the scenarios in `own`.
+    ///
+    /// Both fields hold the same two scenarios at first. But `own` is public, so a user of the library can change it.
+    pub(super) fn up_to_date_own_specs(&self) -> OwnSpecs {
+        let [opened, latest] = &self.own;
         OwnSpecs {
-            opened: self.own_specs.opened.edited(|parts| parts.base_scenario = opened.clone()),
-            edited: self.own_specs.edited.edited(|parts| parts.base_scenario = edited.clone()),
+            opened: with_scenario(&self.own_specs.opened, opened),
+            latest: with_scenario(&self.own_specs.latest, latest),
         }
     }
 
-    /// Replaces the opened version of the user's scenario, after its file was reloaded. The edited version stays.
+    /// Replaces the opened version of the user's scenario, after its file was reloaded. The latest edit stays.
     pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
-        let [opened, _edited] = &mut self.own;
+        let [opened, _latest] = &mut self.own;
         *opened = reloaded.base_scenario().clone();
         self.own_specs.opened = reloaded;
     }
 }
 
+fn with_scenario(spec: &RunSpec, scenario: &Scenario) -> RunSpec {
+    spec.edited(|parts| parts.base_scenario = scenario.clone())
+}
+
 /// Whether `source` makes the kind of key that the strategy asks for, such as a new key per attempt.
-fn agrees_with(source: &KeySource, strategy: &Strategy) -> bool {
+fn makes_key_for(source: &KeySource, strategy: &Strategy) -> bool {
     source.to_key_policy() == strategy.key
 }

@@ -5,8 +5,16 @@
 //!
 //! A background search finds a game's par. A win with that few tricks is *optimal*, or at par.
 //!
-//! A challenge starts with `open_selected`. Each move, edit or submission may lead to `record_grade`, which updates the
-//! progress. If the player leaves before solving it, `keep_draft` keeps their edits, and `close` keeps their game.
+//! A challenge starts with `open_selected`. There are three ways to get a grade:
+//!
+//! | The player | In | Method |
+//! |---|---|---|
+//! | Makes a move | A game | `record_game_grade` |
+//! | Sets the faults in the field editor, instead of making moves | A game | `grade_run` |
+//! | Submits a fix, or claims that no faults can break the strategy | A fix-it challenge, or a game | `submit` |
+//!
+//! Each grade ends up in `record_grade`, which updates the progress. If the player leaves a challenge unsolved, their
+//! moves stay in `games`, and their edits in `drafts`.
 
 mod feedback;
 mod games;
@@ -65,8 +73,8 @@ pub struct Challenges {
     /// A run in which the submitted fix fails. It is on screen in place of the edited run, until the next edit.
     pub(crate) shown_failure: Option<Failure>,
     grade_cache: Arc<GradeCache>,
-    /// The number of the hint that was hidden when the player made a move, counted from 1. The next hint continues from
-    /// this number.
+    /// A move hides the hint on screen. This keeps that hint's number, counted from 1, so that the hints do not start
+    /// over.
     dismissed_hint: Option<usize>,
     /// The edits to each challenge that was left unsolved, by its index.
     drafts: BTreeMap<usize, Edit>,
@@ -164,8 +172,9 @@ impl Challenges {
         // `marks` has the status of each challenge: `None` if unsolved, otherwise whether the solution was optimal.
         let marks = self.progress_keys.iter().zip(&standing.marks);
         self.progress = marks.filter_map(|(key, mark)| mark.map(|at_par| (key.clone(), at_par))).collect();
-        let open = standing.open.filter(|open| *open < self.all.len()).unwrap_or(0);
-        self.choice = self.next_unsolved(open).unwrap_or(open);
+
+        let open_index = standing.open.filter(|index| *index < self.all.len()).unwrap_or(0);
+        self.choice = self.next_unsolved(open_index).unwrap_or(open_index);
     }
 
     /// Rebuilds the built-in challenges around `task`, such as sending an email. The user's files keep their tasks.
@@ -273,14 +282,14 @@ impl Challenges {
         self.games.get_mut(&self.choice)
     }
 
-    /// The grade of the game on screen, if it is over and has done harm, such as a duplicate charge. `at_par` is false
-    /// while the search for the par is still running.
+    /// The grade of the game on screen, if it is over and has done harm, such as a duplicate charge.
     pub(crate) fn current_game_grade(&self) -> Option<Grade> {
         let game = self.game_on_screen()?.game();
         if !game.is_over() {
             return None;
         }
         let grade = self.selected_spec().judge_game(game, self.grading.par)?;
+        // No win counts as optimal until the search for the par has ended.
         Some(Grade { at_par: grade.at_par && !self.grading.awaits_par(), ..grade })
     }
 
@@ -290,11 +299,11 @@ impl Challenges {
         self.record_grade(self.current_game_grade())
     }
 
-    /// Starts grading a fix, or the claim that nothing breaks the strategy.
+    /// Starts a background search that grades the player's fix, or their claim that no faults can break the strategy.
     pub(super) fn submit(&mut self, run: RunSpec, spawner: &Spawner) {
         self.clear_feedback();
-        let level = self.selected_spec().clone();
-        self.grading.submit(&level, run, &self.grade_cache, spawner);
+        let spec = self.selected_spec().clone();
+        self.grading.submit(&spec, run, &self.grade_cache, spawner);
     }
 
     /// Whether a fix-it challenge is open and shows its short list of settings.
@@ -315,18 +324,22 @@ impl Challenges {
         self.shows_field_editor = !self.shows_field_editor;
     }
 
-    /// Grades the run on screen after each edit, without waiting for a submission. Returns whether progress needs
-    /// saving.
+    /// Grades the run that an edit has produced, such as a run with a new fault. Returns whether progress needs saving.
+    ///
+    /// In a fix-it challenge, an edit only clears the previous grade, because a fix has to be submitted.
     pub fn grade_run(&mut self, trace: &Trace) -> bool {
         self.grading.cancel_submission();
         self.shown_failure = None;
         self.update_deprecated_fault_picker(trace);
 
-        let level = self.selected_spec();
+        let spec = self.selected_spec();
         let grade = match self.grading.par {
-            Some(par) => level.judge_run_against(trace, || Some(par)),
+            Some(par) => {
+                let find_par = || Some(par);
+                spec.judge_run_against(trace, find_par)
+            }
             // The background search has given no par, so `judge_run` searches for it if necessary.
-            None => level.judge_run(trace),
+            None => spec.judge_run(trace),
         };
         self.record_grade(grade)
     }
@@ -335,6 +348,7 @@ impl Challenges {
     pub fn record_grade(&mut self, judged: Option<Grade>) -> bool {
         let Some(open) = &mut self.open else { return false };
         open.judged = judged;
+        // Only a working solution has a score.
         let Some(Grade { score: Some(_), at_par, .. }) = open.judged else { return false };
 
         // A later, worse solution does not replace an optimal one.

@@ -139,7 +139,7 @@ impl Edit {
 
         // Also offer an edited strategy, so that stepping to a preset and back restores the edits.
         self.custom_values.remember(&row);
-        let row = Row { accepts: self.custom_values.accepted_kinds(&row), ..row };
+        let row = Row { accepts: self.custom_values.kinds_with_saved_values(&row), ..row };
 
         let candidates = steps::candidates(&row, way).into_iter().map(|value| match value {
             Value::Null => self.spec_without(&row.pointer),

@@ -32,9 +32,9 @@ use crate::widgets::{geometry, headline};
 /// The column at which the sentences start.
 const INDENT: usize = 5;
 /// The rows that the longest of the 16 runs needs, with its status.
-const PICTURE_ROWS: u16 = 14;
-/// A smaller picture is left out.
-const PICTURE_ROWS_MIN: u16 = 5;
+const STAGE_ROWS: u16 = 14;
+/// A smaller stage is left out.
+const STAGE_ROWS_MIN: u16 = 5;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInput<'_>) {
     let trace = input.trace();
@@ -61,14 +61,14 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, why: &Why, input: &ViewInp
         circumstances_line.into_iter().chain(unseen_charge_notice(input, why, width_inside_margins(body))).collect();
     let mut text = build_text(&scene, why, &explanation, notices, width_inside_margins(body));
     // If the model rewords its call, the stage needs one more row to quote it.
-    let picture_rows = if input.grid.has_rewording() { PICTURE_ROWS + 1 } else { PICTURE_ROWS };
-    text.fit_to_height(body.height.saturating_sub(picture_rows));
+    let stage_rows = if input.grid.has_rewording() { STAGE_ROWS + 1 } else { STAGE_ROWS };
+    text.fit_to_height(body.height.saturating_sub(stage_rows));
     input.announce_lines_to_screen_reader(AnnouncementTopic::Result, text.lines());
     write_paragraph(frame, body, &text.lines().cloned().collect::<Vec<_>>());
 
-    let picture = skip_rows(body, text.row_count().into());
-    if picture.height >= PICTURE_ROWS_MIN {
-        preview::draw_at_clock_time(frame, picture, &scene);
+    let stage = skip_rows(body, text.row_count().into());
+    if stage.height >= STAGE_ROWS_MIN {
+        preview::draw_at_clock_time(frame, stage, &scene);
     }
 }
 
@@ -158,6 +158,7 @@ fn question(scene: &Scene<'_>, why: &Why) -> String {
     let noun = &effect.noun;
     match (why.explained_duplicate(), trace.worst()) {
         (Some(_), _) if why.charges.len() == 2 => format!("Why are there {}?", effect.counted(2)),
+        // With more than two charges, name the one that is explained.
         (Some(duplicate), _) => format!("Why is {} a duplicate?", trace.effect_id(duplicate.id)),
         (None, OutcomeKind::HonestUnknown) => "Why does a person have to decide?".to_owned(),
         (None, OutcomeKind::FalseFailure) => {

@@ -3,9 +3,9 @@
 //! Each operation should have one effect. So `2 charges` is a duplicate in a run with one operation, but a run that
 //! charges two invoices correctly has `2 charges for 2 operations`.
 //!
-//! A simulated run has a separate count for each operation. A real client's operations are *pooled* in one count. If
-//! three invoices are charged once each, `snapshot.charged_each()` is `[1, 1, 1]` in a simulation, but `[3]` for a real
-//! client.
+//! Each operation that the scenario lists has its own count. If a simulation charges three invoices once each,
+//! `snapshot.charged_each()` is `[1, 1, 1]`. But a real client can perform more operations than its scenario lists.
+//! Those operations are *pooled* in one count, so the same three invoices give `[3]`.
 
 use retryscope_core::trace::Verdict;
 
@@ -26,6 +26,7 @@ impl Scene<'_> {
             // Count the operations by their first charges. An invoice's first charge has `nth` 1, and a duplicate 2.
             self.snapshot.ledger.iter().filter(|charge| charge.nth == 1).count()
         } else {
+            // Two agents can work on the same operation, so count the distinct IDs.
             let mut ids: Vec<_> = self.agents_so_far().map(|agent| self.trace.task_id_of(agent)).collect();
             ids.sort_unstable();
             ids.dedup();
@@ -38,6 +39,7 @@ impl Scene<'_> {
     /// If one invoice is charged twice and another not at all, `2 charges for 2 operations` looks correct. The text is
     /// then `1 charge too many, 1 missing`.
     pub(crate) fn uneven_counts(&self) -> Option<Vec<String>> {
+        // The total can mislead only if some operation has no effect.
         let each_has_effect = self.agents_so_far().all(|agent| self.snapshot.charged_for(agent) > 0);
         if each_has_effect {
             return None;
@@ -45,8 +47,10 @@ impl Scene<'_> {
         wording::uneven_counts(self.trace.scenario().task.effect(), &self.snapshot.charged_each(), self.snapshot.ended)
     }
 
-    /// Judges one of the counts in `snapshot.charged_each()`. `None` if nothing is wrong so far.
+    /// The failure to show for `charges`, which is an entry of `snapshot.charged_each()`. `None` if nothing is wrong so
+    /// far.
     pub(crate) fn failing_verdict(&self, charges: u32) -> Option<Verdict> {
+        // A pooled count cannot show that an invoice was missed. So at the end, use the verdict of the whole run.
         if self.has_pooled_operations() && self.snapshot.ended {
             return self.failure_of_pooled_operations();
         }
@@ -55,10 +59,11 @@ impl Scene<'_> {
         }
 
         // A pooled count of 2 may be two different invoices, so also check that some invoice was charged twice.
-        if charges > 1 && self.snapshot.is_duplicate() { Some(Verdict::Duplicate) } else { None }
+        let is_any_charged_twice = self.snapshot.is_duplicate();
+        if charges > 1 && is_any_charged_twice { Some(Verdict::Duplicate) } else { None }
     }
 
-    /// Judges a finished run by its worst operation, because a pooled count does not show that an invoice was missed.
+    /// Judges a finished run by its worst operation.
     fn failure_of_pooled_operations(&self) -> Option<Verdict> {
         match self.trace.verdict() {
             Verdict::Missing => self.failure_without_effect(),
@@ -78,6 +83,7 @@ impl Scene<'_> {
         if worst_outcome.is_honest() { None } else { Some(Verdict::Missing) }
     }
 
+    /// Whether a real client was charged for more operations (tasks) than the scenario lists.
     fn has_pooled_operations(&self) -> bool {
         self.trace.has_more_tasks()
     }

@@ -9,10 +9,14 @@
 //! │  ┗━━ request 1 ━━▶│   the landing, at which the lane turns
 //! ```
 //!
-//! The lanes are on the left. Labels stay to the right of them, and a line that crosses one passes behind it.
+//! The lanes are on the left. Labels stay to the right of them, and a line that crosses one passes behind it. If
+//! there are too many lanes, several overlap in one column.
 //!
 //! A lane grows downwards as the run plays, and has a `▼` at its lower end until it turns. A [`Lane`] is the whole
 //! vertical path, and a [`VisibleLane`] is the part that has grown so far.
+//!
+//! Playback has two clocks. Rows appear in steps, up to `revealed_until`. Arrows move smoothly between those steps, up
+//! to `animated_until`.
 
 mod horizontal;
 
@@ -52,13 +56,13 @@ impl VisibleLane<'_> {
         self.lane.departure_row.is_none_or(|top| top <= row_index) && row_index <= self.last_row
     }
 
-    /// Whether `other` need not be drawn, because this lane hides it. If there are too many lanes, several share an
-    /// `x`.
+    /// Whether this lane hides all of `other`. It does if it is in the same column, enters at the top of the view, and
+    /// runs past the end of `other` or out of the view.
     fn covers(&self, other: &Self, rows_in_view: &Range<usize>) -> bool {
-        let covers_top = self.passes(rows_in_view.start);
-        // This lane's `▼` or corner must be below the end of `other`, or out of view.
-        let covers_bottom = self.last_row > other.last_row || self.last_row >= rows_in_view.end;
-        self.x == other.x && covers_top && covers_bottom
+        let enters_at_top = self.passes(rows_in_view.start);
+        let runs_past_other = self.last_row > other.last_row;
+        let runs_out_of_view = self.last_row >= rows_in_view.end;
+        self.x == other.x && enters_at_top && (runs_past_other || runs_out_of_view)
     }
 }
 
@@ -84,27 +88,25 @@ impl Stage<'_> {
                 visible_lanes.iter().filter(|visible| visible.passes(row_index)).collect();
             let label_area = beside_lanes(row_area, &passing);
 
-            let row = self.diagram.rows.get(row_index);
-            let has_arrow = match row {
-                Some(row) => self.draw_horizontal(frame, row_area, label_area, row_index, row),
-                None => false,
+            let drawn_arrow = match self.diagram.rows.get(row_index) {
+                Some(row) => self.draw_arrow_if_revealed(frame, row_area, label_area, row_index, row),
+                None => None,
             };
-            if !has_arrow && let Some(label) = self.remark(row_index, &passing) {
+            if drawn_arrow.is_none()
+                && let Some(label) = self.remark(row_index, &passing)
+            {
                 let fitted = label.with_all_fields_optional().fit_to_width(label_area.width);
                 write_line(frame, label_area, &fitted.into_line());
             }
 
-            // If a lane starts or ends in this row, the arrow has drawn its corner.
-            let turning_lane = match row.and_then(|row| row.arrow) {
-                Some(arrow) if has_arrow => self.lane_of(arrow),
-                _ => None,
-            };
-            let turn_x = turning_lane.map(|lane| self.lane_x(lane));
-            for visible in passing.iter().filter(|visible| Some(visible.x) != turn_x) {
+            // A departure or a landing has already drawn its lane's corner, so that cell is skipped.
+            let lane_with_corner = drawn_arrow.and_then(|arrow| self.lane_of(arrow));
+            let corner_x = lane_with_corner.map(|lane| self.lane_x(lane));
+            for visible in passing.iter().filter(|visible| Some(visible.x) != corner_x) {
                 self.draw_lane_cell(frame, row_area, row_index, visible);
             }
-            if let Some(lane) = turning_lane {
-                self.draw_junction(frame, row_area.y, row_index, lane, &passing);
+            if let Some(lane) = lane_with_corner {
+                self.draw_junction_if_overlapped(frame, row_area.y, row_index, lane, &passing);
             }
         }
     }
@@ -126,7 +128,7 @@ impl Stage<'_> {
 
     /// Replaces the corner of `lane` with a tee (`┣`) if an overlapping lane continues below it. A corner (`┗`) would
     /// cut that other lane in two.
-    fn draw_junction(
+    fn draw_junction_if_overlapped(
         &self,
         frame: &mut Frame<'_>,
         y: u16,
@@ -162,7 +164,8 @@ impl Stage<'_> {
         let indent = (width / 7).max(1);
         let name_columns = if self.has_full_agent_names() { AGENT_NAME_COLUMNS } else { 0 };
         let lane_columns = width.saturating_sub(indent + LANE_PITCH + name_columns + LABEL_COLUMNS);
-        let position = capped_u16(lane.position).min(lane_columns / LANE_PITCH);
+        let last_position_that_fits = lane_columns / LANE_PITCH;
+        let position = capped_u16(lane.position).min(last_position_that_fits);
         left + indent + LANE_PITCH * position
     }
 
@@ -196,6 +199,7 @@ impl Stage<'_> {
         visible_lanes
     }
 
+    /// Whether the message has left its lane, and is crossing to its receiver or has arrived.
     fn has_turned_to_receiver(&self, message: &Message, landing_row: usize) -> bool {
         let next_row_to_play = self.diagram.first_unfinished_row(self.scene.revealed_until());
         if landing_row < next_row_to_play {
@@ -208,8 +212,7 @@ impl Stage<'_> {
             return false;
         }
 
-        // The landing is the next event. Playback reveals rows in steps, but animates arrows smoothly between those
-        // steps. So a request that lands at 01:30 turns as soon as the animation passes 01:28.
+        // The landing is the next event. A request that lands at 01:30 turns as soon as the animation passes 01:28.
         starts_crossing_at(self.scene.trace, message) < self.scene.animated_until()
     }
 
@@ -221,14 +224,14 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws one cell of a lane, in front of any line that crosses it.
+    /// Draws one cell of a lane, in front of any line that crosses it. This is never called for a corner.
     fn draw_lane_cell(&self, frame: &mut Frame<'_>, row_area: Rect, row_index: usize, visible: &VisibleLane<'_>) {
         let appearance = self.scene.appearance;
         let (role, stroke) = self.lane_style(visible.lane);
         let style = appearance.line_style(role);
-        if visible.lane.departure_row == Some(row_index) {
-            // Only the network's copy of a request gets here. Its lane branches off the original's arrow: `──┬──`. Any
-            // other lane starts with a corner, which its departure arrow has drawn.
+        // The lane of a request that the network has copied can start on the original's arrow: `──┬──`.
+        let starts_on_original = visible.lane.departure_row == Some(row_index);
+        if starts_on_original {
             write_clipped(frame, (visible.x, row_area.y), appearance.down_tee_symbol(stroke), 1, style);
             return;
         }

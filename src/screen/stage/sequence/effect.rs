@@ -8,7 +8,7 @@
 //! ```
 //!
 //! Each entry starts with a *summary*: the effect's ID, and the [`values`] of as many arguments as fit. The two that
-//! matter most are the *name*, here `acme`, and the *amount*, here `$49.00`.
+//! matter most are the *main value*, here `acme`, and the *amount*, here `$49.00`.
 
 mod values;
 
@@ -112,8 +112,8 @@ impl Stage<'_> {
         let chip = self.with_key_chip(self.empty_label(), FieldRank::Required, key).longest_line();
         let summary_columns = text_columns.checked_sub(capped_u16(", ".len() + chip.width()))?;
         let value_columns = columns_beside(&self.scene.trace.effect_id(charge.id), summary_columns)?;
-        // A second line is better than a shortened name.
-        if !self.first_call_values(charge).fits_with_whole_name(value_columns) {
+        // A second line is better than a shortened main value.
+        if !self.first_call_values(charge).fits_with_whole_main_value(value_columns) {
             return None;
         }
 
@@ -167,10 +167,10 @@ impl Stage<'_> {
         let id = self.scene.trace.effect_id(charge.id);
         let values = self.committed_values(charge);
 
-        // An effect such as an e-mail has no amount. Its summary must at least have room for the name.
+        // An effect such as an e-mail has no amount. Its summary must at least have room for the main value.
         let Some(amount) = values.amount() else {
             let value_columns = columns_beside(&id, summary_columns)?;
-            if !self.first_call_values(charge).fits_with_abbreviated_name(value_columns) {
+            if !self.first_call_values(charge).main_value_and_amount_fit(value_columns) {
                 return None;
             }
             return Some(format!("{} {flag}", self.effect_summary(charge, summary_columns)));
@@ -184,8 +184,8 @@ impl Stage<'_> {
         }
 
         // Otherwise give all the room to the amount: `ch_2 $49.00`, or else `ch_2 $49`.
-        let without_name = amount.forms.iter().map(|amount| format!("{id} {amount}"));
-        let summary = first_fitting(without_name, summary_columns.into())?;
+        let without_main_value = amount.forms.iter().map(|amount| format!("{id} {amount}"));
+        let summary = first_fitting(without_main_value, summary_columns.into())?;
         Some(format!("{summary} {flag}"))
     }
 
@@ -200,7 +200,7 @@ impl Stage<'_> {
         format!("{} {summary}", self.scene.appearance.glyph(Glyph::Failed))
     }
 
-    /// The line below a bare `ch_2 DUPLICATE`. It has the amount and the key, or the name if there is neither.
+    /// The line below a bare `ch_2 DUPLICATE`. It has the amount and the key, or the main value if there is neither.
     fn line_below_flag(&self, row_index: usize, charge: &Charge) -> Label {
         let values = self.committed_values(charge);
         if let Some(amount) = values.amount() {
@@ -208,8 +208,8 @@ impl Stage<'_> {
             if let Some(key) = charge.key { self.with_stored_key_chip(label, row_index, key) } else { label }
         } else if let Some(key_line) = self.key_line(row_index, charge) {
             key_line
-        } else if let Some(name) = values.name() {
-            name.add_to(self.empty_label())
+        } else if let Some(main_value) = values.main_value() {
+            main_value.add_to(self.empty_label())
         } else {
             self.empty_label()
         }

@@ -96,7 +96,7 @@ impl Stage<'_> {
         !is_still_playing && is_leaving_now && self.compared_key(message).is_some()
     }
 
-    pub(super) fn withholds_a_key(&self) -> bool {
+    pub(super) fn hides_key_for_question(&self) -> bool {
         self.compares_keys_or_arguments() && self.key_rows().any(|row| self.is_key_withheld(row.message))
     }
 

@@ -19,7 +19,14 @@
 //!
 //! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn. For example,
 //! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`FieldRank`] are
-//! dropped.
+//! dropped. A shortened wording keeps the part that differs from its *contrasting value*, which is the same argument in
+//! the other call. Above, "March invoice" and "Bill for March" contrast with each other.
+//!
+//! A call normally takes two rows, as above. If the stage also draws the record of a pinned key, a call takes one row:
+//! `model writes "March invoice"`.
+//!
+//! A *comparison page* is a lesson page that compares the calls' keys or arguments. It shows the wording as a bare
+//! value on a solid background, in either layout.
 
 mod arguments;
 mod call_text;
@@ -56,6 +63,8 @@ pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
 }
 
 impl Stage<'_> {
+    // ── A call in two rows ──
+
     /// The row above a call's wording, such as `model retries in other words`.
     pub(super) fn call_heading_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
         let forms = if call.attempt == 1 { self.first_call_verbs(agent, call) } else { self.retry_verbs(agent, call) };
@@ -93,25 +102,27 @@ impl Stage<'_> {
             // The lesson's own text: `pay(acme)` or `memo: "May"`
             let forms = match tool_if_whole_call(text) {
                 Some(tool) => self.whole_call_forms(tool, text, call.attempt),
-                None => ArgumentText::parse(text).forms(self.scene.appearance, self.other_scripted_value(agent, text)),
+                None => {
+                    ArgumentText::parse(text).forms(self.scene.appearance, self.contrasting_scripted_value(agent, text))
+                }
             };
-            self.differs_sign_if(is_changed).with_required(role, forms)
+            self.label_with_differs_sign_if(is_changed).with_required(role, forms)
         } else if self.compares_keys_or_arguments() {
-            // Only the value: `"March invoice"`
-            self.append_wording(self.empty_label(), role, &self.quoted_wording_forms(agent, call))
+            // A comparison page: `"March invoice"`
+            self.with_solid_background(self.empty_label(), role, &self.quoted_wording_forms(agent, call))
         } else {
             // The usual case: `description: "March invoice"`
-            self.with_changeable_arguments(self.differs_sign_if(is_changed), role, agent, call)
+            self.with_changeable_arguments(self.label_with_differs_sign_if(is_changed), role, agent, call)
         }
     }
 
     /// Lists the arguments with their names. The first is always drawn, and the others if they fit.
     fn with_changeable_arguments(&self, mut label: Label, role: StyleRole, agent: AgentId, call: ModelCall) -> Label {
         let arguments = arguments::changeable_arguments(self.scene.trace, agent, call.args).take(FIELDS_MAX);
-        for (index, ChangeableArgument { name, value, other_value, .. }) in arguments.enumerate() {
+        for (index, ChangeableArgument { name, value, contrasting_value, .. }) in arguments.enumerate() {
             let forms = match &value {
                 Some(value) => {
-                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, other_value.as_deref())
+                    ArgumentText { name: Some(&name), value }.forms(self.scene.appearance, contrasting_value.as_deref())
                 }
                 // The model adds this argument only in a later call.
                 None => vec![format!("no {name} yet"), format!("no {name}")],
@@ -126,7 +137,7 @@ impl Stage<'_> {
     }
 
     /// A label that starts with `≠` if the wording has changed and the column is wide enough. Otherwise it is empty.
-    fn differs_sign_if(&self, is_changed: bool) -> Label {
+    fn label_with_differs_sign_if(&self, is_changed: bool) -> Label {
         if is_changed && self.columns.agent_text().width >= DIFFERS_SIGN_WIDTH_MIN {
             self.empty_label().with_required(StyleRole::Title, [self.scene.appearance.glyph(Glyph::Differs)])
         } else {
@@ -154,18 +165,26 @@ impl Stage<'_> {
         Some(self.empty_label().with_required(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
     }
 
-    /// A call's heading and wording in one row: `model writes "March invoice"`. This is used if the stage also draws
-    /// the saved record of a pinned key.
+    // ── A call in one row ──
+
+    /// A call's heading and wording in one row: `model writes "March invoice"`.
     ///
     /// If room is short, `writes` is dropped first, and then the wording is shortened.
     pub(super) fn one_row_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with_required(StyleRole::Title, [MODEL]);
-        let form = self.longest_fitting_wording(agent, call, label.required_columns() + " ".len());
+        let wording = self.longest_fitting_wording(agent, call, label.required_columns() + " ".len());
 
         let is_changed = self.differs_from_original(agent, call);
         let verbs: &[&str] = if is_changed { &REWORDING_VERBS } else { &["writes"] };
         let label = label.with_optional(FieldRank::Medium, StyleRole::Text, verbs.iter().copied());
-        self.append_wording(label, wording_role(is_changed), form.as_slice())
+
+        // The wording is already fitted, so the label gets no other forms of it.
+        let forms = wording.as_slice();
+        if self.compares_keys_or_arguments() {
+            self.with_solid_background(label, wording_role(is_changed), forms)
+        } else {
+            label.with_required(wording_role(is_changed), forms)
+        }
     }
 
     /// The row `model writes "Bill for March" ignored`, if the harness resends the call that it stored instead. The
@@ -190,43 +209,43 @@ impl Stage<'_> {
     }
 
     /// The longest form of the wording that fits in the Agent column beside `used_columns`, or else the shortest.
+    /// `None` if the call has no wording.
     fn longest_fitting_wording(&self, agent: AgentId, call: ModelCall, used_columns: usize) -> Option<String> {
         let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
         let forms = self.quoted_wording_forms(agent, call);
         first_fitting(&forms, room).or(forms.last()).cloned()
     }
 
-    /// A single value to quote inside another row, such as `"March invoice"`. If it must be shortened, the part that
-    /// differs from `other_value`, such as the retry's "Bill for March", stays visible.
+    // ── The wording as a single value, for one-row calls and comparison pages ──
+
+    /// The forms of the wording's first value, such as `"March invoice"`.
     pub(super) fn quoted_wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
         let appearance = self.scene.appearance;
         if let Some(text) = self.scripted_text(agent, call) {
-            let other_value = self.other_scripted_value(agent, text);
-            return forms_showing_difference(appearance, ArgumentText::parse(text).value, other_value);
+            let contrasting_value = self.contrasting_scripted_value(agent, text);
+            return forms_showing_difference(appearance, ArgumentText::parse(text).value, contrasting_value);
         }
 
         let Some(argument) = arguments::changeable_arguments(self.scene.trace, agent, call.args).next() else {
             return Vec::new();
         };
-        let ChangeableArgument { name, value, other_value, needs_name } = argument;
+        let ChangeableArgument { name, value, contrasting_value, needs_name } = argument;
         match &value {
             // A bare `2` would mean nothing, so it becomes `quantity: 2`.
             Some(value) if needs_name => {
-                ArgumentText { name: Some(&name), value }.forms(appearance, other_value.as_deref())
+                ArgumentText { name: Some(&name), value }.forms(appearance, contrasting_value.as_deref())
             }
-            Some(value) => forms_showing_difference(appearance, value, other_value.as_deref()),
+            Some(value) => forms_showing_difference(appearance, value, contrasting_value.as_deref()),
             None => vec![format!("no {name}")],
         }
     }
 
-    /// On a page that compares keys, the wording has a solid background, like the key that is made from it.
-    fn append_wording(&self, label: Label, role: StyleRole, forms: &[String]) -> Label {
-        if self.compares_keys_or_arguments() {
-            label.with_styled(FieldRank::Required, self.scene.appearance.filled(role), padded_forms(forms))
-        } else {
-            label.with_required(role, forms)
-        }
+    /// Appends the wording on a solid background, like that of the key which is made from it.
+    fn with_solid_background(&self, label: Label, role: StyleRole, forms: &[String]) -> Label {
+        label.with_styled(FieldRank::Required, self.scene.appearance.filled(role), padded_forms(forms))
     }
+
+    // ── The error that the model reads ──
 
     /// `model reads "Error: timed out"`, if that fits after `label`.
     pub(super) fn timeout_error_label(&self, label: &Label) -> Option<Label> {
@@ -239,8 +258,8 @@ impl Stage<'_> {
         Some(label.with_required(StyleRole::Title, [MODEL]).with_required(StyleRole::Unknown, [error]))
     }
 
-    /// Whether to show the model reading this attempt's timeout. The model appears only if the next call is scripted,
-    /// or its text changes. A rewording changes the text once, after attempt 1, and later retries repeat that text.
+    /// Whether to show the model reading this attempt's timeout. It is shown if the next call is scripted, or is the
+    /// first call with a rewording or a drift.
     pub(super) fn shows_model_after(&self, agent: AgentId, attempt: u32) -> bool {
         let trace = self.scene.trace;
         let strategy = trace.strategy_of(agent);
@@ -255,6 +274,8 @@ impl Stage<'_> {
         let drift_starts_next = drift.is_some_and(|drift| drift.from_attempt.get() == attempt + 1);
         is_next_scripted || rewording_starts_next || drift_starts_next
     }
+
+    // ── The source of a wording ──
 
     /// Whether a call differs from the first one for its operation.
     pub(super) fn differs_from_original(&self, agent: AgentId, call: ModelCall) -> bool {
@@ -283,8 +304,8 @@ impl Stage<'_> {
         self.script(agent).get(call.attempt as usize - 1)
     }
 
-    /// The value with which the audience compares `text`. It comes from the first scripted text that differs.
-    fn other_scripted_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
+    /// The value in the first scripted text that differs from `text`.
+    fn contrasting_scripted_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
         let other = self.script(agent).iter().find(|other| *other != text)?;
         Some(ArgumentText::parse(other).value)
     }

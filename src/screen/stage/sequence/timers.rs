@@ -52,6 +52,7 @@ impl PendingAttempt {
 }
 
 impl Stage<'_> {
+    /// Draws each waiting agent's bar, in the rows that the clock has reached and whose Agent column is empty.
     pub(super) fn draw_wait_bars(&self, frame: &mut Frame<'_>) {
         let latest_row = self.last_reached_row();
         let reached_rows_without_entry =
@@ -81,14 +82,14 @@ impl Stage<'_> {
     /// Whether to leave out all countdowns, statuses and deadlines.
     fn hides_timers(&self) -> bool {
         let scene = self.scene;
-        // A lesson page can stop between two events with the same time. One wait has then ended, and the next
-        // has not started.
+        // A lesson page can stop between two events with the same time, such as a timeout and the retry. One wait has
+        // then ended, and the next has not started.
         let is_mid_instant = scene.is_stopped_within_instant();
         // A preview, as in the editor, already shows the events after the clock, and so how each wait ends.
         let shows_future = scene.revealed_until() != scene.snapshot.at;
-        // If a key is withheld, the page has stopped to ask the audience about a request that is only just leaving, so
-        // no wait has begun.
-        scene.is_finished() || is_mid_instant || shows_future || self.withholds_a_key()
+        // A page can also stop to ask the audience which idempotency key a request will carry. That request is not
+        // drawn yet, so its wait must not be drawn either.
+        scene.is_finished() || is_mid_instant || shows_future || self.hides_key_for_question()
     }
 
     /// `None` if the agent is not waiting for the response to an attempt, or its deadline is unknown.
@@ -133,9 +134,8 @@ impl Stage<'_> {
             return label.fit_to_width(columns);
         }
 
-        // The label normally gets its width first, and the gauge takes what remains. But on a page that compares keys,
-        // the label and the time would read as one phrase: `makes a new key 18 s`. Such a page reserves room for a
-        // gauge between the two: `new key ▰▰▱ 18 s`.
+        // A page that compares keys reserves room for a gauge: `new key ▰▰▱ 18 s`. Without one, its label and the
+        // time would read as one phrase: `makes a new key 18 s`. Elsewhere, the gauge gets only what the label leaves.
         let reserved_for_gauge = if self.compares_keys_or_arguments() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
         let before_time = usize::from(columns) - width(&time);
         let label_columns = before_time.saturating_sub(reserved_for_gauge).max(label.required_columns());
@@ -187,15 +187,15 @@ impl Stage<'_> {
             }
         }
 
-        // Scrolling stops at the run's last row, so near the end the clock sinks to the bottom of the view. A deadline
-        // would be squeezed in just below the clock, which gives away that the run is ending. So a stage that has
-        // scrolled never draws deadlines. A game still does, because it has no ending to give away.
+        // A stage that has scrolled draws no deadlines, because their position could give away that the run is about to
+        // end. A game always draws them, because its ending is not decided yet.
         let is_scrolled = self.first_row_in_view > 0;
         if !is_scrolled || self.scene.is_game {
             self.draw_deadlines(frame, row_below_statuses);
         }
     }
 
+    /// Whether the clock is in a row that only shows time passing, or has passed one since an agent last acted.
     fn is_clock_in_wait(&self) -> bool {
         let Some(present) = self.diagram.rows.get(self.present_row) else { return false };
         if present.wait().is_some() {

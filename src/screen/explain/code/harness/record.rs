@@ -3,25 +3,33 @@
 //! The record changes the harness in two ways. Before an attempt, it may answer or stop the call. After an attempt, it
 //! allows the report "failed" only if no attempt can have taken effect, and otherwise makes that report "unknown".
 //!
-//! A check appears only if the run can need it. For an agent that can restart, this file writes the lines with a `+`:
+//! A check appears only if the run can need it. Here is the pseudocode of an agent that can restart. Each line that
+//! this file writes has its [`HarnessLineId`] on the right. The caller sorts all lines by those IDs.
 //!
 //! ```text
-//!   for attempt in 1 to 3:
-//! +   if amount changed: break
-//! +   if op has succeeded: return "completed"
-//! +   if key too old: break
-//!     send(op.key, op.args)  # waits 30 s
-//!     if success: return "completed"
-//! +   if all attempts refused: return "failed"
-//! +   if refused: return "unknown: escalate"
-//!     sleep(1s)
-//! + return "unknown: escalate"
+//! for attempt in 1 to 3:
+//!   if amount changed: break                     ArgsChanged
+//!   if op has succeeded: return "completed"      RecordCompleted
+//!   if key too old: break                        CannotResend
+//!   send(op.key, op.args)  # waits 30 s
+//!   if success: return "completed"
+//!   if all attempts refused: return "failed"     Fail
+//!   if refused: return "unknown: escalate"       Escalate
+//!   sleep(1s)
+//! return "unknown: escalate"                     Exhausted
 //! ```
 //!
 //! In the pseudocode, "refused" means that the service answered and rejected the request. Any connection error is
 //! called "reset". A key is "too old" once the service may have forgotten it.
 //!
-//! The caller sorts the lines by their [`HarnessLineId`].
+//! The strategy above gives up on a refusal, so it checks for refusals after `send`. Any other strategy gets that check
+//! before `send` instead, in these words:
+//!
+//! ```text
+//!   if op was always refused: return "failed"    RecordFailed
+//! ```
+//!
+//! If the service takes no keys, the harness *sends once*: it never repeats a request that may have taken effect.
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
 use retryscope_core::internal::names::{MessageNames as AttemptResult, RATE_LIMITED, REFUSED, RESET};
@@ -41,23 +49,22 @@ const NAME_COLUMNS: usize = 16;
 /// The condition under which a record allows "failed".
 const NO_EFFECT: &str = "nothing can have run";
 
-pub(super) fn lines(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
-    [before_attempt(run, pin), after_attempt(run, pin), after_loop(run)].concat()
+pub(super) fn lines(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
+    [before_attempt(spec, pin), after_attempt(spec, pin), after_loop(spec)].concat()
 }
 
-fn before_attempt(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
-    let stop = if stops_with_break(run) { "break" } else { code_for(Reaction::Escalate) };
-    let args_changed = material_name(run, pin).map(|name| format!("{name} changed"));
-    // `sends_once` means that the service takes no keys, so the harness never repeats a request that may have run.
+fn before_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
+    let stop = if stops_with_break(spec) { "break" } else { code_for(Reaction::Escalate) };
+    let args_changed = material_name(spec, pin).map(|name| format!("{name} changed"));
     let cannot_resend = if pin.sends_once() { "already sent" } else { "key too old" };
 
     let mut lines = Vec::new();
-    if can_start_after_success(run) {
+    if can_start_after_success(spec) {
         // The order of the checks matters. A call with another amount is stopped even if the operation has succeeded.
         // An unchanged call gets that success even if its key is too old to resend.
         lines.extend(args_changed.map(|changed| (HarnessLineId::ArgsChanged, format!("if {changed}: {stop}"))));
-        if has_circumstance(run, CircumstanceKind::SecondWorker) {
-            let longest_wait = wait_before_resend(run.settings().strategy.timeout);
+        if has_circumstance(spec, CircumstanceKind::SecondWorker) {
+            let longest_wait = wait_before_resend(spec.settings().strategy.timeout);
             lines.push((HarnessLineId::InFlight, format!("if op in flight: wait(up to {longest_wait})")));
         }
         lines.push((HarnessLineId::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));
@@ -71,38 +78,37 @@ fn before_attempt(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String
         lines.push((HarnessLineId::CannotResend, format!("if {condition}: {stop}")));
     }
 
-    // Most strategies return as soon as a request is refused. A strategy that retries instead comes back to the top of
-    // the loop. If the service has refused every attempt, the record then ends the call without sending it again.
-    if !fails_on_refusal(run) {
+    // The strategy may retry after a refusal. If every attempt was refused, the record stops that retry.
+    if !fails_on_refusal(spec) {
         lines.push((HarnessLineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
     lines
 }
 
-fn after_attempt(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
-    let strategy = &run.settings().strategy;
+fn after_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
+    let strategy = &spec.settings().strategy;
     let failed = code_for(Reaction::Fail);
     let mut lines = Vec::new();
 
-    // If the strategy reacts to a result with `Fail`, that result can appear in two lines. The first line returns
-    // "failed", but only with proof that no attempt took effect:
+    // A result on which the strategy gives up (`Fail`) returns "failed" only with proof that no attempt took effect:
     // `if refused or reset, and nothing can have run: return "failed"`
     let mut provable_failures = results_leading_to(strategy, &[Reaction::Fail]);
     provable_failures.retain(|result| may_prove_no_effect(result, pin));
     if provable_failures == [REFUSED] {
-        // The usual case gets a shorter wording.
+        // Usually a refusal is the only such result, which allows a shorter wording.
         lines.push((HarnessLineId::Fail, format!("if all attempts refused: {failed}")));
     } else if !provable_failures.is_empty() {
         lines.push((HarnessLineId::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
     }
 
-    // Without that proof, the same result falls through to the second line:
+    // Without that proof, the result falls through to the next line, which it shares with the results that escalate:
     // `if refused or reset: return "unknown: escalate"`
     let results_reported_as_unknown = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
     if !results_reported_as_unknown.is_empty() {
         lines.push((HarnessLineId::Escalate, exit_line(&results_reported_as_unknown, Reaction::Escalate)));
     }
 
+    // A failed lookup follows the same rule: "failed" needs proof.
     if let Some(reaction) = after_failed_lookup(strategy) {
         if reaction == Reaction::Fail {
             let text = format!("if lookup failed, and {NO_EFFECT}: {failed}");
@@ -116,17 +122,18 @@ fn after_attempt(run: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)
 /// Whether this result can ever prove that its attempt had no effect. A timeout, for example, never can.
 fn may_prove_no_effect(result: &AttemptResult, pin: &PinOptions) -> bool {
     match *result {
-        // The service rejected the request, or the connection may never have opened.
+        // A refusal is proof. So is one kind of reset: a failure to connect.
         REFUSED | RESET => true,
-        // A 429 is normally no proof: the request may have charged, and the 429 may answer the SDK's own retry. A
-        // harness that sends once assumes that its SDK does not retry, or every 429 would need a person.
+        // An SDK can send a request that charges, resend it, and get a 429. So a 429 is normally no proof.
+        //
+        // The exception is a harness that sends once, because it assumes that its SDK never resends.
         RATE_LIMITED => pin.sends_once(),
         _ => false,
     }
 }
 
-fn after_loop(run: &RunSpec) -> Vec<(HarnessLineId, String)> {
-    let reaction = after_last_attempt(&run.settings().strategy);
+fn after_loop(spec: &RunSpec) -> Vec<(HarnessLineId, String)> {
+    let reaction = after_last_attempt(&spec.settings().strategy);
     let mut lines = Vec::new();
     if reaction == Reaction::Fail {
         lines.push((HarnessLineId::ExhaustedWithoutEffect, format!("if {NO_EFFECT}: {}", code_for(reaction))));
@@ -144,11 +151,13 @@ fn failure_as_unknown(reaction: Reaction) -> Reaction {
 ///
 /// The check names only one material argument. It prefers an argument that this run changes, then the amount, and then
 /// the first in the list.
-fn material_name(run: &RunSpec, pin: &PinOptions) -> Option<String> {
+fn material_name(spec: &RunSpec, pin: &PinOptions) -> Option<String> {
     // Without a list of material arguments, all of them are material.
     let Some(material) = &pin.material else { return Some("args".to_owned()) };
-    let drift = run.settings().strategy.drift.as_ref().map(|drift| &drift.args);
-    let retry_args = [drift, run.rewording().map(Rewording::retry_arguments)];
+
+    // A retry gets new values for its arguments from a drift or from a rewording.
+    let drift = spec.settings().strategy.drift.as_ref().map(|drift| &drift.args);
+    let retry_args = [drift, spec.rewording().map(Rewording::retry_arguments)];
     let changed = material.iter().find(|name| retry_args.iter().flatten().any(|args| args.contains_key(*name)));
 
     let name = changed.or_else(|| material.get(AMOUNT)).or_else(|| material.first())?;
@@ -174,48 +183,47 @@ pub(super) fn is_hidden_first(id: HarnessLineId, pin: &PinOptions) -> bool {
 }
 
 /// The `return` to highlight after `if key too old` or `if already sent` has stopped a call.
-pub(super) fn line_of_blocked_repeat(run: &RunSpec) -> HarnessLineId {
-    return_line_of_check(run, HarnessLineId::CannotResend)
+pub(super) fn line_of_blocked_repeat(spec: &RunSpec) -> HarnessLineId {
+    return_line_of_check(spec, HarnessLineId::CannotResend)
 }
 
 /// The `return` to highlight after `if amount changed` has stopped a call.
-pub(super) fn line_of_blocked_change(run: &RunSpec) -> HarnessLineId {
+pub(super) fn line_of_blocked_change(spec: &RunSpec) -> HarnessLineId {
     // The check has a line of its own, or is part of `if amount changed or key too old`.
-    let has_own_line = can_start_after_success(run);
+    let has_own_line = can_start_after_success(spec);
     let check = if has_own_line { HarnessLineId::ArgsChanged } else { HarnessLineId::CannotResend };
-    return_line_of_check(run, check)
+    return_line_of_check(spec, check)
 }
 
 /// A check either breaks to the `return` after the loop (`Exhausted`), or has its own `return`.
-fn return_line_of_check(run: &RunSpec, check: HarnessLineId) -> HarnessLineId {
-    if stops_with_break(run) { HarnessLineId::Exhausted } else { check }
+fn return_line_of_check(spec: &RunSpec, check: HarnessLineId) -> HarnessLineId {
+    if stops_with_break(spec) { HarnessLineId::Exhausted } else { check }
 }
 
-/// The `return` to highlight after the record has answered "failed". That is `if all attempts refused` (`Fail`), or
-/// `if op was always refused` (`RecordFailed`) if the strategy does not fail on a refusal.
-pub(super) fn line_of_stored_failure(run: &RunSpec) -> HarnessLineId {
-    if fails_on_refusal(run) { HarnessLineId::Fail } else { HarnessLineId::RecordFailed }
+/// The `return` to highlight after the record has answered "failed", because every attempt was refused.
+pub(super) fn line_of_stored_failure(spec: &RunSpec) -> HarnessLineId {
+    if fails_on_refusal(spec) { HarnessLineId::Fail } else { HarnessLineId::RecordFailed }
 }
 
-fn fails_on_refusal(run: &RunSpec) -> bool {
-    run.settings().strategy.on_refused == Reaction::Fail
+fn fails_on_refusal(spec: &RunSpec) -> bool {
+    spec.settings().strategy.on_refused == Reaction::Fail
 }
 
 /// Whether a check can stop the call with `break`. It cannot if the line after the loop returns "completed".
-fn stops_with_break(run: &RunSpec) -> bool {
-    after_last_attempt(&run.settings().strategy) != Reaction::Completed
+fn stops_with_break(spec: &RunSpec) -> bool {
+    after_last_attempt(&spec.settings().strategy) != Reaction::Completed
 }
 
 /// Whether an attempt can start although the record already holds a success. An agent returns as soon as it sees a
 /// success, so this needs a second agent, or an agent that starts over. An agent starts over after a crash, or if a
 /// later step fails (`TurnRepeats`).
-fn can_start_after_success(run: &RunSpec) -> bool {
-    let settings = run.settings();
-    has_circumstance(run, CircumstanceKind::TurnRepeats)
+fn can_start_after_success(spec: &RunSpec) -> bool {
+    let settings = spec.settings();
+    has_circumstance(spec, CircumstanceKind::TurnRepeats)
         || settings.strategy.crash.is_some()
         || !settings.others.is_empty()
 }
 
-fn has_circumstance(run: &RunSpec, kind: CircumstanceKind) -> bool {
-    run.circumstances().iter().any(|circumstance| circumstance.kind() == kind)
+fn has_circumstance(spec: &RunSpec, kind: CircumstanceKind) -> bool {
+    spec.circumstances().iter().any(|circumstance| circumstance.kind() == kind)
 }

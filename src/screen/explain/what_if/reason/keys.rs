@@ -27,7 +27,10 @@ pub(super) fn ignored_keys(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<
     let ignoring_adds_duplicate = after.is_duplicated_by_retry()
         && after.has_effects_with_same_key()
         && after.effect_count() > before.effect_count();
-    if ignoring_adds_duplicate && after.has_pinned_key() {
+    if ignoring_adds_duplicate {
+        if !after.has_pinned_key() {
+            return Some("The retry has the same key, but a key helps only if the service honours it.".to_owned());
+        }
         let fix = advice_to_stop_resending(after).map(|fix| format!(" Fix: {fix}.")).unwrap_or_default();
         return Some(format!("The harness resends its key, but the service ignores it and acts again.{fix}"));
     }
@@ -36,8 +39,6 @@ pub(super) fn ignored_keys(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<
         "Only one request reaches the service, so the key has nothing to prevent in this run."
     } else if after.is_duplicated_by_retry() && after.ends_like(before) && !after.has_effects_with_same_key() {
         "The retry has a new key, so it makes no difference whether the service honours keys."
-    } else if ignoring_adds_duplicate {
-        "The retry has the same key, but a key helps only if the service honours it."
     } else if after.is_duplicated_by_copy() && !after.has_retry() && after.trace.agents().len() == 1 {
         "The network delivers the request twice, and only a service that honours keys can stop that."
     } else {
@@ -71,8 +72,8 @@ pub(super) fn key_expiry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<St
     if ends_as_before && !after.has_effects_with_same_key() {
         return Some("The retry has a new key, so it makes no difference how long the first key is kept.".to_owned());
     }
-    // The expiry is not to blame if there was a duplicate already, or if no later effect has the first one's key.
-    if before.has_duplicate() || !after.has_effects_with_same_key() {
+    let expiry_caused_duplicate = !before.has_duplicate() && after.has_effects_with_same_key();
+    if !expiry_caused_duplicate {
         return None;
     }
 

@@ -6,6 +6,8 @@
 //!
 //! All players in a workshop share a cache, which has one *slot* for each distinct search. If two players submit the
 //! same fix, the first search locks the slot and fills it. The second waits for the lock, and takes that result.
+//!
+//! A [`Spawner`] runs each search on a worker thread. In a workshop, it may stop a long search to run another player's.
 
 use std::sync::Arc;
 
@@ -59,7 +61,7 @@ impl Grading {
         self.submission_search = None;
     }
 
-    /// The number of runs so far, while a submission is being graded.
+    /// How many runs the search has simulated for the submission. `None` if no submission is being graded.
     pub(crate) fn runs_graded_so_far(&self) -> Option<u64> {
         Some(self.submission_search.as_ref()?.monitor.run_count())
     }
@@ -69,7 +71,8 @@ impl Grading {
         self.par_search.is_some()
     }
 
-    /// Whether the par's worker is still running. A seat's own searches wait behind it, so they must not time out yet.
+    /// Whether the search for the par is still running. Unlike [`Self::awaits_par`], this is false as soon as the
+    /// search ends, even if its result has not been collected.
     pub(crate) fn is_searching_for_par(&mut self) -> bool {
         let Some(search) = &mut self.par_search else { return false };
         search.task.poll();
@@ -119,6 +122,7 @@ impl<T: Clone + Send + 'static> Search<T> {
         search: impl FnOnce(&ChallengeSpec) -> T + Send + 'static,
     ) -> Self {
         let monitor = Arc::new(SearchMonitor::default());
+        // A cached result needs no worker. This thread must not block, so it only tries the lock.
         if let Some(cached) = slot.try_lock().and_then(|cached| cached.clone()) {
             return Self { task: Task::from_result(cached), monitor };
         }
@@ -126,19 +130,20 @@ impl<T: Clone + Send + 'static> Search<T> {
         let monitored_challenge = challenge.with_monitor(Arc::clone(&monitor));
         let worker_monitor = Arc::clone(&monitor);
 
-        // The spawner may stop a long search to run another player's. If the two searches are equal, that would only
-        // start the same work again. So equal searches get the same ID, which is the address of their shared slot.
+        // The ID lets the spawner recognise equal searches, so that it does not stop one just to start the same work
+        // again. Equal searches share a slot, so the slot's address serves as the ID.
         let search_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;
         task.start_with(&spawner.with_search_id(search_id), initial_result, move |publisher| {
+            // An equal search may fill the slot while this worker waits for the lock.
             let mut cached = slot.lock();
             let result = cached.clone().unwrap_or_else(|| search(&monitored_challenge));
             // A cancelled search may have missed the run that breaks a fix, so its result must not be used.
             if !worker_monitor.is_cancelled() {
                 *cached = Some(result.clone());
-                let full_progress = (1, 1);
-                publisher.publish(result, full_progress);
+                let steps_done_and_total = (1, 1);
+                publisher.publish(result, steps_done_and_total);
             }
         });
         Self { task, monitor }

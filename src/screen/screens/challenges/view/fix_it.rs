@@ -122,8 +122,11 @@ fn scene<'a>(view: &ViewInput<'a>) -> Scene<'a> {
 }
 
 fn draw_code(frame: &mut Frame<'_>, area: Rect, scene: &Scene<'_>) {
-    let listing = CodeView::for_harness(scene.trace, &scene.snapshot, None);
-    let height = capped_u16(listing.lines.len() + 1).min(CODE_ROWS);
+    const CAPTION_ROWS: usize = 1;
+
+    let run_to_diff_against = None;
+    let listing = CodeView::for_harness(scene.trace, &scene.snapshot, run_to_diff_against);
+    let height = capped_u16(listing.lines.len() + CAPTION_ROWS).min(CODE_ROWS);
     code::draw(frame, Rect { height, ..area }, scene.appearance, &listing);
 }
 
@@ -145,12 +148,13 @@ fn draw_settings(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, 
         styled(appearance, role, wrap_to_rows(appearance, &text, width_inside_margins(area), MESSAGE_ROWS_MAX))
             .collect();
 
-    // In a seat, the browser also shows the settings as buttons. A seat therefore keeps the explanation, and makes room
-    // for the run by shrinking the list further.
+    // A terminal makes room for the run by dropping the explanation.
     let crowds_out_run = setting_count + capped_u16(message.len()) + RUN_ROWS_BELOW_EXPLANATION > area.height;
     if is_explanation && crowds_out_run && !is_seat {
         message.clear();
     }
+
+    // A seat shrinks the list further instead, because its browser also shows the settings as buttons.
     let run_rows = if is_seat { COMFORTABLE_RUN_ROWS } else { RUN_ROWS_MIN };
     let message_rows = capped_u16(message.len());
     let list_rows = area.height.saturating_sub(run_rows + message_rows).clamp(1, setting_count);

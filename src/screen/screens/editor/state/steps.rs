@@ -4,7 +4,11 @@
 //! current kind if it can, and otherwise goes to the initial value of the adjacent kind. For example, a field that
 //! accepts the constant `forever` or a duration (`Span`) steps forward from `forever` to `30s`, and then to `40s`.
 //!
-//! The kind `Composite(value)` offers one object or list. Stepping to that kind puts `value` in the field.
+//! The kind `Composite(initial)` is an object or a list, and stepping to that kind puts `initial` in the field. If
+//! `initial` is an object, every object that has all its keys is of that kind. If it is a list, every list is.
+//!
+//! A step must not lose an object that the user has edited. So before each step, the editor saves the field's value in
+//! [`CustomValues`], and replaces `Row::accepts` with a list in which each saved value is a `Composite` of its own.
 
 use std::collections::BTreeMap;
 
@@ -35,13 +39,14 @@ pub(super) fn candidates(row: &Row, direction: StepDirection) -> Vec<Value> {
 }
 
 fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Option<Value> {
-    let current_kind = index_of_kind(row, current);
+    let current_kind = exact_or_first_matching_kind(row, current);
     if let Some(index) = current_kind
         && let Some(next) = next_within_kind(&row.accepts[index], current, direction)
     {
         return Some(next);
     }
 
+    // The current kind has no further value, so go to the adjacent kind.
     match (direction, current_kind) {
         (StepDirection::Forward, None) => row.accepts.first().map(initial_value),
         (StepDirection::Forward, Some(index)) => row.accepts.get(index + 1).map(initial_value),
@@ -54,12 +59,11 @@ fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Op
     }
 }
 
-/// The index in `row.accepts` from which a step starts.
-fn index_of_kind(row: &Row, value: &Value) -> Option<usize> {
-    // A field may offer two objects with the same field names, such as two edited strategies. `is_of_kind` cannot
-    // tell those apart, so look for an equal object first.
-    let equal = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(offered) if offered == value));
-    equal.or_else(|| first_matching_kind(row, value))
+/// The index of the value's kind in `row.accepts`. `None` if no kind matches, as when the field is absent.
+fn exact_or_first_matching_kind(row: &Row, value: &Value) -> Option<usize> {
+    // Two saved strategies can have the same keys, and then each matches both kinds. So prefer an equal object.
+    let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(initial) if initial == value));
+    exact.or_else(|| first_matching_kind(row, value))
 }
 
 fn first_matching_kind(row: &Row, value: &Value) -> Option<usize> {
@@ -124,7 +128,7 @@ pub(super) fn parse_typed(row: &Row, text: &str) -> Value {
     if takes_numbers && let Ok(number) = text.parse::<u64>() { number.into() } else { text.into() }
 }
 
-/// The objects and lists that the user has edited, which a field offers in place of its default object.
+/// The objects and lists that the user has edited.
 ///
 /// For example, the user changes the timeout of `naive-retry`, and then steps to another preset. The strategy field now
 /// offers `naive-retry-edited` too, so the edits are not lost.
@@ -140,8 +144,8 @@ impl CustomValues {
         let Some(current @ (Value::Object(_) | Value::Array(_))) = &row.value else { return };
         let saved = self.by_json_pointer.entry(row.pointer.clone()).or_default();
         let kind = first_matching_kind(row, current);
-        // Two edited strategies are told apart by the `name` field in their JSON. Values without that field, such as
-        // lists, are told apart only by their kind.
+        // An earlier version has the same kind, and the same `name` in its JSON, such as "naive-retry-edited". A list
+        // has no `name`, so both names are `null` and only the kind counts.
         let earlier_version = saved
             .iter_mut()
             .find(|earlier| earlier["name"] == current["name"] && first_matching_kind(row, earlier) == kind);
@@ -151,8 +155,8 @@ impl CustomValues {
         }
     }
 
-    /// `row.accepts`, with each default object or list replaced by the edited ones of its kind, if there are any.
-    pub(super) fn accepted_kinds(&self, row: &Row) -> Vec<ValueKind> {
+    /// The new list for `row.accepts`. A kind that has saved values is replaced by one `Composite` for each of them.
+    pub(super) fn kinds_with_saved_values(&self, row: &Row) -> Vec<ValueKind> {
         let Some(saved) = self.by_json_pointer.get(&row.pointer) else { return row.accepts.clone() };
         let mut accepted = Vec::new();
         for kind in &row.accepts {

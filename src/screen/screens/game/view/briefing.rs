@@ -1,6 +1,7 @@
 //! The top of a game: its goal, the agent's code, the level's notes and the deadlines.
 //!
-//! A *deadline* is the time at which a running timer will fire, such as the agent's timeout.
+//! A *deadline* is the time at which a running timer will fire, such as the agent's timeout. Below the
+//! briefing come the stage and the *prompt*, which asks for the player's next move.
 //!
 //! ```text
 //! Side by side                                          Stacked, if the screen is narrow or short
@@ -24,10 +25,11 @@ use crate::explain::code::CodeView;
 use crate::frame::chrome::{self, SIDE_BY_SIDE_COLUMNS_MIN};
 use crate::screens::game::words;
 use crate::theme::{Appearance, Glyph, StyleRole};
+use crate::widgets::code::{line_markers, with_text};
 use crate::widgets::lines::{
     LineBuilder, capped_u16, flow_into_lines, skip_rows, width_inside_margins, wrap_styled, write_all, write_paragraph,
 };
-use crate::widgets::{code, list, pane};
+use crate::widgets::{list, pane};
 
 struct Briefing<'a> {
     appearance: Appearance,
@@ -64,7 +66,7 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let appearance = input.view.appearance;
     let level = input.state.game().level();
     let goal = format!("Goal: {}", level.challenge().ask);
-    // `draw_headline` turns any spare rows into margins. Claim every row, so that it adds none.
+    // `draw_headline` adds margins if it has spare rows. The goal wants none, so say that all rows are needed below.
     let rows_needed_below = usize::from(area.height);
     let below_goal = chrome::draw_headline(frame, area, appearance, &goal, rows_needed_below);
     let Some(target) = &input.result_to_reproduce else { return below_goal };
@@ -80,36 +82,6 @@ fn without_details(mut code: CodeView) -> CodeView {
         code.lines.remove(detail);
     }
     code
-}
-
-/// The most rows for each part of a stacked briefing. They depend only on the height of the screen, so the code does
-/// not change its size as deadlines come and go.
-struct StackedRowLimits {
-    deadlines: usize,
-    notes: usize,
-    /// Each row of notes takes one of these rows.
-    code_without_notes: usize,
-}
-
-impl StackedRowLimits {
-    fn for_height(height: usize) -> Self {
-        const STAGE_AND_PROMPT_ROWS: usize = 14;
-        /// A level cannot be solved without its notes, so they may take this many rows from the stage.
-        const EXTRA_ROWS_FOR_NOTES: usize = 2;
-
-        // For example, 20 rows less 14 leave 6. The deadlines get 2 of those, and the code gets 4.
-        let deadlines = match height.saturating_sub(STAGE_AND_PROMPT_ROWS) {
-            0..=2 => 1,
-            3..=7 => 2,
-            _ => 3,
-        };
-        let taken = STAGE_AND_PROMPT_ROWS + deadlines;
-        Self {
-            deadlines,
-            notes: (height + EXTRA_ROWS_FOR_NOTES).saturating_sub(taken),
-            code_without_notes: height.saturating_sub(taken).max(1),
-        }
-    }
 }
 
 impl Briefing<'_> {
@@ -143,14 +115,35 @@ impl Briefing<'_> {
     }
 
     /// Returns the remaining area, which includes any rows that the briefing does not use.
+    ///
+    /// Rows are reserved for the stage, the prompt and the deadlines. The notes and the code share the rest. Of 20
+    /// rows, for example, the stage and the prompt get 14, and the deadlines get 2. One row of notes leaves 3 for code.
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) -> Rect {
-        let columns = width_inside_margins(area);
-        let limits = StackedRowLimits::for_height(area.height.into());
+        const STAGE_AND_PROMPT_ROWS: usize = 14;
+        /// A level cannot be solved without its notes, so they may take this many rows from the stage.
+        const EXTRA_ROWS_FOR_NOTES: usize = 2;
 
+        let columns = width_inside_margins(area);
+        let height = usize::from(area.height);
+
+        // This depends only on the height, so that the code does not change its size as deadlines come and go.
+        let deadline_rows = match height.saturating_sub(STAGE_AND_PROMPT_ROWS) {
+            0..=2 => 1,
+            3..=7 => 2,
+            _ => 3,
+        };
         let mut deadlines = flow_into_lines(self.appearance, self.deadlines(), columns);
-        deadlines.truncate(limits.deadlines);
-        let notes = self.notes(columns).filter(|notes| notes.len() <= limits.notes).unwrap_or_default();
-        let code_rows = limits.code_without_notes.saturating_sub(notes.len()).min(self.code.lines.len());
+        deadlines.truncate(deadline_rows);
+        let reserved_rows = STAGE_AND_PROMPT_ROWS + deadline_rows;
+
+        let mut notes = self.notes(columns);
+        let all_notes_fit = reserved_rows + notes.len() <= height + EXTRA_ROWS_FOR_NOTES;
+        if !all_notes_fit {
+            notes.clear();
+        }
+
+        let rows_for_code_and_notes = height.saturating_sub(reserved_rows).max(1);
+        let code_rows = rows_for_code_and_notes.saturating_sub(notes.len()).min(self.code.lines.len());
 
         let [notes_area, code, deadlines_area, below_briefing] = Layout::vertical([
             Length(capped_u16(notes.len())),
@@ -174,14 +167,20 @@ impl Briefing<'_> {
             return;
         }
         let shown = &lines[list::visible_range(current.unwrap_or(0), lines.len(), area.height)];
-        let styled = |line| code::with_text(code::line_markers(self.appearance, &self.code, line), line, area.width);
-        write_all(frame, area, shown.iter().map(styled).map(LineBuilder::into_line));
+        let styled_lines = shown.iter().map(|line| {
+            let markers = line_markers(self.appearance, &self.code, line);
+            with_text(markers, line, area.width).into_line()
+        });
+        write_all(frame, area, styled_lines);
     }
 
-    /// All notes as one paragraph, if there are any.
-    fn notes(&self, columns: usize) -> Option<Vec<Line<'static>>> {
+    /// All notes as one paragraph.
+    fn notes(&self, columns: usize) -> Vec<Line<'static>> {
         let notes: Vec<&str> = self.game.level().notes().iter().map(Text::as_str).collect();
-        (!notes.is_empty()).then(|| wrap_styled(self.appearance, StyleRole::Text, &notes.join(" "), columns))
+        if notes.is_empty() {
+            return Vec::new();
+        }
+        wrap_styled(self.appearance, StyleRole::Text, &notes.join(" "), columns)
     }
 
     fn deadlines(&self) -> Vec<LineBuilder> {

@@ -155,7 +155,7 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, quest
 
     // In a tall list, each question has a blank row above it, and at least two rows stay free at the bottom.
     let height = usize::from(area.height);
-    let is_double_spaced = height > 2 * count + 1;
+    let is_double_spaced = height >= 2 * count + 2;
     let rows_per_question = if is_double_spaced { 2 } else { 1 };
     let from_first_question = if is_double_spaced { skip_rows(area, 1) } else { area };
 
@@ -208,10 +208,10 @@ fn question_line(input: &ViewInput<'_>, questions: &QuestionList, index: usize, 
 }
 
 /// A question's outcome, such as `× 2 charges`, or else the reason why it has no run.
-fn outcome(input: &ViewInput<'_>, answer: Result<&RunEnding, NoRunReason>, columns: usize) -> LineBuilder {
+fn outcome(input: &ViewInput<'_>, ending: Result<&RunEnding, NoRunReason>, columns: usize) -> LineBuilder {
     let appearance = input.appearance;
-    let phrases = answer::phrases(answer, input.trace().scenario().task.effect());
-    match answer {
+    let phrases = answer::phrases(ending, input.trace().scenario().task.effect());
+    match ending {
         Ok(ending) => {
             let phrase = best_fit(appearance, &phrases, columns.saturating_sub(GLYPH_COLUMNS));
             label_with_caveat(appearance, merge_duplicate_kinds(ending.kind), ending.caveat, phrase)

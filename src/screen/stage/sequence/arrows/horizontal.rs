@@ -15,6 +15,8 @@
 //! The *tail* of a line is the end at which the message starts, and the *head* is the other end.
 //!
 //! An *outbound* message goes right, from the agent to the service. A *copy* is a request that the network duplicates.
+//!
+//! Rows appear in steps, up to the time `revealed_until`. Arrows move smoothly, up to the time `animated_until`.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -35,7 +37,7 @@ use crate::widgets::lines::{LineBuilder, capped_u16, write_clipped, write_line};
 use crate::widgets::pane::fill;
 
 /// In a label area at least this wide, a label inside a line leaves some of that line visible.
-const KEEPS_LINE_VISIBLE_FROM: u16 = 20;
+const VISIBLE_LINE_WIDTH_MIN: u16 = 20;
 
 /// A label inside a line has a space on either side.
 const LABEL_PADDING: u16 = 2;
@@ -68,19 +70,20 @@ impl Segment {
 }
 
 impl Stage<'_> {
-    /// Draws the arrow of a row, and returns whether there was an arrow to draw.
-    pub(super) fn draw_horizontal(
+    /// Draws the arrow of a row, and returns it. `None` if the row has no arrow, or the arrow is not visible yet.
+    pub(super) fn draw_arrow_if_revealed(
         &self,
         frame: &mut Frame<'_>,
         row_area: Rect,
         label_area: Rect,
         row_index: usize,
         row: &Row,
-    ) -> bool {
-        let (Some(arrow), Some(id)) = (row.arrow, self.diagram.message_in(row)) else { return false };
+    ) -> Option<Arrow> {
+        let arrow = row.arrow?;
+        let id = self.diagram.message_in(row)?;
         let message = self.scene.trace.message(id);
         if !self.is_arrow_visible(message, arrow, row_index, row) {
-            return false;
+            return None;
         }
 
         let segment = match arrow {
@@ -122,7 +125,7 @@ impl Stage<'_> {
         if let (Arrow::SingleRow(_), Payload::Request { copy_of: Some(original), .. }) = (arrow, message.payload) {
             self.join_copy_to_original(frame, row_index, original, &segment);
         }
-        true
+        Some(arrow)
     }
 
     fn is_arrow_visible(&self, message: &Message, arrow: Arrow, row_index: usize, row: &Row) -> bool {
@@ -232,7 +235,7 @@ impl Stage<'_> {
 
         // A lost message, a resend and a copy have long labels, which may cover the whole line.
         let has_long_label = is_lost(message) || names::is_resend_or_copy(self.scene.trace, message.id);
-        let line_cells = if label_area.width >= KEEPS_LINE_VISIBLE_FROM && !has_long_label { VISIBLE_LINE } else { 0 };
+        let line_cells = if label_area.width >= VISIBLE_LINE_WIDTH_MIN && !has_long_label { VISIBLE_LINE } else { 0 };
 
         end_cells + line_cells + LABEL_PADDING
     }

@@ -1,16 +1,16 @@
 //! The arguments that a ledger entry shows after the ID of its effect, such as `acme $49.00`.
 //!
 //! Two values identify an effect, so they are the last to be dropped from a narrow column. One is its *amount*, here
-//! `$49.00`. The other is its *name*, which is the most important of the remaining values, here `acme`. An effect may
-//! lack either.
+//! `$49.00`. The other is its *main value*, which is the most important of the remaining values, here `acme`. An effect
+//! may lack either.
 //!
-//! As the column narrows, a long name goes through three stages:
+//! As the column narrows, a long main value goes through three stages:
 //!
-//! | The name is | Example | Its text is |
+//! | The main value is | Example | Its text is |
 //! |---|---|---|
 //! | Whole | `Your parcel arrives today` | The longest of its *forms*, which are prepared alternative texts |
 //! | Abbreviated | `Your parcel…` | A shorter form |
-//! | A *stub* | `Your…` | Made to measure, because not even the shortest form fits |
+//! | A *stub* | `Your…` | Cut to the free width, because not even the shortest form fits |
 
 use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::Effect;
@@ -57,21 +57,21 @@ impl EffectValues {
         Self { appearance, list }
     }
 
-    /// Keeps only the arguments that the entry of the operation's `first_call` shows in `columns`.
+    /// Keeps only the arguments that `first_call`, the values of the operation's first call, can show in `columns`.
     ///
     /// All effects of an operation should list the same arguments, even if a retry has changed their lengths. For
     /// example, if the first call's description does not fit, a duplicate omits its description too, however short.
     pub(super) fn match_layout_of(&mut self, mut first_call: Self, columns: u16) {
         // Prefer `Your parcel arrives today` alone to `Your parcel…` with another value beside it.
-        if first_call.fits_with_whole_name(columns) && self.fits_with_whole_name(columns) {
-            first_call.keep_name_whole();
-            self.keep_name_whole();
+        if first_call.fits_with_whole_main_value(columns) && self.fits_with_whole_main_value(columns) {
+            first_call.keep_main_value_whole();
+            self.keep_main_value_whole();
         }
 
-        if first_call.fits_with_abbreviated_name(columns) {
+        if first_call.main_value_and_amount_fit(columns) {
             self.keep_values_shown_in(&first_call, columns);
         } else {
-            // Even the name and the amount do not fit together.
+            // Even the main value and the amount do not fit together.
             self.reduce_to_stub_and_amount(columns);
         }
     }
@@ -94,65 +94,67 @@ impl EffectValues {
         }
     }
 
-    /// Whether the name and the amount both fit, in any of their forms. A value that the effect lacks always fits.
-    pub(super) fn fits_with_abbreviated_name(&self, columns: u16) -> bool {
+    /// Whether the main value and the amount both fit, in any of their forms. A missing value always fits.
+    pub(super) fn main_value_and_amount_fit(&self, columns: u16) -> bool {
         let is_shown = self.label().shown_in(columns);
-        [self.amount_index(), self.name_index()].into_iter().flatten().all(|index| is_shown[index])
+        [self.amount_index(), self.main_value_index()].into_iter().flatten().all(|index| is_shown[index])
     }
 
-    pub(super) fn fits_with_whole_name(&self, columns: u16) -> bool {
+    /// Whether the main value and the amount still fit if the main value must not be abbreviated.
+    pub(super) fn fits_with_whole_main_value(&self, columns: u16) -> bool {
         let mut values = self.clone();
-        values.keep_name_whole();
-        values.fits_with_abbreviated_name(columns)
+        values.keep_main_value_whole();
+        values.main_value_and_amount_fit(columns)
     }
 
     pub(super) fn amount(&self) -> Option<&EffectValue> {
         self.list.get(self.amount_index()?)
     }
 
-    pub(super) fn name(&self) -> Option<&EffectValue> {
-        self.list.get(self.name_index()?)
+    pub(super) fn main_value(&self) -> Option<&EffectValue> {
+        self.list.get(self.main_value_index()?)
     }
 
     fn amount_index(&self) -> Option<usize> {
         self.list.iter().position(|value| value.rank == AMOUNT_RANK)
     }
 
-    fn name_index(&self) -> Option<usize> {
+    fn main_value_index(&self) -> Option<usize> {
         let first_with = |rank| self.list.iter().position(|value| value.rank == rank);
         first_with(FieldRank::Medium).or_else(|| first_with(FieldRank::Low))
     }
 
+    /// The values as a [`Label`], which fits them to a width by shortening them and dropping the lowest ranks.
     fn label(&self) -> Label {
         self.list.iter().fold(Label::new(self.appearance), |label, value| value.add_to(label))
     }
 
-    /// Removes the abbreviated forms of the name.
-    fn keep_name_whole(&mut self) {
-        if let Some(index) = self.name_index() {
+    /// Removes the abbreviated forms of the main value.
+    fn keep_main_value_whole(&mut self) {
+        if let Some(index) = self.main_value_index() {
             self.list[index].forms.truncate(1);
         }
     }
 
-    /// Keeps only the amount, and as much of the name as fits beside it: `acm… $49`.
+    /// Keeps only the amount, and as much of the main value as fits beside it: `acm… $49`.
     fn reduce_to_stub_and_amount(&mut self, columns: u16) {
         let shortest_amount = self.amount().and_then(|amount| amount.forms.last());
         let amount_columns = shortest_amount.map_or(0, |text| width(text) + " ".len());
-        let name = self.name_stub(usize::from(columns).saturating_sub(amount_columns));
+        let main_value = self.main_value_stub(usize::from(columns).saturating_sub(amount_columns));
 
         self.list.retain(|value| value.rank == AMOUNT_RANK);
-        if let Some(name) = name {
-            self.list.insert(0, name);
+        if let Some(main_value) = main_value {
+            self.list.insert(0, main_value);
         }
     }
 
-    /// `None` if there is no name, or too little of it would remain.
-    fn name_stub(&self, columns: usize) -> Option<EffectValue> {
-        let name = self.name()?;
-        let whole = name.longest_form();
+    /// `None` if there is no main value, or too little of it would remain.
+    fn main_value_stub(&self, columns: usize) -> Option<EffectValue> {
+        let main_value = self.main_value()?;
+        let whole = main_value.longest_form();
         let short = truncate(self.appearance, whole, columns);
         let is_readable = width(&short) >= STUB_COLUMNS_MIN || width(&short) == width(whole);
-        if is_readable { Some(EffectValue { rank: name.rank, forms: vec![short] }) } else { None }
+        if is_readable { Some(EffectValue { rank: main_value.rank, forms: vec![short] }) } else { None }
     }
 }
 
@@ -165,9 +167,10 @@ impl EffectValue {
 
     fn of_argument(appearance: Appearance, argument: &DisplayedArgument) -> Self {
         // A single word such as `acme` identifies an effect better than a sentence or a bare `1` does.
-        let identifies = !argument.value.contains(' ') && argument.is_useful_without_name();
+        let is_single_word = !argument.value.contains(' ');
+        let identifies_effect = is_single_word && argument.is_useful_without_name();
         Self {
-            rank: if identifies { FieldRank::Medium } else { FieldRank::Low },
+            rank: if identifies_effect { FieldRank::Medium } else { FieldRank::Low },
             forms: argument_forms(appearance, argument),
         }
     }

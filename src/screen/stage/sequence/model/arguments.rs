@@ -16,7 +16,7 @@ pub(super) struct ChangeableArgument {
     /// `None` if this call lacks the argument.
     pub(super) value: Option<String>,
     /// The value that this call does not use. `None` if the model added the argument, so that it has no original value.
-    pub(super) other_value: Option<String>,
+    pub(super) contrasting_value: Option<String>,
     /// Whether the value means nothing without its name, as with a bare `2`. Text and money need no name.
     pub(super) needs_name: bool,
 }
@@ -39,7 +39,7 @@ pub(super) fn changeable_arguments(
             name: Text::new(if is_amount { "amount" } else { name }),
             // `value_text` takes all of a call's arguments to find the currency of an amount.
             value: value.map(|value| value_text(name, &near_difference(value, other), args)),
-            other_value: other.map(|other| value_text(name, &near_difference(other, value), original)),
+            contrasting_value: other.map(|other| value_text(name, &near_difference(other, value), original)),
             needs_name: !changed.is_string() && !is_amount,
         }
     })

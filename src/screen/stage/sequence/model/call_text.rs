@@ -42,11 +42,11 @@ impl<'a> ArgumentText<'a> {
 
     /// The forms of the argument, longest first. The name is dropped first, and then the value is shortened.
     ///
-    /// If the model rewords a call, the stage shows both the original call and the retry. `other_value` is this
+    /// If the model rewords a call, the stage shows both the original call and the retry. `contrasting_value` is this
     /// argument's value in the other of those calls. Shortening keeps the difference visible. For example, if the
     /// original says "will arrive on Monday", the retry's "will arrive on Tuesday" becomes "…Tuesday".
-    pub(super) fn forms(&self, appearance: Appearance, other_value: Option<&str>) -> Vec<String> {
-        let values = forms_showing_difference(appearance, self.value, other_value);
+    pub(super) fn forms(&self, appearance: Appearance, contrasting_value: Option<&str>) -> Vec<String> {
+        let values = forms_showing_difference(appearance, self.value, contrasting_value);
         let named = self.name.zip(values.first()).map(|(name, value)| format!("{name}: {value}"));
         named.into_iter().chain(values).collect()
     }

@@ -80,14 +80,15 @@ impl Policies {
         let contracts = self.contracts.clone();
         let first = self.page;
         let mut pages = self.pages().to_vec();
-        let progress = |pages: &[Page]| (pages.iter().map(Vec::len).sum(), pages.len() * POLICIES);
         let initial_progress = progress(&pages);
 
         self.task.start(Some(pages.clone()), move |publisher| {
             for page in (first..contracts.len()).chain(0..first) {
-                for n in pages[page].len()..POLICIES {
+                let already_done = pages[page].len();
+                for n in already_done..POLICIES {
                     let scenario = scenario_of_cell(&base, n, &contracts[page]);
-                    let findings = scenario.check().is_ok().then(|| search(&scenario, publisher));
+                    let is_valid = scenario.check().is_ok();
+                    let findings = if is_valid { Some(search(&scenario, publisher)) } else { None };
                     // Discard a cancelled search.
                     if publisher.is_stopped() {
                         return;
@@ -119,15 +120,12 @@ impl Policies {
     pub fn selected_scenario(&self, base: &Scenario) -> Option<Scenario> {
         let scenario = scenario_of_cell(base, self.cursor, self.contracts.get(self.page)?);
         let findings = self.found()?.as_ref()?;
-        if let Some(smallest) = &findings.smallest {
-            return Some(smallest.scenario(&scenario));
+        if let Some(counterexample) = &findings.smallest {
+            return Some(counterexample.scenario(&scenario));
         }
 
-        // The search found no faults that break the policy. Try the extra runs, such as one with a crash. Of `ALL`
-        // outcomes, `failure` counts only duplicates and false reports. That includes a false "failed", which the
-        // search does not look for.
-        let failure = ExtraRuns::new(&scenario, &bounds()).failure(&OutcomeKind::ALL.map(Forbid::Kind));
-        Some(failure.map_or(scenario, |failure| failure.scenario))
+        // The search found no faults that break the policy. Try a few extra runs, such as one with a crash.
+        Some(failing_extra_run(&scenario).unwrap_or(scenario))
     }
 
     #[deprecated(note = "use `selected_scenario`")]
@@ -139,7 +137,8 @@ impl Policies {
     pub fn own(&self) -> Option<(usize, usize)> {
         let Scenario { strategy, contract, .. } = self.cached_scenario.as_ref()?;
         let page = self.contracts.iter().position(|known| known == contract)?;
-        Some((page, (0..POLICIES).find(|n| key_and_verify(*n) == (strategy.key, strategy.verify))?))
+        let cell = (0..POLICIES).find(|n| key_and_verify(*n) == (strategy.key, strategy.verify))?;
+        Some((page, cell))
     }
 
     pub fn step(&mut self, direction: Direction) {
@@ -165,12 +164,17 @@ impl Policies {
     }
 }
 
+/// How many policies are done, and how many there are.
+fn progress(pages: &[Page]) -> (usize, usize) {
+    (pages.iter().map(Vec::len).sum(), pages.len() * POLICIES)
+}
+
 /// The key and lookup settings of cell `n`.
 pub const fn key_and_verify(n: usize) -> (KeyPolicy, Verify) {
     (KEYS[n / VERIFIES.len()], VERIFIES[n % VERIFIES.len()])
 }
 
-/// Whether two scenarios differ only in the settings that the grid varies.
+/// Whether two scenarios differ only in what the grid varies: the contract, and the strategy's key, lookup and name.
 fn have_same_grid(a: &Scenario, b: &Scenario) -> bool {
     // Copy the varied settings from `b` into `a`, and compare.
     let Strategy { name, key, verify, .. } = b.strategy.clone();
@@ -195,4 +199,11 @@ fn search(scenario: &Scenario, publisher: &Publisher<Vec<Page>>) -> Findings {
     // `advance` does the next part of the search, and returns whether any work remains.
     while !publisher.is_stopped() && search.advance(SEARCH_CHUNKS_PER_STEP, || publisher.is_stopped()) {}
     search.findings().clone()
+}
+
+/// The scenario of an extra run that ends in a duplicate, a false "completed" or a false "failed".
+fn failing_extra_run(scenario: &Scenario) -> Option<Scenario> {
+    let any_kind_of_failure = OutcomeKind::ALL.map(Forbid::Kind);
+    let failing_run = ExtraRuns::new(scenario, &bounds()).failure(&any_kind_of_failure)?;
+    Some(failing_run.scenario)
 }

@@ -10,7 +10,7 @@ use ratatui::layout::Rect;
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::trace::OutcomeKind;
 
-use super::{COLUMN_MIN, FAULT_NAMES_WIDTH_MIN, SummaryTable};
+use super::{COLUMN_WIDTH_MIN, FAULT_NAMES_WIDTH_MIN, SummaryTable};
 use crate::explain::wording;
 use crate::lesson::input::PageInput;
 use crate::runs::grid::Cell;
@@ -116,7 +116,7 @@ impl SummaryTable {
         for strategy in self.strategy_range.clone() {
             let header = Rect::new(self.left_of(strategy) + 1, self.area.y, self.column_pitch - 1, self.header_rows);
             let title = wording::column_title(&grid.strategies, strategy);
-            let title = if self.column_pitch < COLUMN_MIN { wording::short_strategy_name(&title) } else { title };
+            let title = if self.column_pitch < COLUMN_WIDTH_MIN { wording::short_strategy_name(&title) } else { title };
             let lines = wrap_to_rows(appearance, &title, header.width.into(), header.height.into());
 
             let column = self.column(strategy);

@@ -53,14 +53,14 @@ pub(super) struct CallState {
     is_queued_behind_attempt: bool,
 }
 
-/// How much the diagram has to say about the call on which the harness acts.
+/// Whether the diagram needs to quote the call on which the harness acts.
 #[derive(Clone, Copy)]
-enum CallDisplay {
+enum QuoteNeed {
     /// The call's words explain the run, as in a reworded retry, so they are shown. `previous` holds the arguments of
     /// the call before this call.
-    Quoted { call: ModelCall, previous: Option<ArgsId> },
+    Needed { call: ModelCall, previous: Option<ArgsId> },
     /// The call's words do not matter.
-    Unquoted,
+    NotNeeded,
     /// The call was drawn earlier, for example when it began to wait for an attempt in flight.
     AlreadyShown,
 }
@@ -140,20 +140,20 @@ impl DiagramBuilder<'_> {
 
         let call_entries: &[AgentEntry] = match self.take_pending_call(agent, attempt) {
             // `model rewords`, in runs that are drawn side by side
-            CallDisplay::Quoted { call, previous } if is_side_by_side => &[AgentEntry::CallHeading { call, previous }],
+            QuoteNeed::Needed { call, previous } if is_side_by_side => &[AgentEntry::CallHeading { call, previous }],
             // `model rewords it as "Bill for March"`, in a run that draws its saved record
-            CallDisplay::Quoted { call, .. } if self.input.options.draws_record_box => {
+            QuoteNeed::Needed { call, .. } if self.input.options.draws_record_box => {
                 &[AgentEntry::Record(RecordRow::Call(call))]
             }
             // `model retries in other words`, and below it `description: "Bill for March"`
-            CallDisplay::Quoted { call, previous } => {
+            QuoteNeed::Needed { call, previous } => {
                 &[AgentEntry::CallHeading { call, previous }, AgentEntry::CallWording(call)]
             }
             // A crowded picture leaves the call out.
-            CallDisplay::Unquoted if is_side_by_side || self.trace.agents().len() > 1 => &[],
+            QuoteNeed::NotNeeded if is_side_by_side || self.trace.agents().len() > 1 => &[],
             // `model asks again`
-            CallDisplay::Unquoted => &[AgentEntry::UnquotedCall { is_repeat: true }],
-            CallDisplay::AlreadyShown => &[],
+            QuoteNeed::NotNeeded => &[AgentEntry::UnquotedCall { is_repeat: true }],
+            QuoteNeed::AlreadyShown => &[],
         };
         let entries = call_entries.iter().copied().chain([AgentEntry::HarnessWithholds(*step)]);
         self.rows.start_exchange_with_rows(entries.map(|entry| Cell { at, agent, entry }));
@@ -168,12 +168,12 @@ impl DiagramBuilder<'_> {
         self.call_states[agent.index()].attempt = number;
 
         // First the rows of the model's call, if it gets any.
-        let rows_before_call = self.rows.count();
+        let rows_before_call = self.rows.row_count();
         let text = match sent_args {
             Some(args) => self.add_rows_for_sent_call(at, agent, key, args),
             None => AttemptText::NumberOnly,
         };
-        let call_has_rows = self.rows.count() > rows_before_call;
+        let call_has_rows = self.rows.row_count() > rows_before_call;
 
         // Then the row of the attempt.
         let cell = Cell { at, agent, entry: AgentEntry::Attempt { number, key, text } };
@@ -202,15 +202,15 @@ impl DiagramBuilder<'_> {
         let is_record_new = std::mem::take(&mut state.has_saved_record);
         let attempt = state.attempt;
 
-        let display = self.take_pending_call(agent, attempt);
-        self.add_rows_above_attempt(display, SentRequest { at, agent, key, args, is_record_new })
+        let quote_need = self.take_pending_call(agent, attempt);
+        self.add_rows_above_attempt(quote_need, SentRequest { at, agent, key, args, is_record_new })
     }
 
     /// Takes the agent's pending call, and decides whether to quote it. The call's arguments are remembered, so that
     /// the next call can be compared with them.
-    fn take_pending_call(&mut self, agent: AgentId, attempt: u32) -> CallDisplay {
+    fn take_pending_call(&mut self, agent: AgentId, attempt: u32) -> QuoteNeed {
         let state = &mut self.call_states[agent.index()];
-        let Some(args) = state.pending_args.take() else { return CallDisplay::AlreadyShown };
+        let Some(args) = state.pending_args.take() else { return QuoteNeed::AlreadyShown };
         let previous = state.last_args.replace(args);
 
         // A lesson page can supply the text of the first agent's first few calls. Those are always quoted.
@@ -221,9 +221,9 @@ impl DiagramBuilder<'_> {
         let has_new_args = previous != Some(args);
 
         if is_scripted || (can_change && has_new_args) {
-            CallDisplay::Quoted { call: ModelCall { attempt, args }, previous }
+            QuoteNeed::Needed { call: ModelCall { attempt, args }, previous }
         } else {
-            CallDisplay::Unquoted
+            QuoteNeed::NotNeeded
         }
     }
 }

@@ -5,15 +5,25 @@
 //!
 //! | Message | Rows | Until it arrives, it is in |
 //! |---|---|---|
-//! | A quick request | Shares the row of its attempt | `crossing_last_row` |
+//! | A quick request | Shares the row of its attempt | `unarrived_in_last_row` |
 //! | A quick response | Gets a row when it arrives | `awaiting_row` |
 //! | A slow message | A departure and a landing | `open_lanes` |
 //! | A lost message | One row, when it is sent | |
 //!
-//! For example, attempt 1 sends a quick request at 00:00, which is due at 00:02. Its row gets an `Arrow::SingleRow`. If
-//! the arrival is the next event, that row is extended to 00:02, and can also hold the charge. But if the agent times
-//! out at 00:01, the arrival must appear below the timeout's row. So `push` turns the arrow into an `Arrow::Departure`,
-//! and `push_arrival` adds a third row with the `Arrow::Landing`.
+//! For example, attempt 1 sends a quick request at 00:00, which is due at 00:02. If the arrival is the next event, one
+//! row holds everything:
+//!
+//! ```text
+//! 00:00  attempt 1 ├── request 1 ──▶│ charge    `Arrow::SingleRow`
+//! ```
+//!
+//! But if the agent times out at 00:01, the arrival must appear below the timeout. The request then gets a lane too:
+//!
+//! ```text
+//! 00:00  attempt 1 ├──┐             │           `push` turns the arrow into an `Arrow::Departure`
+//! 00:01  timeout   │  │             │
+//! 00:02            │  └────────────▶│ charge    `push_arrival` adds an `Arrow::Landing`
+//! ```
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,12 +48,12 @@ pub(super) struct RowsBuilder<'a> {
     /// What the agents are doing now. Each new row gets a copy, which describes the time just above that row.
     activities: AgentActivities,
     /// The message that is crossing in the last row. If a row is added before it arrives, it gets a lane.
-    crossing_last_row: Option<MessageId>,
+    unarrived_in_last_row: Option<MessageId>,
     /// Quick messages to the agent, and quick copies of requests. They get their row when they arrive.
     awaiting_row: BTreeSet<MessageId>,
     /// The index of the lane of each message that is in one.
     open_lanes: BTreeMap<MessageId, usize>,
-    /// The positions whose message has landed, and which no other lane has taken since.
+    /// The horizontal positions that a new lane can reuse, because their message has landed.
     free_positions: BTreeSet<usize>,
 }
 
@@ -61,7 +71,7 @@ impl<'a> RowsBuilder<'a> {
             diagram: Diagram::default(),
             latest_time: start,
             activities: AgentActivities::default(),
-            crossing_last_row: None,
+            unarrived_in_last_row: None,
             awaiting_row: BTreeSet::new(),
             open_lanes: BTreeMap::new(),
             free_positions: BTreeSet::new(),
@@ -117,7 +127,8 @@ impl<'a> RowsBuilder<'a> {
         self.push(&Row { agent_cell: Some(cell), ledger, ..Row::empty(cell.at, RowKind::Event) }, Gap::BeforeEvent);
     }
 
-    /// Adds an entry to the row in which `cause` has just arrived, or else to a new row.
+    /// Adds a ledger entry, such as a charge. If the message that is its `cause` has just arrived, the entry shares
+    /// the row of that arrival. Otherwise it gets a new row.
     pub(super) fn push_ledger(&mut self, cell: Cell<LedgerEntry>, cause: Option<MessageId>) {
         let follows_closely = cell.at.since(self.latest_time) <= self.quick_travel_max;
         let has_just_arrived = cause.is_some() && cause == self.last_arrival() && follows_closely;
@@ -147,7 +158,7 @@ impl<'a> RowsBuilder<'a> {
         }
     }
 
-    /// Updates the agent's bit in the set of waiting agents. The activity itself is kept only if the run has one agent.
+    /// Records whether the agent is waiting, as one bit of a set. If it is the only agent, also records what it does.
     pub(super) fn set_activity(&mut self, agent: AgentId, activity: AgentActivity) {
         self.activities.waiting &= !AgentActivities::bit(agent);
         if matches!(activity, AgentActivity::Waiting { .. }) {
@@ -167,12 +178,12 @@ impl<'a> RowsBuilder<'a> {
                 self.depart_from_last_row(message);
             }
             Some(_) => {
-                self.crossing_last_row = Some(message.id);
+                self.unarrived_in_last_row = Some(message.id);
                 self.set_last_arrow(Arrow::SingleRow(message.id));
             }
             // A lost message never gets a lane, because it has no arrival to wait for.
             None => {
-                self.crossing_last_row = None;
+                self.unarrived_in_last_row = None;
                 self.set_last_arrow(Arrow::SingleRow(message.id));
             }
         }
@@ -192,29 +203,33 @@ impl<'a> RowsBuilder<'a> {
     /// Routes a copy that the network makes of a request.
     pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
         let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
-        // The limit counts twice: once for the original's trip, and once for the time between the two arrivals.
-        let arrives_soon = travel <= self.quick_travel_max + self.quick_travel_max;
+        // A copy usually leaves together with its original. So the limit allows one quick trip for the original to
+        // arrive, and as long again for the copy to follow.
+        let is_quick = travel <= self.quick_travel_max + self.quick_travel_max;
+        let prefers_lane = !is_quick || self.is_side_by_side;
 
-        // A copy's lane can branch off the original's arrow if that arrow is in the last row:
-        //   ├──┬─ request 1 ─▶│
-        //   │  ┃ copy         │
-        let branches_off_original = if self.is_side_by_side {
-            // Side by side, even a quick request takes a lane, so even a quick copy can branch off.
-            let row_at_departure = self.diagram.rows.last().filter(|row| row.at == copy.sent_at);
-            row_at_departure.and_then(|row| self.diagram.message_in(row)) == Some(original)
-        } else {
-            let is_original_in_last_row = self.crossing_last_row == Some(original);
-            // In a single run, a copy that arrives soon needs no lane.
-            is_original_in_last_row && !arrives_soon
-        };
-
-        if branches_off_original {
+        if prefers_lane && self.can_branch_off(copy, original) {
             self.open_lane(copy, self.last_index());
-        } else if arrives_soon {
+        } else if is_quick {
             self.awaiting_row.insert(copy.id);
         } else {
             self.depart_from_new_row(copy);
         }
+    }
+
+    /// Whether the original is just leaving in the last row, so that the copy's lane can branch off its arrow:
+    ///
+    /// ```text
+    /// ├──┬─ request 1 ─▶│
+    /// │  ┃ copy         │
+    /// ```
+    fn can_branch_off(&self, copy: &Message, original: MessageId) -> bool {
+        if !self.is_side_by_side {
+            return self.unarrived_in_last_row == Some(original);
+        }
+        // Runs side by side never set `unarrived_in_last_row`, because their requests take lanes. Read the row itself.
+        let Some(last_row) = self.diagram.rows.last() else { return false };
+        last_row.at == copy.sent_at && self.diagram.message_in(last_row) == Some(original)
     }
 
     /// The diagram of a long run can start midway. This opens a lane for a message that was sent before the first row,
@@ -227,8 +242,8 @@ impl<'a> RowsBuilder<'a> {
 
     /// Adds the arrival of a message. `received` is the Agent column's entry, if an agent reads the message.
     pub(super) fn push_arrival(&mut self, message: &Message, at: Time, received: Option<Cell<AgentEntry>>) {
-        if self.crossing_last_row == Some(message.id) {
-            self.crossing_last_row = None;
+        if self.unarrived_in_last_row == Some(message.id) {
+            self.unarrived_in_last_row = None;
             self.extend_last_row(at);
             return;
         }
@@ -280,8 +295,8 @@ impl<'a> RowsBuilder<'a> {
     /// The message that reaches its receiver in the last row.
     fn last_arrival(&self) -> Option<MessageId> {
         match self.diagram.rows.last()?.arrow? {
-            // No message is still crossing, so this arrow is complete.
-            Arrow::SingleRow(id) if self.crossing_last_row.is_none() => Some(id),
+            // A quick request gets its arrow when it is sent, so check that it has also arrived.
+            Arrow::SingleRow(id) if self.unarrived_in_last_row.is_none() => Some(id),
             Arrow::Landing(lane) => Some(self.diagram.lanes[lane].message),
             Arrow::SingleRow(_) | Arrow::Departure(_) => None,
         }
@@ -289,7 +304,7 @@ impl<'a> RowsBuilder<'a> {
 
     // ── Rows ──
 
-    pub(super) const fn count(&self) -> usize {
+    pub(super) const fn row_count(&self) -> usize {
         self.diagram.rows.len()
     }
 
@@ -299,7 +314,7 @@ impl<'a> RowsBuilder<'a> {
 
     fn push(&mut self, row: &Row, gap: Gap) {
         // Something happens before the last row's message arrives, so that message needs a lane after all.
-        if let Some(id) = self.crossing_last_row.take() {
+        if let Some(id) = self.unarrived_in_last_row.take() {
             self.depart_from_last_row(self.trace.message(id));
         }
         self.diagram.rows.push(Row { gap, activities_before: self.activities, ..*row });

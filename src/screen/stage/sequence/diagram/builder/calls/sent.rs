@@ -3,8 +3,10 @@
 //! The stage usually draws an attempt as one row, `attempt 2`. But suppose that the model writes "March invoice", and
 //! rewords its retry as "Bill for March". Those words explain the run, so each call is *quoted*.
 //!
-//! A [`CallDisplay`] says whether a call deserves a quote. This file picks a [`CallLayout`], adds the
-//! layout's rows, and picks the matching [`AttemptText`] for the attempt's own row.
+//! The caller passes a [`QuoteNeed`]. A quote is `Needed` if the words matter, and `NotNeeded` if they do not. A call
+//! is `AlreadyShown` if it was drawn earlier, and then had to wait for another attempt.
+//!
+//! This file picks a [`CallLayout`], adds that layout's rows, and picks the [`AttemptText`] for the attempt's own row.
 //!
 //! A call and its attempt form one *exchange*: a group of rows with extra space above it.
 
@@ -13,7 +15,7 @@ use retryscope_core::internal::spec::{HasSpec as _, PinOptions};
 use retryscope_core::model::{AgentId, ArgsId, Time};
 use retryscope_core::trace::{Key, Trace};
 
-use super::{CallDisplay, DiagramBuilder};
+use super::{DiagramBuilder, QuoteNeed};
 use crate::stage::sequence::diagram::{AgentEntry, AttemptText, Cell, ModelCall, RecordRow};
 
 /// What the harness sends for a call.
@@ -34,13 +36,14 @@ impl SentRequest {
     }
 }
 
-/// The rows above an attempt. `previous` holds the arguments of the model's previous call.
+/// The rows above an attempt. `previous` holds the arguments of the model's previous call. A `quote` is `None`
+/// if the call is already shown, and the model's row is then left out.
 #[derive(Clone, Copy)]
 enum CallLayout {
     /// The attempt's row stands alone.
     None,
     /// The model asks for an effect, without a quote: `model wants a charge`.
-    UnquotedCall,
+    ModelWantsEffect,
     /// What the model does, with its words below:
     ///
     /// ```text
@@ -58,14 +61,14 @@ enum CallLayout {
     /// ┗━ under invoice-7 ━━━━━━━━━━┛
     /// harness then sends it            <- the attempt's row
     /// ```
-    ///
-    /// A retry does not repeat the box:
+    SavesRecord { quote: Option<ModelCall> },
+    /// A retry in such a run, which does not repeat the box:
     ///
     /// ```text
     /// model "Bill for March" ignored
     /// harness resends the saved call   <- the attempt's row
     /// ```
-    BoxedRecord { quote: Option<ModelCall> },
+    ResendsRecord { quote: Option<ModelCall> },
     /// Two short rows, for runs that are drawn side by side:
     ///
     /// ```text
@@ -78,45 +81,42 @@ enum CallLayout {
 
 impl DiagramBuilder<'_> {
     /// Adds the rows of the call. Returns the text for the attempt's own row, which `add_attempt` adds.
-    pub(super) fn add_rows_above_attempt(&mut self, display: CallDisplay, request: SentRequest) -> AttemptText {
-        let layout = self.choose_call_layout(display, request);
+    pub(super) fn add_rows_above_attempt(&mut self, quote_need: QuoteNeed, request: SentRequest) -> AttemptText {
+        let layout = self.choose_call_layout(quote_need, request);
         match layout {
             CallLayout::None => {}
-            CallLayout::UnquotedCall => {
+            CallLayout::ModelWantsEffect => {
                 self.rows.start_exchange(request.cell(AgentEntry::UnquotedCall { is_repeat: false }));
             }
             CallLayout::UsualQuote { call, previous } => self.add_usual_quote(call, previous, request),
-            CallLayout::BoxedRecord { quote } => self.add_quote_and_box(quote, request),
+            CallLayout::SavesRecord { quote } => {
+                let box_rows = [RecordRow::Top(request.key), RecordRow::Saved(request.args), RecordRow::Bottom];
+                self.add_record_rows(quote, &box_rows, request);
+            }
+            CallLayout::ResendsRecord { quote } => self.add_record_rows(quote, &[], request),
             CallLayout::SideBySideQuote { call, previous } => self.add_side_by_side_quote(call, previous, request),
         }
         attempt_text(self.trace, layout, request)
     }
 
-    fn choose_call_layout(&self, display: CallDisplay, request: SentRequest) -> CallLayout {
+    fn choose_call_layout(&self, quote_need: QuoteNeed, request: SentRequest) -> CallLayout {
         if self.input.is_side_by_side {
-            return self.choose_side_by_side_layout(display, request.agent);
+            return self.choose_side_by_side_layout(quote_need, request.agent);
         }
 
         let has_pinned_key = self.trace.spec().key_source_of(request.agent).pin_options().is_some();
-        let has_box = has_pinned_key && self.input.options.draws_record_box;
-        match display {
-            CallDisplay::Quoted { call, .. } if has_box => CallLayout::BoxedRecord { quote: Some(call) },
-            CallDisplay::Quoted { call, previous } => CallLayout::UsualQuote { call, previous },
-            // The call was shown earlier, as when the harness made it wait for an attempt in flight.
-            CallDisplay::AlreadyShown if has_box => CallLayout::BoxedRecord { quote: None },
-            CallDisplay::AlreadyShown | CallDisplay::Unquoted => {
-                if self.shows_unquoted_call(request) {
-                    CallLayout::UnquotedCall
-                } else {
-                    CallLayout::None
-                }
-            }
+        let run_draws_record = has_pinned_key && self.input.options.draws_record_box;
+        match quote_need {
+            QuoteNeed::Needed { call, .. } if run_draws_record => record_layout(Some(call), request),
+            QuoteNeed::Needed { call, previous } => CallLayout::UsualQuote { call, previous },
+            QuoteNeed::AlreadyShown if run_draws_record => record_layout(None, request),
+            QuoteNeed::AlreadyShown | QuoteNeed::NotNeeded => self.choose_layout_without_quote(request),
         }
     }
 
     /// Runs side by side have room to quote only a simulated model's retry or rewording.
-    fn choose_side_by_side_layout(&self, display: CallDisplay, agent: AgentId) -> CallLayout {
-        let CallDisplay::Quoted { call, previous } = display else { return CallLayout::None };
+    fn choose_side_by_side_layout(&self, quote_need: QuoteNeed, agent: AgentId) -> CallLayout {
+        let QuoteNeed::Needed { call, previous } = quote_need else { return CallLayout::None };
         let is_simulated = self.trace.observed().is_none();
         let is_retry_or_reworded = call.attempt > 1 || *self.trace.args(call.args) != self.trace.task_of(agent).args;
         if is_simulated && is_retry_or_reworded {
@@ -126,10 +126,10 @@ impl DiagramBuilder<'_> {
         }
     }
 
-    /// Whether an unquoted first call gets the row `model wants a charge`.
+    /// Without a quote, an attempt normally has no rows above it.
     ///
-    /// If the service does not support keys, the harness sends only once, and blocks the model's second call. The stage
-    /// shows the second call as `model asks again`. The word "again" makes sense only if the first call has a row too:
+    /// The exception is the first call of a harness that sends only once, because its service does not support keys.
+    /// That call gets a row, so that the later row `model asks again` makes sense:
     ///
     /// ```text
     /// model wants a charge        <- this row
@@ -137,12 +137,13 @@ impl DiagramBuilder<'_> {
     /// model asks again
     /// harness BLOCKS the repeat
     /// ```
-    fn shows_unquoted_call(&self, request: SentRequest) -> bool {
+    fn choose_layout_without_quote(&self, request: SentRequest) -> CallLayout {
         let sends_once =
             self.trace.spec().key_source_of(request.agent).pin_options().is_some_and(PinOptions::sends_once);
         // `model asks again` is not drawn if there are several agents, or if a person decides unknown outcomes.
         let shows_second_call = self.trace.agents().len() == 1 && !self.input.options.has_deciding_person;
-        request.is_record_new && sends_once && shows_second_call
+        let is_first_call = request.is_record_new;
+        if is_first_call && sends_once && shows_second_call { CallLayout::ModelWantsEffect } else { CallLayout::None }
     }
 
     fn add_usual_quote(&mut self, call: ModelCall, previous: Option<ArgsId>, request: SentRequest) {
@@ -171,26 +172,28 @@ impl DiagramBuilder<'_> {
         self.rows.continue_exchange(request.cell(AgentEntry::SentArguments(as_sent)));
     }
 
-    /// The box appears only when the harness saves the record. So a resend without a quote adds no rows here, and has
-    /// only the attempt's row: `harness resends the saved call`.
-    fn add_quote_and_box(&mut self, quote: Option<ModelCall>, request: SentRequest) {
-        let SentRequest { key, args, is_record_new, .. } = request;
-        let record_box: &[RecordRow] =
-            if is_record_new { &[RecordRow::Top(key), RecordRow::Saved(args), RecordRow::Bottom] } else { &[] };
-        let rows = quote.map(RecordRow::Call).into_iter().chain(record_box.iter().copied());
+    /// Adds the one-row quote, if there is one, and then `box_rows`.
+    fn add_record_rows(&mut self, quote: Option<ModelCall>, box_rows: &[RecordRow], request: SentRequest) {
+        let rows = quote.map(RecordRow::Call).into_iter().chain(box_rows.iter().copied());
         self.rows.start_exchange_with_rows(rows.map(|row| request.cell(AgentEntry::Record(row))));
     }
+}
+
+const fn record_layout(quote: Option<ModelCall>, request: SentRequest) -> CallLayout {
+    if request.is_record_new { CallLayout::SavesRecord { quote } } else { CallLayout::ResendsRecord { quote } }
 }
 
 fn attempt_text(trace: &Trace, layout: CallLayout, request: SentRequest) -> AttemptText {
     let is_new = request.is_record_new;
     match layout {
-        CallLayout::BoxedRecord { .. } => AttemptText::SendsBoxedRecord { args: request.args, is_new },
-        // The other layouts do not show the record, so the attempt's row mentions it: `harness saves and sends`.
+        CallLayout::SavesRecord { .. } | CallLayout::ResendsRecord { .. } => {
+            AttemptText::SendsBoxedRecord { args: request.args, is_new }
+        }
+        // The other layouts do not show the record, so if it matters, the attempt's row has to mention it.
         _ if record_matters(trace, request.agent) => AttemptText::MentionsRecord { is_new },
         CallLayout::UsualQuote { previous, .. } if previous == Some(request.args) => AttemptText::ResendsCall,
         CallLayout::UsualQuote { .. } | CallLayout::SideBySideQuote { .. } => AttemptText::SendsCall,
-        CallLayout::None | CallLayout::UnquotedCall => AttemptText::NumberOnly,
+        CallLayout::None | CallLayout::ModelWantsEffect => AttemptText::NumberOnly,
     }
 }
 
