@@ -232,7 +232,7 @@ impl Engine {
     }
 
     /// Like `update`, but does nothing if another run has started.
-    fn update_run<T>(&self, run: u32, change: impl FnOnce(&mut EngineState) -> T) -> Option<T> {
+    fn update_if_current_run<T>(&self, run: u32, change: impl FnOnce(&mut EngineState) -> T) -> Option<T> {
         self.update(|state| (state.run_number == run).then(|| change(state)))
     }
 
@@ -273,12 +273,12 @@ impl Engine {
 
     /// Resends a call's lost response, if there is one, to a client that has resumed.
     pub fn resend_response(&self, Ticket { run, call }: Ticket) {
-        self.update_run(run, |state| state.simulator.resend_response(call));
+        self.update_if_current_run(run, |state| state.simulator.resend_response(call));
     }
 
     /// Records that the client gave up on a call. The call may still take effect.
     pub fn cancel(&self, Ticket { run, call }: Ticket) {
-        self.update_run(run, |state| {
+        self.update_if_current_run(run, |state| {
             // If the client gave up before any response could have arrived, the lab warns about its short timeout.
             state.record_if_abandoned_before_response_was_due(call);
             state.end_call_without_success(call);
@@ -450,7 +450,7 @@ struct DisconnectGuard<'a, F: Fn(&mut EngineState)> {
 
 impl<F: Fn(&mut EngineState)> Drop for DisconnectGuard<'_, F> {
     fn drop(&mut self) {
-        self.engine.update_run(self.run, &self.on_drop);
+        self.engine.update_if_current_run(self.run, &self.on_drop);
     }
 }
 

@@ -114,7 +114,7 @@ impl Proxy {
             Ok((body, space)) => HeldRequest { head, body, _buffer_reservation: space },
             Err(error) => {
                 // The report treats every unreadable body alike, whether it was too large, too slow or cut short.
-                self.forwarder.engine.record_write_over_limit(&error.message);
+                self.forwarder.engine.record_unreadable_write(&error.message);
                 return Ok(into_reply(closing(format.response(&error))));
             }
         };

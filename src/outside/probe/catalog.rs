@@ -2,6 +2,8 @@
 //!
 //! A *copy* is a request that overlaps an identical one. To *hang up* is to abandon a request without reading its
 //! response.
+//!
+//! A service *locks* a key while it handles a request, and tells any repeat to come back later.
 
 use clap::ValueEnum;
 use strum::{Display, VariantArray};
@@ -16,29 +18,30 @@ pub(super) const CONCURRENT_ROUNDS: usize = 10;
 pub(super) const SECOND_INSTANCE_ROUNDS: usize = 4;
 pub(super) const REPLAY_RETRIES: usize = 3;
 
-/// An immediate retry may be told to wait by `Retry-After`. After this many waits, `disconnect` skips such retries.
-pub(super) const DISCONNECT_WAITS_MAX: usize = 2;
 /// The moments at which `disconnect` hangs up and retries at once, in percent of the response time. If a response
 /// takes 200 ms, 10 means a hang-up after 20 ms.
 ///
-/// If the service makes each retry wait, only the first [`DISCONNECT_WAITS_MAX`] moments are tried. That is why the
-/// list starts with two moments that are far apart.
+/// The check may stop after the first two moments, so those two are far apart.
 pub(super) const HANG_UP_PERCENTS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
+/// `disconnect` skips the rest of the list above once `Retry-After` has made it wait this many times.
+pub(super) const DISCONNECT_WAITS_MAX: usize = 2;
 /// The moments at which `disconnect` hangs up, and retries only after the handler has ended. They are closer together
 /// towards 100 %, because handlers commit near their end.
 pub(super) const HANG_UP_PERCENTS_RETRIED_LATER: [Percent; 8] = [0, 20, 40, 55, 70, 80, 90, 96];
 /// All hang-ups of `disconnect`: the two lists above, and one in the middle of the request body.
 const DISCONNECTS: usize = HANG_UP_PERCENTS_RETRIED_AT_ONCE.len() + HANG_UP_PERCENTS_RETRIED_LATER.len() + 1;
 
-/// The bursts of copies, and the retries after them, that tell an ignored key from a key store for each worker.
+/// After a duplicate, the probe sends bursts of copies, and then retries. They show whether the service ignores keys,
+/// or each of its worker processes has its own key store.
 pub(super) const DIAGNOSIS_BURSTS: usize = 2;
 pub(super) const DIAGNOSIS_RETRIES: usize = 6;
-/// The moments at which a request and two copies are sent, in percent of the response time. This tests whether
-/// refusing the first copy frees the key for the second.
+/// A *staggered* trial sends a request and two copies at these moments, in percent of the response time. It finds a
+/// service that wrongly unlocks the key when it refuses the first copy, and so runs the second.
 pub(super) const STAGGERED_START_PERCENTS: [Percent; 3] = [0, 25, 55];
 pub(super) const STAGGERED_TRIALS_MAX: usize = 3;
 
-/// Requests that belong to no check's own plan: tests of the count, resends after 429, second tries and diagnosis.
+/// How many requests the probe allows beyond those of the checks, for example to resend after a 429 or to diagnose a
+/// duplicate.
 pub(super) const RESERVE_REQUESTS: usize = 100;
 /// The most times that a request is repeated while its key is locked.
 pub(super) const LOCKED_RETRIES_MAX: usize = 6;
@@ -78,8 +81,8 @@ impl Check {
     }
 
     /// Whether the other checks rely on this one to learn how the service responds. Its requests are sent first, even
-    /// if its result is skipped.
-    pub(super) const fn calibrates(self) -> bool {
+    /// if the user has excluded it with `--skip`.
+    pub(super) const fn is_needed_by_other_checks(self) -> bool {
         matches!(self, Self::Replay | Self::NewKey)
     }
 
@@ -100,23 +103,26 @@ impl Check {
         }
     }
 
-    /// An upper bound for the requests that [`Self::describe_requests`] lists. Each retry counts [`LOCKED_RETRIES_MAX`]
-    /// times, because it is repeated while its key is locked.
+    /// An upper bound for the requests that [`Self::describe_requests`] lists.
     pub(super) const fn requests_max(self) -> usize {
+        const REQUEST: usize = 1;
+        // A retry is repeated while its key is locked.
+        const RETRY: usize = LOCKED_RETRIES_MAX;
+        const ROUND: usize = COPIES_PER_ROUND + RETRY;
+
         match self {
-            Self::NewKey => 2,
-            Self::ChangedBody | Self::MissingKey => 3,
-            Self::UserScope | Self::RouteScope => 2 + LOCKED_RETRIES_MAX,
+            Self::NewKey => 2 * REQUEST,
+            Self::ChangedBody | Self::MissingKey => 3 * REQUEST,
+            Self::UserScope | Self::RouteScope => REQUEST + RETRY + REQUEST,
             Self::VolatileHeaders | Self::AfterError | Self::Retention | Self::Restart | Self::ReorderedJson => {
-                1 + LOCKED_RETRIES_MAX
+                REQUEST + RETRY
             }
-            Self::Replay => 1 + REPLAY_RETRIES * LOCKED_RETRIES_MAX,
-            Self::Disconnect => DISCONNECTS * (1 + LOCKED_RETRIES_MAX),
-            Self::Concurrent => CONCURRENT_ROUNDS * (COPIES_PER_ROUND + LOCKED_RETRIES_MAX),
-            Self::SecondInstance => {
-                2 + LOCKED_RETRIES_MAX + SECOND_INSTANCE_ROUNDS * (COPIES_PER_ROUND + LOCKED_RETRIES_MAX)
-            }
-            Self::History => OPERATION_COUNT * (STEPS_PER_OPERATION_MAX + LOCKED_RETRIES_MAX),
+            Self::Replay => REQUEST + REPLAY_RETRIES * RETRY,
+            Self::Disconnect => DISCONNECTS * (REQUEST + RETRY),
+            Self::Concurrent => CONCURRENT_ROUNDS * ROUND,
+            // The request after the retry has a new key, and shows whether the second instance works at all.
+            Self::SecondInstance => REQUEST + RETRY + REQUEST + SECOND_INSTANCE_ROUNDS * ROUND,
+            Self::History => OPERATION_COUNT * (STEPS_PER_OPERATION_MAX + RETRY),
         }
     }
 

@@ -9,10 +9,12 @@
 //! | `served_by` | a, b, c | a, d | *changed by a retry* |
 //! | `currency` | EUR, EUR, EUR | EUR, EUR | neither |
 //!
-//! [`ResponseComparison::compare_results`] then compares two responses, mainly by their distinguishing fields.
+//! [`ResponseComparison::compare_results`] then compares two responses by three clues, in this order:
 //!
-//! A second clue is a response's *object id*, which is the probe's guess at the id of the order. The guess is the
-//! outermost field with a name such as `id` or `order_id`, or else the `Location` header.
+//! 1. A top-level field with the exact name `id`. If it differs, there are normally two orders.
+//! 2. The distinguishing fields.
+//! 3. The *object id*, which is a looser guess at the id of the order. It is the outermost field with any name such as
+//!    `id` or `order_id`, or else the `Location` header.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,8 +38,8 @@ pub(super) const OPERATIONS_TO_LEARN_FROM: usize = 3;
 #[derive(Clone, Debug, Default)]
 pub(super) struct FieldFingerprints(BTreeMap<String, Fingerprint>);
 
-/// The path of `7` in `{"id": 7}`. The path of a nested `id`, such as `/order/id#0`, ends with it.
-const ID_PATH: &str = "/id#0";
+/// The path of `7` in `{"id": 7}`.
+const TOP_LEVEL_ID_PATH: &str = "/id#0";
 
 impl FieldFingerprints {
     pub(super) fn new(body: &Value, location: Option<&str>) -> Self {
@@ -112,7 +114,7 @@ pub(super) struct ResponseComparison {
     changed_by_retry: BTreeSet<String>,
     /// Whether the object id differs between separate orders.
     has_unique_object_ids: bool,
-    /// Whether the object id identifies only the response, so that a new id does not show a new order.
+    /// Whether even a retry of the same order gets a new object id. A new id then does not show a new order.
     object_id_is_per_response: bool,
 }
 
@@ -143,10 +145,10 @@ impl ResponseComparison {
             separate.len() > 1 && neighbours(separate).all(|(one, next)| one.has_different_object_id(next));
         let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.has_different_object_id(next));
 
-        // An object id names only the response if a retry changes the id, but keeps a distinguishing field. For
-        // example, `/receipts/a` becomes `/receipts/b`, while `order_number` stays 7. Without a distinguishing field,
-        // the new object id may well belong to a second order.
-        let object_id_is_per_response = retry_changes_object_id && !distinguishing.is_empty();
+        // If a retry changes the object id but keeps a distinguishing field, the id belongs to the response and not to
+        // the order. For example, `/receipts/a` becomes `/receipts/b`, while `order_number` stays 7.
+        let retry_keeps_distinguishing_field = !distinguishing.is_empty();
+        let object_id_is_per_response = retry_changes_object_id && retry_keeps_distinguishing_field;
         Self { distinguishing, changed_by_retry, has_unique_object_ids, object_id_is_per_response }
     }
 
@@ -161,13 +163,12 @@ impl ResponseComparison {
 
     /// Whether two responses describe the same order.
     pub(super) fn compare_results(&self, one: &Reply, other: &Reply) -> ResultRelation {
-        // A changed top-level `id` outweighs the other clues: `{"id": 7}` and `{"id": 8}` are two orders. But if the
-        // order is nested, as in `{"id": "msg_2", "order": {"id": 7}}`, the top-level `id` may name only the message.
-        if one.fields.differs_at(&other.fields, ID_PATH) && !self.has_nested_order_id() {
+        // Clue 1: `{"id": 7}` and `{"id": 8}` are two orders.
+        if one.fields.differs_at(&other.fields, TOP_LEVEL_ID_PATH) && !self.has_nested_order_id() {
             return ResultRelation::Different;
         }
 
-        // In the examples, the distinguishing fields are `order_number` and `invoice_number`.
+        // Clues 2 and 3. Suppose that there are two distinguishing fields, `order_number` and `invoice_number`.
         let some_agree = self.distinguishing.iter().any(|path| one.fields.agrees_at(&other.fields, path));
         let some_differ = self.distinguishing.iter().any(|path| one.fields.differs_at(&other.fields, path));
         match (some_agree, some_differ) {
@@ -191,8 +192,10 @@ impl ResponseComparison {
         }
     }
 
+    /// Whether a nested `id` distinguishes the orders, as in `{"id": "msg_2", "order": {"id": 7}}`. The top-level `id`
+    /// may then belong to the message, so a change in it proves nothing.
     fn has_nested_order_id(&self) -> bool {
-        self.distinguishing.iter().any(|path| path.ends_with(ID_PATH) && path != ID_PATH)
+        self.distinguishing.iter().any(|path| path.ends_with(TOP_LEVEL_ID_PATH) && path != TOP_LEVEL_ID_PATH)
     }
 
     fn compare_object_ids(&self, one: &Reply, other: &Reply) -> ResultRelation {

@@ -223,14 +223,14 @@ impl Judge<'_> {
     fn ensure_first_succeeded(&self) -> RuleResult<&Reply> {
         let first = self.trial.first();
         match first.success() {
-            None => Err(self.first_request_failed_finding()),
+            None => Err(self.new_operation_failed_finding()),
             Some(_) if self.counted_effects == Some(0) => Err(unknown(SUCCESS_NOT_COUNTED)),
             Some(reply) => Ok(reply),
         }
     }
 
     /// The finding if a request with an unused key got no success, which leaves the trial nothing to test.
-    fn first_request_failed_finding(&self) -> Finding {
+    fn new_operation_failed_finding(&self) -> Finding {
         let status = self.trial.first().describe_status();
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }

@@ -40,7 +40,7 @@ pub(super) struct Observations {
     pub(super) staggered_trials: Vec<Trial>,
     pub(super) count_reliability: CountReliability,
     /// Measured on new operations only.
-    pub(super) shortest_response_time: Duration,
+    pub(super) response_time_estimate: Duration,
     /// Whether each operation has a path of its own, as in `PUT /orders/{{uuid}}`.
     pub(super) has_unique_paths: bool,
     pub(super) seed: u64,
@@ -62,7 +62,7 @@ impl Observations {
 
     /// How long after a request its handler should have ended: 1.5 times the shortest response time.
     pub(super) fn assumed_handler_time_max(&self) -> Duration {
-        self.shortest_response_time * 3 / 2
+        self.response_time_estimate * 3 / 2
     }
 
     /// A trial's effects, if the count is reliable. If one order writes 3 rows, then 3 rows are one effect, and 4 to 6

@@ -110,6 +110,8 @@ pub struct Options {
     /// It must stop the old process before it exits. The probe then waits for the service to accept connections.
     #[arg(long, value_name = "COMMAND", help_heading = CHECKS)]
     pub restart_command: Option<String>,
+    // For example, with the default of 2 s and a response time of 100 ms, a key may stay locked for 2.3 s. The longest
+    // `Retry-After` that the probe waits for is then 2.3 s or `--timeout`, whichever is longer.
     /// How long a key may stay locked [default: 2s]
     ///
     /// Three times the service's response time is added. A Retry-After is honoured up to this or --timeout.

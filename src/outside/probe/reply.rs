@@ -48,7 +48,7 @@ pub(super) struct Reply {
     pub(super) location: Option<String>,
     /// The start of the body, masked for display.
     pub(super) excerpt: String,
-    /// Taken from the unmasked `location`, because masking could make different responses look equal.
+    /// Taken from the header before masking, because masking could make different responses look equal.
     pub(super) location_fingerprint: Option<Fingerprint>,
     /// Only for comparisons. It must never be shown.
     unmasked_excerpt: String,
@@ -167,7 +167,7 @@ impl Reply {
         self.evidence.outcome != Outcome::Unreadable
     }
 
-    /// Whether id and body are equal, apart from fields with volatile names. The status may differ.
+    /// Whether id and body are equal, apart from volatile fields such as a trace id. The status may differ.
     pub(super) fn has_same_content(&self, other: &Self) -> bool {
         self.evidence.same_body(&other.evidence) && !self.has_different_object_id(other)
     }

@@ -133,7 +133,7 @@ impl<'a> Runner<'a> {
     /// data until all are ready. `sync_point` says whether it holds back the whole request or only the last byte.
     pub(super) async fn send_copies(&mut self, copies: Vec<Request>, sync_point: SyncPoint) {
         let barrier = Arc::new(Barrier::new(copies.len()));
-        let barrier_timeout = BARRIER_WAIT + self.observations.shortest_response_time;
+        let barrier_timeout = BARRIER_WAIT + self.observations.response_time_estimate;
         let send_mode = SendMode::Simultaneous { sync_point, barrier, barrier_timeout };
         let batch = copies.into_iter().zip(0..).map(|(request, index)| ScheduledRequest {
             role: Role::Copy,
@@ -163,7 +163,7 @@ impl<'a> Runner<'a> {
         let start = Instant::now();
         // A service may handle the requests one after another, so the last one needs a longer timeout.
         let requests_ahead = u32::try_from(batch.len().saturating_sub(1)).unwrap_or(u32::MAX);
-        let timeout = self.target.timeout() + self.observations.shortest_response_time * requests_ahead;
+        let timeout = self.target.timeout() + self.observations.response_time_estimate * requests_ahead;
         let mut tasks = JoinSet::new();
         for (ScheduledRequest { role, request, send_mode, delay }, message) in batch.into_iter().zip(prepared) {
             tasks.spawn(async move {
@@ -267,7 +267,7 @@ impl<'a> Runner<'a> {
     /// How long a key may stay locked before it counts as stuck: `--lock-wait` plus three response times.
     pub(super) fn lock_wait(&self) -> Duration {
         self.target.options.lock_wait.map_or(DEFAULT_LOCK_WAIT, std_duration)
-            + 3 * self.observations.shortest_response_time
+            + 3 * self.observations.response_time_estimate
     }
 
     /// The longest `Retry-After` that the probe waits for.

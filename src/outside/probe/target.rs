@@ -84,10 +84,11 @@ impl Target {
     ///
     /// The calibrating checks learn how the service normally responds, so they run first, even if the user skips them.
     pub(super) fn checks(&self) -> impl Iterator<Item = Check> {
-        let mut checks: Vec<_> =
-            Check::all().filter(|check| check.calibrates() || check.skip_reason(&self.options).is_none()).collect();
+        let mut checks: Vec<_> = Check::all()
+            .filter(|check| check.is_needed_by_other_checks() || check.skip_reason(&self.options).is_none())
+            .collect();
         checks.sort_by_key(|check| match check {
-            check if check.calibrates() => Phase::Calibration,
+            check if check.is_needed_by_other_checks() => Phase::Calibration,
             Check::Restart => Phase::Restart,
             _ => Phase::Main,
         });

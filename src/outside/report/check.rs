@@ -1,6 +1,7 @@
 //! The output of `retryscope check`: whether the run of each file meets its expectations.
 //!
-//! A file can state an outcome in `expect`. Without that, each task must take effect exactly once:
+//! A file is either a scenario to simulate or a recording of an earlier run. It can state an outcome in `expect`.
+//! Without that, each task must take effect exactly once:
 //!
 //! ```text
 //! FAIL mine.json: duplicate, charges=2, agent reported: completed (WRONG: …). Why: expected exactly-once
@@ -37,8 +38,9 @@ pub struct CheckResult {
 impl CheckResult {
     /// Checks a run. With `strict`, warnings are failures.
     ///
-    /// A request that is still in flight at the horizon fails the check, if it would change the verdict. If the
-    /// scenario sets its own horizon or has an `expect`, this is a warning instead, as the author may have meant it.
+    /// The check fails if a request is still in flight at the horizon, and would change the verdict. That is only a
+    /// warning if the scenario sets its own horizon or has an `expect`, because its author may have meant to stop
+    /// early.
     pub fn of(file: Text, run: Trace, strict: bool) -> Self {
         let has_explicit_horizon = run.scenario().horizon != Scenario::HORIZON;
         Self::of_file(file, run, CheckOptions { strict, has_explicit_horizon })
@@ -116,8 +118,10 @@ impl CheckResult {
         }
     }
 
-    /// One line: `pass` or `FAIL`, the file, the results, and the reasons for a failure. The text also names
-    /// any pinned key, hashed key or circumstances. A failure has those on a second line.
+    /// The result as text: `pass` or `FAIL`, the file, the counts and reports, and the reasons for a failure.
+    ///
+    /// The text also describes the setup, unless the run is a *bare scenario*: one without a pinned key, a hashed key
+    /// or circumstances.
     pub fn text(&self) -> String {
         let file = &self.file;
         let facts = self.facts();
@@ -136,10 +140,14 @@ impl CheckResult {
     /// Shortens [`Self::why`] for a line that already states the counts. For example, if two tasks were each charged
     /// twice, a single "expected exactly-once" replaces both of their reasons.
     fn brief_reasons(&self) -> Vec<&str> {
-        let about_counts = reasons_about_counts(&self.run);
-        let mut reasons: Vec<&str> =
-            self.why.iter().filter(|reason| !about_counts.contains(reason)).map(String::as_str).collect();
-        if !about_counts.is_empty() {
+        let mut reasons: Vec<&str> = self.why.iter().map(String::as_str).collect();
+        if !is_judged_only_by_counts(&self.run) {
+            return reasons;
+        }
+
+        let wrong_counts = self.run.unmet_expectations();
+        if !wrong_counts.is_empty() {
+            reasons.retain(|reason| !wrong_counts.iter().any(|wrong_count| wrong_count == reason));
             reasons.insert(0, "expected exactly-once");
         }
         reasons
@@ -169,16 +177,17 @@ impl CheckResult {
     }
 }
 
-/// The entries of [`CheckResult::why`] that only say how often a task took effect. `why` holds plain strings, so this
-/// gets them again from their source, `unmet_expectations`.
-fn reasons_about_counts(run: &Trace) -> Vec<String> {
-    let may_say_more_than_counts = run.scenario().expect.is_some()
-        || run.unknown_verdict_reason().is_some()
-        || !run.spec().unsimulated_circumstances().is_empty();
-    if may_say_more_than_counts { Vec::new() } else { run.unmet_expectations() }
+/// Whether the run is judged only by the default rule, that each task takes effect exactly once.
+fn is_judged_only_by_counts(run: &Trace) -> bool {
+    let has_default_expectation = run.scenario().expect.is_none();
+    // A run also fails if its verdict is unknown, or if one of its circumstances could not be simulated.
+    has_default_expectation
+        && run.unknown_verdict_reason().is_none()
+        && run.spec().unsimulated_circumstances().is_empty()
 }
 
-/// Advice for at most one failed file. A *wrong* outcome, which is a duplicate or a false report, comes first.
+/// Advice for the first failed file with a *wrong* outcome, which is a duplicate or a false report. If there is none,
+/// the advice is for the first file that fails because of a stored error.
 pub(crate) fn advice(checked: &[CheckResult], length: ReportLength) -> Option<String> {
     let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
     if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {
@@ -217,6 +226,7 @@ fn may_need_fix(checked: &CheckResult) -> bool {
 ///
 /// …                             the run's events, and then the fix
 /// That corrects this run.       the sufficiency remark
+/// … --details adds ….           the footer of a short report
 /// ```
 fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     let spec = run.spec();
@@ -224,7 +234,7 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
         report.add_line(format!("Cause: {}.", culprit.describe(spec)));
     }
     report.add_lines(assumption::describe_wrong_assumptions(&assumption::contradicted_by(run)));
-    // With a pinned key, a hashed key or circumstances, `CheckResult::text` has already printed the setup.
+    // `CheckResult::text` leaves out the setup of a bare scenario, so add it here.
     if spec.is_bare_scenario() {
         report.add_line(format!("Setup: {}.", spec.describe_setup()));
     }

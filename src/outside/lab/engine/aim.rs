@@ -44,8 +44,9 @@ struct FaultTarget {
     call_index: usize,
     /// Whether the user's `--match` names this request as a write.
     is_declared_write: bool,
-    /// Whether the client has received a success since. Before that, a new kind of request may be a reworded retry.
-    has_recovered: bool,
+    /// Whether the client has received any success since this call took the fault. Until then, a request of a new kind
+    /// may only be a reworded retry of this call.
+    has_client_seen_success: bool,
 }
 
 impl FaultAim {
@@ -57,6 +58,7 @@ impl FaultAim {
         ledger: &Ledger,
         simulator: &mut Live,
     ) {
+        // There is nothing to aim if the user has chosen the call, or if every call is a write.
         if self.is_manual || detection == WriteDetection::PaymentApiRoutes {
             return;
         }
@@ -69,6 +71,7 @@ impl FaultAim {
                 !is_skipped
             }
             Some(target) => {
+                // Step 3. The fault has already hit a request, which may not have been the write.
                 let is_new_kind = !self.seen_kinds.contains(&kind);
                 is_new_kind
                     && !self.known_non_writes.is_read_kind(kind)
@@ -76,8 +79,8 @@ impl FaultAim {
             }
         };
 
-        // By default the fault hits the first call. Suspend the fault if that call is not the target, and restart it
-        // when a later call is.
+        // The simulator injects the fault into call 1. If the target comes later, suspend the fault until then.
+        // `restart_faults` makes the simulator treat the target as call 1.
         let is_first_call = simulator.calls() == 0;
         if is_first_call && !is_target {
             simulator.suspend_faults();
@@ -87,7 +90,8 @@ impl FaultAim {
 
         if is_target {
             let is_declared_write = call.is_declared_write();
-            self.target = Some(FaultTarget { call_index: simulator.calls(), is_declared_write, has_recovered: false });
+            self.target =
+                Some(FaultTarget { call_index: simulator.calls(), is_declared_write, has_client_seen_success: false });
         }
         if self.target.is_some() {
             self.seen_kinds.insert(kind);
@@ -96,27 +100,33 @@ impl FaultAim {
 
     pub(super) const fn record_success(&mut self) {
         if let Some(target) = &mut self.target {
-            target.has_recovered = true;
+            target.has_client_seen_success = true;
         }
     }
 }
 
 impl FaultTarget {
-    /// Step 3: the fault moves on if the client is past this request, and nothing shows that the request wrote.
+    /// Whether the fault should leave this target, such as a login, and hit a request of a new kind too.
     fn should_fault_move_on(self, detection: WriteDetection, ledger: &Ledger) -> bool {
-        if detection == WriteDetection::Count {
-            if ledger.has_proven_write() {
-                return false;
-            }
-            self.has_recovered || ledger.succeeded_without_effect(self.call_index)
-        } else {
-            self.has_recovered && !self.is_declared_write
+        // Without a count, keep a target that `--match` calls a write. Leave any other once the client has succeeded.
+        if detection != WriteDetection::Count {
+            return !self.is_declared_write && self.has_client_seen_success;
         }
+
+        // The search for a write ends as soon as any request of the run has raised the count.
+        if ledger.has_proven_write() {
+            return false;
+        }
+        if self.has_client_seen_success {
+            return true;
+        }
+        // The service may have accepted the login, while the fault hid that success from the client.
+        ledger.succeeded_without_effect(self.call_index)
     }
 }
 
-/// Whether a run's one fault is meant for its first write. Any other plan, such as one for calls 2 and 3, is followed
-/// as written.
+/// Whether the lab should aim the run's fault. It aims only a single fault that is planned for call 1, or a single
+/// outage that starts at time 0. Any other plan, such as one for calls 2 and 3, is followed as written.
 pub(super) fn is_fault_meant_for_first_write(setup: &Setup) -> bool {
     let plan = &setup.scenario.fault.plan;
     let starts_at_once = plan.call(1).is_some() || plan.outages.iter().any(|outage| outage.from.is_zero());

@@ -29,7 +29,7 @@ pub(super) struct RecentAttempts {
     last_id: u64,
     /// How the complete retries compare with their first attempts: `Changed` if any retry changed a value, and
     /// otherwise `Same`. `None` until there is a complete retry.
-    greatest_difference: Option<RetryDifference>,
+    complete_retry_difference: Option<RetryDifference>,
     pub suspicions: DefectSuspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
@@ -39,22 +39,21 @@ pub(super) struct RecentAttempts {
 }
 
 impl RecentAttempts {
-    /// How the retries differed from their first attempts. `None` if no retry has been seen.
-    ///
-    /// `effects` can confirm a weak suspicion. If a failed write had no effect and was never resent in full, but the
-    /// run has all its expected effects, then the suspected request was the retry.
+    /// How the retries differed from their first attempts. A defective retry is reported before any other difference.
+    /// Returns `None` if no retry has been seen.
     pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
         match self.suspicions.suspicion_to_report(effects) {
             Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
-            None => self.greatest_difference.clone(),
+            None => self.complete_retry_difference.clone(),
         }
     }
 
-    /// Records that the engine has accepted the latest request as the call with this index. No other request can have
-    /// come in between, because the server has one thread, and submits a write as soon as it has read the body.
+    /// Links the latest HTTP request to the call that the engine has just accepted. The latest is the right one,
+    /// because the server has one thread, and submits each write as soon as it has read the body.
     pub(super) fn assign_call(&mut self, call: usize) {
         let Some(entry) = self.entries.last_mut() else { return };
-        // An MCP call has no entry here, and must not be linked to an older HTTP request.
+        // The engine also calls this for MCP calls, which have no entries. Any entry is then an older HTTP request, and
+        // must be left alone.
         let is_new_write = entry.is_write && !entry.is_resolved && entry.ending.is_none() && entry.call.is_none();
         if is_new_write {
             entry.call = Some(call);
@@ -84,24 +83,26 @@ impl RecentAttempts {
         id
     }
 
-    /// Handles a request whose body broke off after `bytes` bytes. Raises a suspicion if a failed write had the same
-    /// method and path, and a longer body.
-    fn check_unfinished_body(&mut self, request: &SentRequest, bytes: usize) {
+    /// Handles a request whose body broke off after `received_bytes`. It is suspected of being a defective retry if a
+    /// failed write had the same method and path, and a longer body.
+    fn check_unfinished_body(&mut self, request: &SentRequest, received_bytes: usize) {
         let first = self
             .entries
             .iter()
             .find(|entry| entry.awaits_retry() && entry.request.may_be_retried_on_same_route(request));
         let Some(first) = first else { return };
-        let Some(defect) = first.request.unfinished_body_defect(bytes) else { return };
+        let Some(defect) = first.request.unfinished_body_defect(received_bytes) else { return };
+
+        // The unfinished request gets no entry, but the suspicion needs an ID for it.
         self.last_id += 1;
         self.suspicions.add(DefectSuspicion {
             failed_request_id: first.id,
             retry_request_id: self.last_id,
             retry_call: None,
             defect,
-            // Not `Certain`, so that a complete retry can still clear it.
+            // A later complete retry may clear this suspicion. It could not clear a `Certain` one.
             certainty: RetryCertainty::AlmostCertain,
-            has_blank_body: bytes == 0,
+            has_blank_body: received_bytes == 0,
             lacks_credentials: false,
         });
     }
@@ -128,14 +129,16 @@ impl RecentAttempts {
         }
     }
 
-    /// Describes a request outside the routes under test, if it may repeat a write that has not succeeded.
+    /// Checks whether a request outside the routes under test may have repeated a write, and so caused a duplicate.
+    ///
+    /// This needs less evidence than `check_path_change`, because it only raises a doubt about the number of effects.
     fn unmatched_retry(&self, head: &Parts, hints: &TaskHints<'_>) -> Option<UnmatchedRetry> {
-        // After a timeout, the retry can arrive before the lab notices that the first attempt has failed.
+        // Include the unanswered writes, because the client may already have timed out on one of them.
         self.entries
             .iter()
             .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.ending.is_none()))
-            .filter_map(|entry| entry.request.retry_on_other_path(head, hints))
-            // Prefer a retry that has not dropped the key: `false` sorts first.
+            .filter_map(|entry| entry.request.retry_outside_tested_routes(head, hints))
+            // If several writes fit, prefer one whose key the request has not dropped (`false` sorts first).
             .min_by_key(|retry| retry.lacks_key)
     }
 

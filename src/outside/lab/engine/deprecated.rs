@@ -121,21 +121,22 @@ impl Engine {
     #[deprecated(note = "use `set_connection_error`")]
     pub fn note_wrong_now(&self, wrong: Option<String>) {
         let is_counted = self.lock().upstream.as_ref().is_some_and(|link| link.counting == Counting::Total);
-        // This method also served for a failed count, which the lab now records by itself.
+        // Old callers also used this method to report a failed count.
         if is_counted { self.set_count_error(wrong) } else { self.set_connection_error(wrong) }
     }
 
     #[deprecated(note = "use `Lab::open_with` with an upstream")]
-    pub fn work_elsewhere(&self, land_within: Duration, is_counted: bool) -> UnboundedReceiver<CountRequest> {
+    pub fn work_elsewhere(&self, in_flight_timeout: Duration, is_counted: bool) -> UnboundedReceiver<CountRequest> {
         let (count_request_sender, receiver) = unbounded_channel();
         let counting = if is_counted { Counting::Total } else { Counting::Responses };
         let mut state = self.lock();
         state.upstream = Some(UpstreamLink {
             count_request_sender,
-            in_flight_timeout: land_within,
+            in_flight_timeout,
             counting,
             longest_effect_lag: Duration::ZERO,
         });
+        // Without a ledger, the lab collects no evidence.
         state.ledger_state = None;
         state.reset(None);
         receiver
@@ -150,7 +151,7 @@ impl Engine {
         outcome: UpstreamOutcome,
         send_to_client: impl FnOnce(),
     ) {
-        self.update_run(dispatch.run, |state| {
+        self.update_if_current_run(dispatch.run, |state| {
             if state.simulator.served(dispatch.request, new_effects, outcome) {
                 send_to_client();
             }
@@ -160,6 +161,6 @@ impl Engine {
     /// Records effects that were counted only after their responses.
     #[deprecated(note = "use `Lab::open_with` with an upstream")]
     pub fn made_late(&self, run: u32, new_effects: u32) {
-        self.update_run(run, |state| state.simulator.made_late(new_effects));
+        self.update_if_current_run(run, |state| state.simulator.made_late(new_effects));
     }
 }

@@ -27,20 +27,13 @@ use crate::count::settle_limit;
 const INTERRUPT_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
-/// Whether the lab must still wait for a delayed request.
-#[derive(PartialEq, Eq)]
-enum Countdown {
-    Running,
-    Over,
-}
-
 impl Engine {
     /// Ends a run, if it is the current one. New calls are refused at once, and the run is judged once the service has
     /// handled the requests in flight.
     pub fn finish(&self, run_number: u32) {
-        self.update_run(run_number, |state| state.current_run.is_closed = true);
+        self.update_if_current_run(run_number, |state| state.current_run.is_closed = true);
         let Some(simulate_until) = self.complete_requests_in_flight(run_number) else { return };
-        self.update_run(run_number, |state| {
+        self.update_if_current_run(run_number, |state| {
             // Simulate the remaining events, and judge the run.
             state.conclude(simulate_until, self.options());
             // No request can be delivered any more, so free the callbacks that hold them for forwarding.
@@ -81,7 +74,9 @@ impl Engine {
         let is_done_or_closed = || matches!(finished.try_recv(), Ok(()) | Err(TryRecvError::Disconnected));
         let has_finished = self.wait_until(|| self.final_count_timeout(), is_done_or_closed);
         if !has_finished {
-            self.update_run(run_number, |state| state.record_fatal_error("the final count did not finish".to_owned()));
+            self.update_if_current_run(run_number, |state| {
+                state.record_fatal_error("the final count did not finish".to_owned());
+            });
         }
     }
 
@@ -93,8 +88,8 @@ impl Engine {
         // The user can set the period with `--settle`.
         let base_period = self.options().settle.unwrap_or(LONGEST_DEFAULT_QUIET_PERIOD);
 
-        // If effects have been slow to appear in the count, the lab may extend the period to 1.5 times the longest lag.
-        // So twice that lag is a safe bound.
+        // The lab extends the period if effects have been slow to appear in the count, but never beyond twice the
+        // longest lag.
         let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.longest_effect_lag);
         let quiet_period_max = base_period.max(lag * 2);
 
@@ -109,28 +104,32 @@ impl Engine {
     /// should simulate those events, or `None` if another run has started in the meantime.
     fn complete_requests_in_flight(&self, run_number: u32) -> Option<Time> {
         // The scenario's `horizon` limits the wait. A request that is due any later is never delivered.
-        let deadline = self.update_run(run_number, |state| state.simulator.now() + state.setup.scenario.horizon)?;
+        let deadline =
+            self.update_if_current_run(run_number, |state| state.simulator.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
         loop {
             if is_real_time {
                 self.await_delayed_requests(run_number, deadline)?;
             } else {
-                self.update_run(run_number, |state| state.fast_forward(deadline))?;
+                self.update_if_current_run(run_number, |state| state.fast_forward(deadline))?;
             }
 
             let has_responded = self.await_responses(run_number);
             if !has_responded {
                 break;
             }
-            // Some faults send a request again if the service is slow to respond. Such a copy needs another round.
-            let countdown = self.update_run(run_number, |state| state.update_countdown(deadline))?;
-            if countdown == Countdown::Over {
+            // Some faults redeliver a request if the service is slow to respond, so a new request may now be in flight.
+            let needs_another_round = self.update_if_current_run(run_number, |state| {
+                state.update_countdown(deadline);
+                state.has_request_to_wait_for(deadline)
+            })?;
+            if !needs_another_round {
                 break;
             }
         }
 
         self.count_upstream();
-        self.update_run(run_number, |state| {
+        self.update_if_current_run(run_number, |state| {
             state.record_connection_and_count_errors();
             if is_real_time {
                 state.mark_unknown_if_undelivered(deadline);
@@ -144,10 +143,16 @@ impl Engine {
 
     /// Sleeps while the simulator delivers the delayed requests. Returns `None` if another run has started.
     fn await_delayed_requests(&self, run_number: u32, deadline: Time) -> Option<()> {
-        while self.update_run(run_number, |state| state.update_countdown(deadline))? == Countdown::Running {
+        loop {
+            let must_wait = self.update_if_current_run(run_number, |state| {
+                state.update_countdown(deadline);
+                state.has_request_to_wait_for(deadline)
+            })?;
+            if !must_wait {
+                return Some(());
+            }
             std::thread::sleep(POLL_INTERVAL);
         }
-        Some(())
     }
 
     /// Returns whether the upstream responded to everything in time.
@@ -162,7 +167,7 @@ impl Engine {
         if !has_responded {
             let error =
                 format!("the service had not responded to {} when the run ended", counted(in_flight(), "request"));
-            self.update_run(run_number, |state| state.record_fatal_error(error));
+            self.update_if_current_run(run_number, |state| state.record_fatal_error(error));
         }
         has_responded
     }
@@ -184,21 +189,27 @@ impl Engine {
 }
 
 impl EngineState {
-    /// Keeps the countdown running for as long as the lab must wait for a delayed request.
-    fn update_countdown(&mut self, deadline: Time) -> Countdown {
-        let last_request_due = self.simulator.last_request_due();
-        // Wait for any event that is due in time. It may be an earlier request, even if the last one is due too late.
-        let is_anything_due_in_time = self.simulator.next_wake().is_some_and(|next_event| next_event <= deadline);
-        if last_request_due.is_some() && is_anything_due_in_time && !self.is_interrupted {
-            self.current_run.countdown_target = last_request_due;
-            Countdown::Running
-        } else {
-            self.current_run.countdown_target = None;
-            Countdown::Over
+    /// Whether a request is in flight, and the simulator still has an event that is due by the deadline.
+    ///
+    /// Suppose that requests are due at 10 s and 900 s, and the deadline is at 600 s. The lab waits for the first
+    /// request, and stops waiting once the event at 900 s is next.
+    fn has_request_to_wait_for(&self, deadline: Time) -> bool {
+        if self.is_interrupted {
+            return false;
         }
+        let is_request_in_flight = self.simulator.last_request_due().is_some();
+        let is_event_due_by_deadline = self.simulator.next_wake().is_some_and(|event_time| event_time <= deadline);
+        is_request_in_flight && is_event_due_by_deadline
     }
 
-    /// A delayed request that never reached the upstream might have caused a duplicate.
+    /// Shows a countdown to the last request in flight, or removes the countdown once the lab has stopped waiting.
+    fn update_countdown(&mut self, deadline: Time) {
+        self.current_run.countdown_target =
+            if self.has_request_to_wait_for(deadline) { self.simulator.last_request_due() } else { None };
+    }
+
+    /// Makes the verdict unknown if a delayed request never reached the upstream, because that request might have
+    /// caused a duplicate.
     fn mark_unknown_if_undelivered(&mut self, deadline: Time) {
         let Some(due) = self.simulator.last_request_due() else { return };
         let remedy = if due > deadline { "Raise the scenario's horizon" } else { "Let the lab wait" };

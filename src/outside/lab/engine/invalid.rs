@@ -61,7 +61,7 @@ impl Engine {
     }
 
     /// For a write whose body the lab could not buffer.
-    pub(crate) fn record_write_over_limit(&self, why: &str) {
+    pub(crate) fn record_unreadable_write(&self, why: &str) {
         self.record_invalid(InvalidRequestKind::WriteOverLimit, why);
     }
 

@@ -82,7 +82,7 @@ impl SentRequest {
         if !query_differences.has_change && !body.differences.has_change {
             return Some(RetryComparison::Complete(RetryDifference::Same));
         }
-        let is_retry = pairing.is_same_task() || self.resembles(later, hints);
+        let is_retry = pairing.is_same_task() || self.is_retry_despite_differences(later, hints);
         if !is_retry {
             return None;
         }

@@ -152,8 +152,8 @@ impl EngineState {
 
     /// In both examples below, the fault has hit the login.
     fn fault_missed_write(&self, assessment: &Assessment, ledger: &Ledger) -> bool {
-        // Case 1: the client recovers and places its order. The number of effects is right, but no fault has tested
-        // any task that had an effect.
+        // Case 1: the client recovers and places its order. The number of effects is right, but the fault did not hit
+        // the order.
         if assessment.verdict == Some(Verdict::ExactlyOnce) && !assessment.has_fault_hit_task_with_effect {
             return true;
         }

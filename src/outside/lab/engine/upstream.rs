@@ -83,11 +83,11 @@ impl Engine {
 
     /// Accesses the ledger of `run`, if that is the current run.
     pub(crate) fn with_ledger<T>(&self, run: u32, access: impl FnOnce(&mut Ledger) -> T) -> Option<T> {
-        self.update_run(run, |state| state.ledger().map(access))?
+        self.update_if_current_run(run, |state| state.ledger().map(access))?
     }
 
     pub(crate) fn start_delivery(&self, dispatch: Dispatch) -> Option<DeliveryId> {
-        self.update_run(dispatch.run, |state| {
+        self.update_if_current_run(dispatch.run, |state| {
             state.current_run.deliveries.push(StartedDelivery { dispatch, responded_at: None });
             Some(state.ledger()?.start_delivery(call_index(dispatch.call)))
         })?
@@ -102,7 +102,7 @@ impl Engine {
         total: Option<u64>,
         send_to_client: impl FnOnce(),
     ) {
-        self.update_run(dispatch.run, |state| {
+        self.update_if_current_run(dispatch.run, |state| {
             state.current_run.deliveries[delivery].responded_at = Some(Instant::now());
             let Some(ledger) = state.ledger() else { return };
             let effects = ledger.finish_delivery(delivery, response, total);
@@ -130,14 +130,14 @@ impl Engine {
 
     /// Records the response that a client fetched for a call after its stream had broken.
     pub(crate) fn record_resumed(&self, Ticket { run, call }: Ticket, response: Response) {
-        self.update_run(run, |state| {
+        self.update_if_current_run(run, |state| {
             let effects = state.ledger().map(|ledger| ledger.resume_call(call_index(call), response));
             state.add_effects_to_trace(&effects.unwrap_or_default());
         });
     }
 
     pub(crate) fn record_count(&self, run: u32, total: u64) {
-        self.update_run(run, |state| {
+        self.update_if_current_run(run, |state| {
             let effects = state.ledger().map(|ledger| ledger.record_count(total)).unwrap_or_default();
             let response_times =
                 effects.iter().filter_map(|effect| state.current_run.deliveries[effect.delivery].responded_at);
@@ -151,7 +151,7 @@ impl Engine {
     /// Call this if the lab's own counting held up a response for `delay`. If no fault hit the call, and its client
     /// still gave up or resent it, this records that the lab has interfered with the test.
     pub(crate) fn record_slow_count(&self, Dispatch { run, call, .. }: Dispatch, delay: Duration) {
-        self.update_run(run, |state| {
+        self.update_if_current_run(run, |state| {
             let is_abandoned = state.current_run.abandoned_calls.contains(&call);
             let is_faulted = state.simulator.faulted_calls().any(|faulted| faulted == call);
             if let Some(ledger) = state.ledger()
@@ -166,7 +166,7 @@ impl Engine {
 
     /// How long the count must stay unchanged before it is final. `None` if `run` is no longer the current run.
     pub(crate) fn quiet_period(&self, run: u32) -> Option<Duration> {
-        self.update_run(run, |state| {
+        self.update_if_current_run(run, |state| {
             let lag = state.upstream.as_ref().map_or(Duration::ZERO, |link| link.longest_effect_lag);
             let Some(ledger) = state.ledger() else { return Duration::ZERO };
             let quiet = match self.options().settle {

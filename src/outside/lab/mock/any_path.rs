@@ -47,7 +47,7 @@ impl AnyPathMock {
             Err(error) => {
                 // The body was too large, too slow or cut short, or the lab's buffer is full. The report treats all
                 // four cases alike.
-                self.engine.record_write_over_limit(&error.message);
+                self.engine.record_unreadable_write(&error.message);
                 return Ok(into_reply(closing(ErrorFormat::ProblemJson.response(&error))));
             }
         };
@@ -107,8 +107,8 @@ impl AnyPathMock {
     /// The report may warn about requests that were not treated as writes.
     fn record_non_write(&self, head: &Parts) {
         if !self.engine.options().has_any_path_match() && matches!(head.method, Method::PUT | Method::DELETE) {
-            // By default, a PATCH is tested, but a PUT or DELETE is not. These change data too, so they get a warning
-            // of their own.
+            // A PUT or DELETE changes data but is not tested by default, so it gets a warning of its own. A PATCH never
+            // gets here, because this mock treats it as a write by default.
             self.engine.record_unmatched_put_patch_or_delete();
         }
         self.engine.record_unmatched();
@@ -123,8 +123,8 @@ impl AnyPathMock {
         // If `--match` selects a PUT, the engine must know that repeating the PUT only overwrites, and adds no effect.
         call.url_write = Some(UrlWrite::of(head, body));
 
-        // The mock deduplicates by `key_or_task_name`, but a real vendor deduplicates only by an idempotency key. So
-        // remove a task name, such as the order's ID under `--key order_id`.
+        // With `--key order_id`, `key_or_task_name` may hold the order's ID, and the mock would deduplicate by it. A
+        // real vendor deduplicates only by an idempotency key, so remove any other value.
         if call.key_kind != ShownKeyKind::Idempotency {
             call.key_or_task_name = None;
         }

@@ -19,6 +19,9 @@ use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeRespon
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
 
+/// [`Identity`] lets a retry change the value of a field with this name, as it would change a single-use card token.
+const FIELD_THAT_RETRY_MAY_CHANGE: &str = "card_token";
+
 /// Who pays for a charge.
 ///
 /// A Stripe client that retries its whole checkout may create the same person twice, as `cus_1` and `cus_2`. So the
@@ -26,7 +29,8 @@ const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_met
 #[derive(Debug)]
 pub(super) enum Payer {
     Customer {
-        /// The email address if the Stripe mock created this customer. Otherwise the argument `customer`.
+        /// A name that stays the same on a retry. It is the email address if the Stripe mock created this customer, and
+        /// otherwise the `customer` argument of the request.
         stable_name: String,
     },
     /// A customer that the Stripe mock has created, but cannot recognise in a retry.
@@ -35,7 +39,8 @@ pub(super) enum Payer {
 }
 
 impl Payer {
-    /// The payer of a request outside the Stripe mock, where clients cannot create customers.
+    /// The payer of a request to the lab's own API. Clients cannot create customers there, so the `customer` argument
+    /// is already a stable name.
     pub(super) fn from_args(args: &Args) -> Self {
         match args.map().get("customer").and_then(Value::as_str) {
             Some(name) => Self::Customer { stable_name: name.to_owned() },
@@ -68,16 +73,14 @@ fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     // A retried checkout may create a new payment intent, so its ID is never compared.
     payload.remove("payment_intent");
 
-    // A new ID for the payer, such as `cus_2` after `cus_1`, can mean a retry or another person. The same is true of a
-    // single-use card token, so the ID borrows the field name `card_token`, for which `Identity` has two rules:
-    // - A request with a new value can still be the retry of a failed request.
-    // - Two separate tasks with different values are not suspected of being one job that ran twice.
+    // A retried checkout may also change the payer's ID from `cus_1` to `cus_2`. The ID is still kept as a weak clue,
+    // because a new ID can also mean another person.
     let payer_id = take_payer_id(&mut payload, payer);
-    payload.insert("card_token".to_owned(), payer_id);
+    payload.insert(FIELD_THAT_RETRY_MAY_CHANGE.to_owned(), payer_id);
     payload.into()
 }
 
-/// Removes the customer and the card from the payload, and returns whichever says who pays.
+/// Removes the customer and the card from the payload. Returns the customer's ID, or the card if there is no customer.
 fn take_payer_id(payload: &mut Map<String, Value>, payer: &Payer) -> Value {
     let customer_id = payload.remove("customer").unwrap_or_default();
     let card_values: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
@@ -87,8 +90,9 @@ fn take_payer_id(payload: &mut Map<String, Value>, payer: &Payer) -> Value {
     }
 }
 
-/// The value of the task field. That field may be the idempotency key, another header or an argument.
+/// The value of the task field, such as "A-17" under `--key order_id`. Headers are searched before arguments.
 fn find_task_name(task_field: &str, headers: &HeaderMap, idempotency_key: Option<&str>, args: &Args) -> Option<String> {
+    // With `--key Idempotency-Key`, the key itself names the task.
     if fields::is_key(task_field) && idempotency_key.is_some() {
         return idempotency_key.map(str::to_owned);
     }

@@ -31,7 +31,8 @@ pub(crate) struct EffectMeter {
     counter: Option<Counter>,
     final_count_receiver: Mutex<UnboundedReceiver<CountRequest>>,
     delivery_slots: Semaphore,
-    /// The latest run with a delivery. Held while a delivery starts, so that none overtakes the baseline.
+    /// The number of the latest run with a delivery. Each delivery starts under this lock, so that a second delivery
+    /// waits while the first takes the baseline.
     started_run: Mutex<u32>,
     /// Held from requesting a count until it is recorded, so that counts reach the ledger in order.
     count_order: Mutex<()>,
@@ -71,8 +72,8 @@ impl EffectMeter {
 
         let _in_order = self.count_order.lock().await;
         let total = self.count().await;
-        // Counting holds up the response, and may itself make the client time out. Ignore a delay that is short, or
-        // less than a quarter of the time that the service itself took.
+        // Counting holds up the response, and may itself make the client time out. Record the delay if it is long, both
+        // in itself and compared with the time that the service took.
         let added_delay = arrived.elapsed().saturating_sub(service_time);
         let is_noticeable = added_delay >= SLOW_COUNT && added_delay >= service_time / 4;
         if self.counter.is_some() && is_noticeable {
@@ -99,19 +100,24 @@ impl EffectMeter {
         Some((delivery, slot))
     }
 
-    /// Waits until the engine asks for a final count, and takes it. Returns false if the engine can never ask again.
+    /// Waits until the engine asks for a final count, and takes it. The proxy calls this in a loop. Returns false if
+    /// the engine can never ask again.
     pub(crate) async fn serve_next_count_request(&self) -> bool {
         let Some(done) = self.final_count_receiver.lock().await.recv().await else { return false };
         let run = self.engine.run_number();
         if self.engine.with_ledger(run, |ledger| ledger.has_baseline()) == Some(true) {
             self.count_until_settled(run).await;
-        } else if self.counter.as_ref().is_some_and(|counter| !counter.must_wait_for_first_write()) {
-            // The client has sent no write yet, but only `--count-tool` needs one. Count anyway, so that a broken
-            // counter leaves its error with the engine.
+        } else if self.can_count_before_first_write() {
+            // There is no baseline, as when the client has not written yet. Count once, only to report a broken
+            // counter.
             self.count().await;
         }
         _ = done.send(());
         true
+    }
+
+    fn can_count_before_first_write(&self) -> bool {
+        self.counter.as_ref().is_some_and(|counter| !counter.must_wait_for_first_write())
     }
 
     async fn take_baseline(&self, run: u32) {
@@ -133,7 +139,7 @@ impl EffectMeter {
         }
     }
 
-    /// Counts until the total has stayed unchanged for the engine's quiet period.
+    /// Counts until the total has stayed unchanged for a *quiet period*, whose length the engine chooses.
     async fn count_until_settled(&self, run: u32) {
         let started = Instant::now();
         let mut last_total = self.count_and_record(run).await;
@@ -161,7 +167,7 @@ impl EffectMeter {
             }
         }
 
-        // With `--settle`, the user has stated that no effect comes later than the quiet period.
+        // With `--settle 2s`, the user promises that no effect is more than 2 s late. So the count is now complete.
         if self.engine.options().settle.is_some() {
             self.engine.with_ledger(run, Ledger::mark_settled);
         }

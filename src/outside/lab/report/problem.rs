@@ -9,6 +9,9 @@
 //!
 //! Two options matter here. `--at-most-once` lets a task stay undone if the client's report is true. `--any-path`
 //! replaces the mock payment API with a mock that accepts any request.
+//!
+//! The facts come from two sources. The [`RunSummary`] is the run's report, and includes a [`LabResult`] with the
+//! counts and the verdict. The [`Judgement`] has the engine's further observations.
 
 mod duplicate;
 
@@ -39,7 +42,7 @@ pub(super) enum Problem {
     KeylessApi,
     /// The network copied a request, and the mock's contract ignores its key.
     CopiedToKeylessApi,
-    /// The client resent under its key, but `--at-most-once` makes the mock of `--any-path` ignore keys by default.
+    /// The client resent the same key, but the mock ignored it, as it does under `--any-path --at-most-once`.
     KeysTurnedOff,
     /// The requests have no idempotency key, and the same *task name*: the `--key` field, such as an order number.
     SameTaskName,
@@ -119,11 +122,13 @@ pub(super) enum Problem {
     /// No fault touched one of the tasks.
     UntestedTask,
     Shortfall(TestShortfall),
-    /// The evidence allows more than one verdict. Without a `Doubt` to say why, the lab missed a part of the run.
+    /// The evidence allows more than one verdict, and the `Doubt` says why. `None` means that the lab missed a part of
+    /// the run.
     Unknown(Option<Doubt>),
 }
 
-/// Whether the client failed even without a fault, or after the mock had accepted all of its requests.
+/// Whether the fault cannot be the reason for the client's failure. Either the client also fails without a fault, or it
+/// failed although the mock had accepted all of its requests.
 const fn has_failed_regardless_of_fault(judgement: &Judgement) -> bool {
     matches!(judgement.shortfall, Some(TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess))
 }
@@ -133,7 +138,13 @@ const fn has_fault_missed_write(judgement: &Judgement) -> bool {
 }
 
 impl Problem {
-    /// `None` if the run has no problem.
+    /// Returns `None` if the run has no problem. The order of precedence is:
+    ///
+    /// 1. The lab's proxy disturbed the client.
+    /// 2. A retry was faulty, or there is a duplicate.
+    /// 3. A limit or a refusal stopped the write.
+    /// 4. The write was not sent, or the fault missed it.
+    /// 5. The write was tested, but its outcome is wrong or proves too little.
     pub(super) fn of(summary: &RunSummary, judgement: &Judgement, simulator: &Live, options: &Options) -> Option<Self> {
         // First rule out that the lab's proxy made the client fail. The proxy holds up each write while it counts the
         // effects, which can cause a timeout. It also replaces the Host header, which can break a signature.
@@ -158,13 +169,13 @@ impl Problem {
             .or_else(|| Self::of_outcome(summary, judgement, simulator, options))
     }
 
-    /// The time limit, refusal or page size, if any, that kept the write from completing or from being counted.
+    /// Step 3: finds a time limit, refusal or page size that kept the write from completing or from being counted.
     fn of_limit_or_refusal(summary: &RunSummary, judgement: &Judgement, options: &Options) -> Option<Self> {
         let result = &summary.result;
 
         let was_client_stopped = result.cut_off;
         if was_client_stopped {
-            // `last_response_was_error` is about the latest call, so it is false while a retry is in flight.
+            // The client was not waiting for a response if all its tasks had succeeded, or its latest call had failed.
             let has_response = judgement.has_success_for_every_task || judgement.last_response_was_error;
             return Some(if has_response { Self::StillRunning } else { Self::StoppedDuringWrite });
         }
@@ -185,8 +196,8 @@ impl Problem {
             return Some(Self::KeyRefused(refusal));
         }
 
-        // The count missed the write, because it covers only one page of a list. Blame the page size only if every
-        // doubt is about the count, because other doubts have their own advice.
+        // A count that reads only one page of a list stays at 100, say, and so misses the write. If there is also a
+        // doubt about something other than the count, leave the advice to that doubt.
         let doubts_only_count =
             summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
         let may_lack_effect = matches!(result.verdict, None | Some(Verdict::Missing));
@@ -196,7 +207,7 @@ impl Problem {
         None
     }
 
-    /// The reason, if any, why the client did not send its write, or the fault did not hit it.
+    /// Step 4: finds out why the client did not send its write, or the fault did not hit it.
     fn of_unsent_or_missed_write(result: &LabResult, judgement: &Judgement, options: &Options) -> Option<Self> {
         // A write that the lab refused also looks skipped, although the client did send it.
         if judgement.has_skipped_write && result.refused.requests == 0 {
@@ -218,7 +229,7 @@ impl Problem {
         if is_write_untested { judgement.shortfall.map(Self::Shortfall) } else { None }
     }
 
-    /// The problem, if any, in the verdict or the client's report. Duplicates have already been ruled out.
+    /// Step 5: finds a problem in the verdict or the client's report. Duplicates have already been ruled out.
     fn of_outcome(summary: &RunSummary, judgement: &Judgement, simulator: &Live, options: &Options) -> Option<Self> {
         if summary.result.verdict.is_none() {
             return Some(Self::Unknown(summary.doubts.first().copied()));
@@ -234,6 +245,7 @@ impl Problem {
         if lacks_required_effect(summary, options) {
             return Some(Self::of_missing_effect(&summary.result, judgement, simulator));
         }
+        // Only the milder shortfalls are left after step 4, such as a delay that was too short to cause a timeout.
         if let Some(shortfall) = judgement.shortfall {
             return Some(Self::Shortfall(shortfall));
         }
@@ -254,6 +266,7 @@ impl Problem {
         if got_response_of_other_task {
             Self::SharedKey
         } else if result.refused.requests > 0 {
+            // The lab refused only some of the writes. Step 3 has handled a run in which it refused all of them.
             Self::RefusedByLab
         } else if judgement.has_reused_completed_key {
             Self::ReusedCompletedKey

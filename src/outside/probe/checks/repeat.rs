@@ -6,9 +6,11 @@
 //! Such an experiment is a *trial*. `self.current_trial` collects its requests, responses and counts, until
 //! `finish_single_operation_trial` stores it for judging and starts an empty one.
 //!
-//! A service *locks* a key while it handles a request, so a retry may get "409, in progress" at first. The probe then
-//! resends the retry for a limited time, until it gets a *final* response: the order, or a refusal such as "409,
-//! already done".
+//! A service *locks* a key while it handles a request, so a retry may get "409, in progress" at first.
+//! `retry_until_final` therefore resends for a limited time, until it gets the order or the service's *usual refusal*
+//! of a repeat, such as "409, already done". The probe learns that refusal from `replay`, which runs first.
+//!
+//! A [`Template`] builds the requests. A check that needs another URL or body has its own, in `self.target.variants`.
 
 use tokio::time::sleep;
 
@@ -24,7 +26,7 @@ use crate::probe::transport::SyncPoint;
 use crate::probe::trial::{Exchange, Role};
 use crate::probe::{Check, Error};
 
-/// A race stops after this many rounds, if any request has got a 429 (Too Many Requests) by then.
+/// The rounds of simultaneous copies stop after this many, if any request has got a 429 (Too Many Requests) by then.
 const ROUNDS_IF_RATE_LIMITED: usize = 4;
 
 impl Runner<'_> {
@@ -37,7 +39,7 @@ impl Runner<'_> {
             return Err(Error::FirstRequest { response: first.result.to_string() });
         };
 
-        self.observations.shortest_response_time = first.duration();
+        self.observations.response_time_estimate = first.duration();
         self.calibrate_count().await;
         // A redirect may lead to the new order or to a login page. Only an effect shows that it led to the order.
         let has_counted_effect = self.current_trial_effects().is_some_and(|effects| effects > 0);
@@ -45,17 +47,17 @@ impl Runner<'_> {
             return Err(Error::FirstRequest { response: first.result.to_string() });
         }
 
-        // The key may still be locked just after the first request, so do not settle for a refusal yet.
+        // Keep retrying after any refusal here, because the first request may still hold the lock.
         self.retry_until(&request, |retry| got_result(retry, original)).await;
         self.count_now().await;
 
         // A service may recognise one retry and then forget the key. Retry a few more times, while all goes well.
         for _ in 1..REPLAY_RETRIES {
             let has_duplicate = self.current_trial_effects().is_some_and(|effects| effects > 1);
-            if has_duplicate || !got_result_or_final_refusal(self.current_trial.last(), original) {
+            if has_duplicate || !got_result_or_lasting_refusal(self.current_trial.last(), original) {
                 break;
             }
-            self.retry_until(&request, |retry| got_result_or_final_refusal(retry, original)).await;
+            self.retry_until(&request, |retry| got_result_or_lasting_refusal(retry, original)).await;
             self.count_now().await;
         }
 
@@ -74,8 +76,7 @@ impl Runner<'_> {
     /// Half of the copies and the retry go to `second_instance`. To test a single instance, pass the main template.
     async fn race(&mut self, check: Check, rounds: usize, second_instance: &Template) {
         for round in 0..rounds {
-            // Under a rate limit, a race is slow, because each round uses up a whole period of the limit. So decide
-            // after four rounds: stop if there has been a 429, and otherwise run all the remaining rounds.
+            // Stop early under a rate limit, because each round then uses up a whole period of the limit.
             if round == ROUNDS_IF_RATE_LIMITED && self.rate_limited_responses > 0 {
                 return;
             }
@@ -110,7 +111,7 @@ impl Runner<'_> {
     fn lower_response_time_estimate(&mut self) {
         let successes = self.current_trial.exchanges.iter().filter(|copy| copy.success().is_some());
         if let Some(slowest) = successes.map(Exchange::duration).max() {
-            self.observations.shortest_response_time = self.observations.shortest_response_time.min(slowest);
+            self.observations.response_time_estimate = self.observations.response_time_estimate.min(slowest);
         }
     }
 
@@ -135,7 +136,10 @@ impl Runner<'_> {
             // mistaken for a refusal of the reordered JSON.
             sleep(TIME_TO_STORE_RESPONSE).await;
             *request.http.body_mut() = reorder(request.http.body());
-            self.retry_until_final_or(&request, |retry| retry.is_refused() && !retry.is_temporary_error()).await;
+
+            // Also stop at a refusal other than the usual one, such as "422, the payload differs".
+            let is_refused_for_good = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
+            self.retry_until_final_or(&request, is_refused_for_good).await;
         }
         self.finish_single_operation_trial(Check::ReorderedJson).await;
     }
@@ -170,12 +174,14 @@ impl Runner<'_> {
         if first.success().is_none() {
             // The handler may have written before it failed. Wait for those writes, or the retry would get the blame.
             self.count_until_steady().await;
-            let fails_alike = |retry: &Exchange| {
+
+            // An equal status is not enough. After "503, database down", a "503, in progress" comes from the lock.
+            let got_same_error = |retry: &Exchange| {
                 retry.status() == first.status()
                     && retry.is_temporary_error() == first.is_temporary_error()
                     && !retry.found_key_locked_after(&first)
             };
-            self.retry_until_final_or(&request, fails_alike).await;
+            self.retry_until_final_or(&request, got_same_error).await;
         }
         self.finish_single_operation_trial(Check::AfterError).await;
     }
@@ -198,7 +204,7 @@ fn got_result(retry: &Exchange, original: &Reply) -> bool {
     reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
 }
 
-/// A refusal is final if it does not ask the client to come back later.
-fn got_result_or_final_refusal(retry: &Exchange, original: &Reply) -> bool {
+/// Whether a retry got the result, or any refusal that does not ask it to come back later.
+fn got_result_or_lasting_refusal(retry: &Exchange, original: &Reply) -> bool {
     got_result(retry, original) || retry.reply().is_some_and(|reply| is_final_refusal(reply, original))
 }

@@ -21,8 +21,8 @@ impl Runner<'_> {
         self.send_first_request(&request).await;
         if self.current_trial.first_request_succeeded() {
             // The service may have been warming up when an earlier check measured its response time.
-            self.observations.shortest_response_time =
-                self.observations.shortest_response_time.min(self.current_trial.first().duration());
+            self.observations.response_time_estimate =
+                self.observations.response_time_estimate.min(self.current_trial.first().duration());
             let under_new_key = template.new_operation_with_payload_of(&request.operation);
             self.send(Role::NewKey, &template.request(&under_new_key)).await;
         }

@@ -6,6 +6,9 @@
 //! - The service *locks* the key while the handler runs, and forgets to unlock it after the error. Every retry then
 //!   gets "409, in progress".
 //! - The service marks the key as used, although nothing was written. Every retry then gets "409, already done".
+//!
+//! `self.trial` holds the request and its retries. `self.counted_effects` is the number of their effects, or `None`
+//! without a reliable `--count`.
 
 use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::trial::{Exchange, ExchangeResult};
@@ -34,8 +37,8 @@ impl Judge<'_> {
         }
 
         self.ensure_no_duplicate()?;
-        // The rule above can miss partial writes. Suppose that the count is in rows, and a whole order has two rows.
-        // If each request writes one row and then fails, the two rows are counted as a single effect.
+        // Two partial writes can add up to one effect, which passes the rule above. For example, a whole order has two
+        // rows, and each request writes one row before it fails.
         let both_wrote = self.counted_effects.is_some() && first.has_raised_count() && retry.has_raised_count();
         if both_wrote && retry.success().is_none() {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
@@ -45,19 +48,22 @@ impl Judge<'_> {
         Ok(match (outcome, self.counted_effects) {
             (RetryOutcome::StillPending, _) | (RetryOutcome::RefusedAsDone, Some(0)) => self.stuck_key_finding(),
             (RetryOutcome::Succeeded, Some(0)) => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
-            _ => self.harmless_error(outcome),
+            _ => self.pass_or_warn_after_error(outcome),
         })
     }
 
     fn outcome_of_retry_after_error(&self) -> RetryOutcome {
         let retry = self.trial.last();
-        let is_from_handler = seems_answered_by_handler(self.trial.first(), retry);
+        let is_handler_error = seems_to_be_handler_error(self.trial.first(), retry);
         // A *final answer* is the operation's result, or the service's usual way of saying "already done".
-        if !is_from_handler && !self.retry_got_final_answer() {
-            RetryOutcome::StillPending
-        } else if retry.success().is_some() {
+        let has_ended = is_handler_error || self.retry_got_final_answer();
+        if !has_ended {
+            return RetryOutcome::StillPending;
+        }
+
+        if retry.success().is_some() {
             RetryOutcome::Succeeded
-        } else if is_from_handler {
+        } else if is_handler_error {
             RetryOutcome::FailedAgain
         } else {
             RetryOutcome::RefusedAsDone
@@ -65,13 +71,14 @@ impl Judge<'_> {
     }
 
     /// No harm was found. Warns if the trial proved too little, or if no retry can ever succeed.
-    fn harmless_error(&self, outcome: RetryOutcome) -> Finding {
+    fn pass_or_warn_after_error(&self, outcome: RetryOutcome) -> Finding {
         let first = self.trial.first();
         let retry = self.trial.last();
         // Without a count, only a header such as `Idempotent-Replayed` shows that the retry did not write again.
         if self.counted_effects.is_none() && !retry.is_marked_replay() {
             return warn(DUPLICATES_UNTESTED);
         }
+        // A 500 with a new message may be the way in which this service reports a locked key.
         if outcome == RetryOutcome::FailedAgain && got_other_error(first, retry) {
             return warn("no duplicate, but the retry got a different error; check that it is not a lock");
         }
@@ -97,8 +104,9 @@ impl Judge<'_> {
     }
 }
 
-/// Guesses whether the retry's response came from the handler, and not from the code that checks the key.
-fn seems_answered_by_handler(first: &Exchange, retry: &Exchange) -> bool {
+/// Guesses whether the retry got an error from the handler, such as a second 500. An error from the code that checks
+/// the key, such as "409, in progress", does not count.
+fn seems_to_be_handler_error(first: &Exchange, retry: &Exchange) -> bool {
     // The service has stored the handler's error, and replays it.
     if let (Some(error), Some(reply)) = (first.reply(), retry.reply())
         && reply.is_marked_replay

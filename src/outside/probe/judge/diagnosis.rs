@@ -9,7 +9,9 @@
 //!    the hang-up is not to blame, and both checks get the cause of `replay`.
 //! 2. `plausibility` drops a cause that the observations do not support.
 //!
-//! After a duplicate, the probe also sends extra requests to tell similar causes apart. `experiments` interprets them.
+//! After a duplicate, the probe repeats one completed request many times. `experiments` sums up which repeats ran
+//! again, as a [`RepeatPattern`]. For example, `OncePerWorker` means that each worker process of the service ran the
+//! request once, so each must have its own key store.
 
 mod experiments;
 mod plausibility;
@@ -17,7 +19,7 @@ mod underlying;
 
 use std::collections::BTreeMap;
 
-use self::experiments::{RepeatPattern, classify_repeats, handler_runs, race_cause};
+use self::experiments::{RepeatPattern, classify_repeats, count_handler_runs, race_cause};
 use super::{Cause, Defect, Finding, finding_of};
 use crate::probe::Check;
 use crate::probe::catalog::COPIES_PER_ROUND;
@@ -33,25 +35,33 @@ pub(in crate::probe) fn causes(
     findings.iter().filter_map(|(check, finding)| Some((*check, diagnosis.cause(*check, finding.defect?)))).collect()
 }
 
-/// Whether this defect would appear in any check: even a plain retry has it, or each worker has its own key store.
+/// Whether the cause of this defect is not specific to one check. That is so if even the `replay` check has the defect,
+/// or if it is a duplicate that comes from workers with separate key stores.
 pub(in crate::probe) fn has_general_cause(defect: Defect, observations: &Observations) -> bool {
     finding_of(Check::Replay, observations).defect == Some(defect)
         || (defect == Defect::Duplicate && classify_repeats(observations) == Some(RepeatPattern::OncePerWorker))
 }
 
-/// Whether a plain retry and all simultaneous copies ran the handler, which leaves nothing to diagnose.
+/// Whether the service ignores keys altogether, as shown by both the `replay` check and the `concurrent` check.
 pub(in crate::probe) fn ignores_keys(observations: &Observations) -> bool {
-    let copies_and_retry = COPIES_PER_ROUND as u64 + 1;
-    let has_run_all = |trial: &Trial| handler_runs(trial, observations, |_any_request| true) >= copies_and_retry;
-    finding_of(Check::Replay, observations).defect == Some(Defect::Duplicate)
-        && observations.trials_of(Check::Concurrent).iter().any(has_run_all)
+    let has_replay_made_duplicate = finding_of(Check::Replay, observations).defect == Some(Defect::Duplicate);
+    let concurrent_trials = observations.trials_of(Check::Concurrent);
+    has_replay_made_duplicate && concurrent_trials.iter().any(|trial| has_every_request_run(trial, observations))
+}
+
+fn has_every_request_run(concurrent_trial: &Trial, observations: &Observations) -> bool {
+    // Such a trial sends simultaneous copies of one request, and then one retry.
+    let requests_sent = COPIES_PER_ROUND as u64 + 1;
+    count_handler_runs(concurrent_trial, observations, |_any_request| true) >= requests_sent
 }
 
 /// Whether the probe should send copies one after another, in a *staggered* trial, to explain a race.
 ///
-/// Suppose that of three simultaneous copies, A and C ran and B was refused. Perhaps A and C claimed the key at once.
-/// Or the service unlocks the key after every response, so that refusing B freed it for C. The trial is needed while
-/// both are still possible.
+/// Suppose that of three simultaneous copies, A and C ran and B was refused. The trial is needed while both of these
+/// causes are still possible:
+///
+/// - The *claim* of the key is not atomic: A and C both found the key free, before either had locked it.
+/// - The refusal of B freed the key for C.
 pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bool {
     let finding = finding_of(Check::Concurrent, observations);
     let is_unexplained_race = finding.defect == Some(Defect::Duplicate) && finding.cause.is_none();
@@ -74,6 +84,7 @@ impl Diagnosis<'_> {
         if defect == Defect::Duplicate && self.repeat_pattern == Some(RepeatPattern::OncePerWorker) {
             return Cause::SeparateStores;
         }
+        // If a simpler check failed in the same way, use the cause of that check.
         if let Some(source) = self.underlying_check(check, defect)
             && let Some(source_defect) = self.findings[&source].defect
         {
@@ -81,7 +92,8 @@ impl Diagnosis<'_> {
         }
 
         let suggested = self.suggested_cause(check, defect);
-        // A service that locks the key during its work does not ignore it. It only fails to keep it afterwards.
+        // If repeats were refused while a request ran, the service does read the key. Its mistake is to forget the key
+        // afterwards.
         if suggested == Cause::KeyIgnored && self.repeat_pattern == Some(RepeatPattern::AllRunUnlessLocked) {
             return Cause::LockedButNotStored;
         }

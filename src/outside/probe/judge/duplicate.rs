@@ -9,7 +9,9 @@
 //! | 1 | `{"id": 7}` | `{"id": 8}` | No duplicate, but the id has changed |
 //! | No count | `{"id": 7}` | `{"id": 8}` | A duplicate |
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
-//! | No count | `{"id": 7}` | `{"id": 7}` | None |
+//! | No count | `{"id": 7}` | `{"id": 7}` | No duplicate |
+//!
+//! `compare_results` says whether two results describe the same order: `ProbablySame`, `Different` or `Unclear`.
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
@@ -43,14 +45,14 @@ impl Judge<'_> {
 
     /// Catches a service that makes a new order for every retry: "Created order 7", and then "Created order 8".
     ///
-    /// `self.comparison` ignores fields that it has seen change on a retry, such as the name of the server. For this
-    /// service, that includes the order number, so its answer is `Unclear`. Compare the numbers directly instead.
+    /// `compare_results` returns `Unclear` for those two texts. It does not rely on any value that has changed on a
+    /// retry before, and here the order number is such a value. So this method compares the numbers itself.
     fn unclear_results_show_two_effects(&self) -> bool {
-        // A response with `Idempotent-Replayed: true` is not a new effect, whatever number it has. `estimate` leaves
-        // such replays out when it counts the distinct successes.
+        // The responses must prove at least two effects. A response with `Idempotent-Replayed: true` does not prove a
+        // second effect, whatever number it has.
         let responses = self.observations.final_successes(self.trial).map(|reply| &reply.evidence);
-        let fewest_possible_effects = evidence::estimate(responses).min;
-        if fewest_possible_effects < 2 {
+        let proven_effects = evidence::estimate(responses).min;
+        if proven_effects < 2 {
             return false;
         }
 
@@ -62,11 +64,11 @@ impl Judge<'_> {
 
     /// Whether two results give different ids for the order.
     fn is_id_changed(&self, one: &Reply, other: &Reply) -> bool {
-        // Texts are compared word by word, so even "Created order 7" and "We already have order 7" can be `Different`.
-        // Trust that answer only if an id field has changed, or if the texts are equal apart from their numbers.
+        // `Different` alone is not enough, because a mere rewording can cause it: "Created order 7", and then "We
+        // already have order 7". So also require a changed id field, or texts that are equal apart from their numbers.
         let id_field_differs = one.has_different_object_id(other);
-        let has_same_wording = one.evidence.same_wording(&other.evidence);
-        (id_field_differs || has_same_wording)
+        let are_equal_apart_from_numbers = one.evidence.same_wording(&other.evidence);
+        (id_field_differs || are_equal_apart_from_numbers)
             && self.comparison.compare_results(one, other) == ResultRelation::Different
     }
 

@@ -1,8 +1,8 @@
 //! Checks in which a request is a separate operation, so it must not get an earlier one's response.
 //!
-//! Each trial has a first request, whose response is the *original*, and then a second one that differs in one part:
-//! the key, the payload, the user or the endpoint. A *control* sends that second request under a fresh key, which shows
-//! how the service responds when it does carry it out.
+//! A *trial* is one experiment with two requests. The response to the first is the *original*. The second request
+//! differs in one part: the key, the payload, the user or the endpoint. A *control* sends that second request under a
+//! fresh key, which shows how the service responds when it does carry it out.
 //!
 //! `self.counted_effects` is the number of effects in the whole trial: normally 2 if both requests ran, and 1 if the
 //! second was replayed or refused. It is `None` without a reliable `--count`.
@@ -29,8 +29,9 @@ impl Judge<'_> {
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
-        let original = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
-        let reply = second.success().ok_or_else(|| self.first_request_failed_finding())?;
+        // Each request has a key of its own, so both are new operations and must succeed.
+        let original = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
+        let reply = second.success().ok_or_else(|| self.new_operation_failed_finding())?;
 
         // For example, `{"id": 1}` and `{"id": 2}`, or "order 1" and "order 2".
         let are_results_distinct = reply.differs_in_id_or_only_in_numbers(original);
@@ -41,8 +42,8 @@ impl Judge<'_> {
             Some(2) => pass(format!("2 effects for one payload under {keys}")),
             Some(3..) => unknown(TOO_MANY_EFFECTS),
             // The responses show two results, so it is the count that has missed one.
-            Some(_) if are_results_distinct => unknown(SUCCESS_NOT_COUNTED),
-            Some(_) => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
+            Some(0 | 1) if are_results_distinct => unknown(SUCCESS_NOT_COUNTED),
+            Some(0 | 1) => fail(Defect::WrongReplay, NEW_KEY_REPLAYED),
             None if reply.is_marked_replay || self.deduplicates_by_payload(original, reply) => {
                 fail(Defect::WrongReplay, NEW_KEY_REPLAYED)
             }
@@ -51,8 +52,8 @@ impl Judge<'_> {
         })
     }
 
-    /// The probe may send the same payload in every check. A service that deduplicates by payload then creates nothing
-    /// after the first check. Its count stops rising, which makes the count unreliable, and both keys get the same id.
+    /// Whether the service seems to deduplicate by payload instead of by key. There must be two signs: new keys have
+    /// stopped raising the count, and both keys got the same ids.
     fn deduplicates_by_payload(&self, original: &Reply, reply: &Reply) -> bool {
         // A 202 (Accepted) only says that the work was queued, so its effect may be yet to come.
         if reply.status == Some(202) {
@@ -74,8 +75,9 @@ impl Judge<'_> {
         if handling == Handling::Replayed
             && let Some(reply) = second.success()
         {
-            // A second `PUT /orders/7` may update the order. That adds no row, so it looks like a replay. Suspect an
-            // update if the response has changed more than it does on an ordinary retry.
+            // If each order has its own path, a second `PUT /orders/7` may update the order. That adds no row, so it
+            // looks like a replay. Suspect an update if the response has changed more than it does on an ordinary
+            // retry.
             let may_be_update = self.observations.has_unique_paths
                 && !reply.is_marked_replay
                 && !self.comparison.is_equal_ignoring_retry_changes(reply, original);
@@ -95,14 +97,12 @@ impl Judge<'_> {
 
     /// The check reuses a key as another user or at another endpoint, and expects a new operation or a refusal.
     ///
-    /// `part` and `option` are for the messages, such as "user" and "--other-user".
+    /// `part` names the part that differs, such as "user". `option` is the flag that supplied it, such as
+    /// "--other-user". Both appear only in the messages.
     pub(super) fn judge_key_scope(&self, part: &str, option: &str, control: Option<&Trial>) -> RuleResult<Finding> {
         let status = self.trial.last().describe_status();
         let original = self.ensure_first_succeeded()?;
-        let reveals_id = self.trial.last().reply().is_some_and(|reply| {
-            self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame
-                && (reply.has_same_object_id(original) || reply.has_same_content(original))
-        });
+        let reveals_id = self.trial.last().reply().is_some_and(|reply| self.reveals_id_of(original, reply));
         Ok(match self.handling_of_second(original, option, control)? {
             Handling::Replayed => fail(Defect::WrongReplay, format!("another {part} got the first {part}'s response")),
             Handling::Executed => pass(format!("the same key is a new operation for another {part}")),
@@ -114,5 +114,11 @@ impl Judge<'_> {
             Handling::Refused => pass(format!("the same key is refused with {status} for another {part}")),
             Handling::Failed => warn(format!("no replay, but the same key got {status} for another {part}")),
         })
+    }
+
+    /// Whether `reply` shows the original's id, as a 409 does that quotes the first user's order `{"id": 1}`.
+    fn reveals_id_of(&self, original: &Reply, reply: &Reply) -> bool {
+        let is_about_same_order = self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame;
+        is_about_same_order && (reply.has_same_object_id(original) || reply.has_same_content(original))
     }
 }

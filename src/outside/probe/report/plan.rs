@@ -85,5 +85,5 @@ fn summary(check: Check, target: &Target) -> String {
 fn reason_to_send_nothing(check: Check, target: &Target) -> Option<&'static str> {
     // The checks `replay` and `new-key` *calibrate* the probe: they learn how the service normally responds. The other
     // checks rely on that, so these two send their requests even with `--skip`.
-    if check.calibrates() { None } else { check.skip_reason(&target.options) }
+    if check.is_needed_by_other_checks() { None } else { check.skip_reason(&target.options) }
 }

@@ -94,7 +94,7 @@ impl Runner<'_> {
     /// Counts, waiting a limited time until the trial has `expected` effects.
     /// With 0, it counts once and does not wait.
     pub(in crate::probe) async fn count_until_effects_reach(&mut self, expected: u64) {
-        let usual_time_to_effect = self.meter.first_lag + self.observations.shortest_response_time;
+        let usual_time_to_effect = self.meter.first_lag + self.observations.response_time_estimate;
         self.poll_count(expected, EFFECT_TIMEOUT_MIN + 3 * usual_time_to_effect).await;
     }
 
@@ -231,7 +231,7 @@ impl Runner<'_> {
         } else {
             Duration::ZERO
         };
-        Some(Pace { response_time: self.observations.shortest_response_time, counting_time })
+        Some(Pace { response_time: self.observations.response_time_estimate, counting_time })
     }
 
     fn quiet_time(&self) -> Duration {

@@ -178,7 +178,7 @@ fn answers(spec: &RunSpec) -> Vec<(String, String)> {
     relevant.map(|question| (effect.substitute_nouns(&question.ask), answer_text_in(&question, spec))).collect()
 }
 
-/// The advice as JSON.
+/// The advice as JSON. `has_no_answers` means that the user gave no answers, so the listed ones are assumed.
 pub fn json(advice: &SpecAdvice, file: &str, has_no_answers: bool) -> String {
     let answer_ids = all_questions().into_iter().map(|question| {
         let answer_id = answer_index_in(&question, advice.spec()).map(|index| question.answers[index].id.clone());

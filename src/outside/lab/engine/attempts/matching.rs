@@ -57,8 +57,8 @@ impl RecentAttempts {
 
     fn add_complete_retry(&mut self, first: usize, later: usize, difference: RetryDifference, hints: &TaskHints<'_>) {
         // The report describes a retry that changed a value, if there is one. `Changed` is greater than `Same`.
-        if self.greatest_difference.as_ref().is_none_or(|greatest| difference > *greatest) {
-            self.greatest_difference = Some(difference);
+        if self.complete_retry_difference.as_ref().is_none_or(|greatest| difference > *greatest) {
+            self.complete_retry_difference = Some(difference);
         }
         // The report also names the first retry that went to another path.
         if self.path_change.is_none() {

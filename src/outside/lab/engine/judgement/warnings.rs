@@ -2,6 +2,9 @@
 //!
 //! They are made in two steps. [`ledger_warnings`] uses the findings of the lab's `Ledger`, which groups the requests
 //! into tasks and counts their effects. `update_warnings` then adds what the lab saw of the client's behaviour.
+//!
+//! In the messages, "the events" are the run's printed timeline. The timeline can disagree with the verdict. For
+//! example, it marks two identical orders as a duplicate even if the user has passed `--expect 2`.
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::contract::Retention;
@@ -35,7 +38,8 @@ pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The la
 impl EngineState {
     /// Removes a warning of the ledger that the lab knows to be wrong, and appends the lab's own warnings.
     pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
-        // The ledger may take a retry on another path for a task of its own, and warn that no fault touched it.
+        // Suppose that `POST /orders` was retried as `POST /v2/orders`. The ledger may take that retry for a second
+        // task, and wrongly warn that no fault touched it.
         if judgement.has_path_change {
             // Warnings are plain strings, so build the same text again in order to find it.
             let untested = untested_warning(&judgement.untested_tasks, &self.setup, options);
@@ -44,6 +48,7 @@ impl EngineState {
 
         let mut warnings = self.behaviour_warnings(judgement, options);
 
+        // `key_places` lists the headers and fields in which the client sent idempotency keys.
         warnings.extend(judgement.key_places.misplacement_warning(judgement.protocol));
         warnings.extend(self.unused_key_option_warning(options));
         let is_generic_mock = options.any_path.is_some();
@@ -81,12 +86,13 @@ impl EngineState {
         let uncounted_retry = self.ledger_state.as_ref().and_then(|state| state.ledger.uncounted_retry());
         if let Some(retry) = uncounted_retry {
             warnings.push(format!("{} is outside --match, and may have been a retry.", retry.route));
-        }
-        if uncounted_retry.is_none() && self.should_suggest_reset(judgement) {
-            warnings.push(TRY_RESET.to_owned());
-        }
-        if uncounted_retry.is_none() && self.may_retry_only_over_https(judgement) {
-            warnings.push(NEVER_RETRIED.to_owned());
+        } else {
+            if self.should_suggest_reset(judgement) {
+                warnings.push(TRY_RESET.to_owned());
+            }
+            if self.may_retry_only_over_https(judgement) {
+                warnings.push(NEVER_RETRIED.to_owned());
+            }
         }
         if judgement.has_several_request_kinds {
             warnings.push(several_kinds_warning(options));
@@ -113,19 +119,20 @@ impl EngineState {
         judgement.protocol == Protocol::Http && self.gave_up_without_retry()
     }
 
-    /// Warns if `--key` matched nothing: neither a field that names a task, nor the place of an idempotency key.
+    /// Warns if no request had the header or field that `--key NAME` names.
     fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
         let name = options.key.as_ref()?;
-        let is_used =
-            self.ledger_state.as_ref()?.ledger.has_named_task() || self.current_run.key_places.has_place_named(name);
-        if is_used || self.simulator.calls() == 0 {
+        // The option has two uses, as in `--key order_id` and `--key X-Dedupe-Key`.
+        let has_found_task_id = self.ledger_state.as_ref()?.ledger.has_named_task();
+        let has_found_idempotency_key = self.current_run.key_places.has_place_named(name);
+        if has_found_task_id || has_found_idempotency_key || self.simulator.calls() == 0 {
             return None;
         }
         Some(format!("No request had a header or field named {name:?}, so --key had no effect."))
     }
 }
 
-/// The warnings about what the number of effects leaves open.
+/// The warnings about the ledger's doubts, and about anything that the run did not count or did not test.
 pub(super) fn ledger_warnings(
     assessment: &Assessment,
     untested_tasks: &[String],
@@ -178,12 +185,13 @@ fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options)
     Some(format!("No fault touched {tasks}: {shown}. {remedy}"))
 }
 
-/// Keys expire in real time, so a shortened delay can hide an expired key.
+/// Warns if `--time-scale` has shortened a delay. A key that survives a delay of 9 s might have expired during the full
+/// 90 s.
 fn time_scale_warning(simulator: &Live, setup: &Setup) -> Option<String> {
     let delay = simulator.longest_request_delay();
-    let may_expire = !is_mock(simulator) || matches!(setup.scenario.contract.retention, Retention::For(_));
+    let can_keys_expire = !is_mock(simulator) || matches!(setup.scenario.contract.retention, Retention::For(_));
     let has_shortened_delay = setup.time_scale < 1.0 && delay > setup.scenario.network.latency;
-    if !has_shortened_delay || !may_expire {
+    if !has_shortened_delay || !can_keys_expire {
         return None;
     }
     Some(format!(
@@ -198,9 +206,9 @@ fn imitation_warning(simulator: &Live) -> Option<String> {
         return None;
     }
     let plan = &simulator.trace().scenario().fault.plan;
-    let is_imitated =
+    let has_service_failure =
         |call| !plan.outages.is_empty() || plan.call(call).is_some_and(|fault| fault.service != ServiceOutcome::Works);
-    simulator.faulted_calls().any(is_imitated).then(|| {
+    simulator.faulted_calls().any(has_service_failure).then(|| {
         "The lab only imitated this failure. The service did not fail or crash, so its recovery was not tested."
             .to_owned()
     })

@@ -63,8 +63,7 @@ pub(in crate::lab::engine) enum TaskCount {
     Several,
 }
 
-/// Why a later request may be the retry of an earlier one. A faulty client may add its base path again on each attempt,
-/// so `/api/api/orders` counts as the same path as `/api/orders`.
+/// Why a later request may be the retry of an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pairing {
     /// They have the same path, and the same idempotency key or task name.
@@ -120,22 +119,26 @@ impl SentRequest {
         if is_merge_patch || self.head.method == Method::PATCH { NullMeaning::Deletion } else { NullMeaning::Absent }
     }
 
-    /// How the path changed, if `later` may be a retry of this request on another path. The body of `later` may still
-    /// be unread.
+    /// Describes the mistake of a client that retries this request on a wrong path. The report warns about it.
+    ///
+    /// Either `later` has the same key on another path, or it has a doubled base path, such as `/api/api/orders` after
+    /// `/api/orders`. The body of `later` may still be unread.
     pub(in crate::lab::engine) fn path_change(&self, later: &Self, hints: &TaskHints<'_>) -> Option<PathChange> {
-        let has_moved = match self.pair_with(later, hints)? {
+        let has_wrong_path = match self.pair_with(later, hints)? {
             Pairing::SameKeyOnAnotherPath => true,
-            // `/api/api/orders` pairs as the same path, but is still a change.
+            // `pair_with` ignores a doubled base path, so check for it here.
             Pairing::SamePathAndTask | Pairing::NoKeyOnSamePath => has_doubled_path_segments(self.path(), later.path()),
             // A new key suggests another task, and not a retry.
             Pairing::NewKeyOnSamePath => false,
         };
-        has_moved.then(|| PathChange::new(&self.route(), later.path()))
+        has_wrong_path.then(|| PathChange::new(&self.route(), later.path()))
     }
 
-    /// Describes `later`, whose body is unread, if it may repeat this request on another path. Their bodies must be
-    /// equally long. They must also share a key, or the end of the path, as `/orders` and `/backup/orders` do.
-    pub(in crate::lab::engine) fn retry_on_other_path(
+    /// Checks whether `later` may have repeated this write outside the routes under test (`--match`). The ledger needs
+    /// to know, because it could miss the effect of such a retry.
+    ///
+    /// The proxy does not read the bodies of those requests, so only their lengths are compared.
+    pub(in crate::lab::engine) fn retry_outside_tested_routes(
         &self,
         later: &Parts,
         hints: &TaskHints<'_>,
@@ -143,10 +146,12 @@ impl SentRequest {
         if self.head.method != later.method || self.headers().get(CONTENT_LENGTH) != later.headers.get(CONTENT_LENGTH) {
             return None;
         }
-        let [end, later_end] =
-            [self.path(), later.uri.path()].map(|path| path.rsplit('/').find(|segment| !segment.is_empty()));
+
+        // For example, `/orders` and `/backup/orders` have the same last segment.
+        let has_same_last_segment = last_segment(self.path()) == last_segment(later.uri.path());
         let later = Self::new(later);
-        if end != later_end && self.path_change(&later, hints).is_none() {
+        let may_be_retry = has_same_last_segment || self.path_change(&later, hints).is_some();
+        if !may_be_retry {
             return None;
         }
 
@@ -157,14 +162,15 @@ impl SentRequest {
         })
     }
 
-    /// Whether the head of `later` alone makes it a possible retry.
+    /// Whether `later` may be a retry, judging only by its method, path and headers.
     pub(in crate::lab::engine) fn may_be_retried_on_same_route(&self, later: &Self) -> bool {
         self.head.method == later.head.method
             && self.head.uri.path() == later.head.uri.path()
             && !self.is_resumed_by_range_header(later)
     }
 
-    /// `None` if `later` is another task, another procedure or the rest of this upload.
+    /// Says why `later` may be a retry of this request. Returns `None` if it cannot be one, for example because it
+    /// names another task or continues an upload.
     pub(super) fn pair_with(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Pairing> {
         if self.head.method != later.head.method
             || self.is_resumed_by_range_header(later)
@@ -182,7 +188,9 @@ impl SentRequest {
 
         let has_same_key = first.identity.has_same_key(&retry.identity);
         let [path, later_path] = [self, later].map(|request| request.head.uri.path().trim_end_matches('/'));
-        if path != later_path && !has_doubled_path_segments(path, later_path) {
+        // A faulty client may add its base path again on each attempt, and send `/api/api/orders` for `/api/orders`.
+        let means_same_path = path == later_path || has_doubled_path_segments(path, later_path);
+        if !means_same_path {
             // `/payments/cancel` may name the key of the payment that it cancels.
             let is_next_step = later_path.strip_prefix(path).is_some_and(|rest| rest.starts_with('/'));
             return (has_same_key == Some(true) && !is_next_step).then_some(Pairing::SameKeyOnAnotherPath);
@@ -204,7 +212,7 @@ impl SentRequest {
     }
 
     /// Whether a request that differs from this one, and shares no key with it, is still its retry.
-    pub(super) fn resembles(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
+    pub(super) fn is_retry_despite_differences(&self, later: &Self, hints: &TaskHints<'_>) -> bool {
         let [first, retry] = [self, later].map(|request| request.features(hints).identity);
         // If the client has only one task, any request with the same endpoint and field names is its retry.
         let is_only_task = hints.task_count == TaskCount::One && first.request_kind() == retry.request_kind();
@@ -213,7 +221,7 @@ impl SentRequest {
         is_only_task || (is_key_missing && first.resembles(&retry))
     }
 
-    /// The place of this request's key, if `later` has none there.
+    /// The header or field that holds this request's key, if `later` has no key there.
     pub(super) fn dropped_key(&self, later: &Self, hints: &TaskHints<'_>) -> Option<KeyPlace> {
         let [first, retry] = [self, later].map(|request| request.features(hints));
         let place = &first.key.as_ref()?.place;
@@ -233,8 +241,8 @@ impl SentRequest {
 
     /// Whether `later` sends another part of a resumable upload.
     fn is_resumed_by_range_header(&self, later: &Self) -> bool {
-        // A real resumption keeps the total size. If the total falls from 500 to 400 bytes, the first attempt has
-        // consumed 100 bytes of a stream. `later` sends what is left, so it is a defective retry and not a resumption.
+        // Every part of an upload announces the same total size. A total of 400 bytes after one of 500 means a
+        // defective retry, which has lost the start of its body.
         if let (Some(first), Some(retry)) = (self.announced_total(), later.announced_total())
             && first != retry
         {
@@ -281,4 +289,8 @@ impl SentRequest {
             Features { identity: call.identity, key: call.found_key, procedure: call.procedure }
         })
     }
+}
+
+fn last_segment(path: &str) -> Option<&str> {
+    path.rsplit('/').find(|segment| !segment.is_empty())
 }

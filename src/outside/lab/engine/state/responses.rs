@@ -9,6 +9,9 @@
 //! 3. Once no further copy of the request can arrive, the simulator emits `Over`.
 //!
 //! Without a real service, the simulator itself plays a mock payment API, so there is no `Work`.
+//!
+//! The simulator stores each charge with the secrets in its arguments masked. `unmasked_charge` restores the original
+//! values for the client.
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::live::Outgoing;
@@ -25,6 +28,7 @@ impl EngineState {
         while let Some(outgoing) = self.simulator.take_outgoing() {
             match outgoing {
                 Outgoing::Answer { call, answer, .. } => self.respond(call, answer),
+                // The response to a lookup, such as `GET /charges`.
                 Outgoing::Found { lookup, found, .. } => {
                     let Some(client) = self.current_run.lookup_responders.remove(&lookup) else { continue };
                     // `found` is `None` if the mock answered with an error.
@@ -45,6 +49,7 @@ impl EngineState {
                 Outgoing::LookupLost { .. } if self.setup.lost == LossMode::Hold => {}
                 Outgoing::LookupLost { lookup } => {
                     self.simulator.reset_lookup_connection(lookup);
+                    // Dropping the responder resets the real connection too.
                     self.current_run.lookup_responders.remove(&lookup);
                 }
                 Outgoing::Work { call, request } => {
@@ -57,22 +62,20 @@ impl EngineState {
         }
     }
 
-    /// Passes a response to the endpoint that submitted the call. That endpoint, a mock or the proxy, then writes to
-    /// the real client.
+    /// Passes a response to the mock or proxy that submitted the call, which then writes it to the real client.
     fn respond(&mut self, call: u32, simulated: Response) {
         self.end_call_in_ledger(call, simulated);
         let Some(waiter) = self.current_run.waiters.remove(&call) else { return };
         self.record_seen_by_client(call, simulated, waiter.sent_at);
 
-        // `Broken` means that the simulated connection has failed. The real connection must now fail too.
+        // If the simulated connection broke, the real client gets either no response or an incomplete one.
         let response = match simulated {
             Response::Broken { .. } => match waiter.on_connection_break {
                 // Dropping the waiter without a response resets the client's connection.
                 OnConnectionBreak::Reset => return,
-                // The HTTP server has already been told to stop within the body, so it can take the whole response.
+                // The lab's HTTP server will cut this response off in the middle of its body.
                 OnConnectionBreak::SendTruncated(whole_response) => whole_response,
-                // The real service accepted the connection, but broke off its response. The proxy holds the part that
-                // arrived, and sends that part to the client once it receives this value.
+                // The real service broke off its own response. `Broken` tells the proxy to relay the part that arrived.
                 OnConnectionBreak::RelayUpstreamBytes => Response::Broken { refused: false },
             },
             intact => intact,
@@ -92,6 +95,7 @@ impl EngineState {
     }
 
     fn end_call_in_ledger(&mut self, call: u32, simulated: Response) {
+        // The ledger keeps only the first ending of a call, so `end_call` below does not overwrite this rejection.
         if let (Response::Refused(_), Some(ledger)) = (simulated, self.ledger()) {
             ledger.reject_call(call_index(call));
         }
@@ -103,7 +107,7 @@ impl EngineState {
     /// Records that a response has reached a client that was still connected.
     fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
         match simulated {
-            // `fault_aim` chooses which request gets the fault, and needs to know when the client has had a success.
+            // After a success, the fault may move on to another request, such as from a login to the order.
             Response::Success { .. } => self.current_run.fault_aim.record_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(

@@ -148,7 +148,7 @@ impl<T> Table<T> {
         Self { kind, prefix, rows: Vec::new() }
     }
 
-    pub(super) fn next_id(&self) -> String {
+    pub(super) fn peek_next_id(&self) -> String {
         format!("{}{}", self.prefix, self.rows.len() + 1)
     }
 
@@ -172,7 +172,7 @@ impl<T> Table<T> {
 impl Table<Value> {
     /// Adds the fields that every Stripe object has, and stores the object.
     pub(super) fn insert(&mut self, mut object: Value, params: &Params) -> Value {
-        object["id"] = self.next_id().into();
+        object["id"] = self.peek_next_id().into();
         object["object"] = self.kind.into();
         object["created"] = unix_time_s().into();
         object["livemode"] = false.into();

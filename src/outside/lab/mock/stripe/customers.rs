@@ -59,7 +59,7 @@ impl Account {
     }
 
     fn save_card(&mut self, card: &str, customer: Option<&str>, params: &Params) -> Value {
-        let new_method_id = self.payment_methods.next_id();
+        let new_method_id = self.payment_methods.peek_next_id();
         self.card_by_method_id.insert(new_method_id, card.to_owned());
         let billing_details = billing_details(params.get("billing_details"));
         let method = json!({ "type": "card", "customer": customer, "billing_details": billing_details });

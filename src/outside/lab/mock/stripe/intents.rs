@@ -34,7 +34,7 @@ impl Account {
         // Charge numbers start at 1, so the last number is also the next index.
         let next_index = last_number.unwrap_or_default();
         let intent = Intent {
-            id: self.intents.next_id(),
+            id: self.intents.peek_next_id(),
             params: params.clone(),
             created_unix_s: unix_time_s(),
             next_charge_id_at_creation: ChargeId::from_index(next_index),
@@ -72,8 +72,8 @@ impl Account {
         self.render_current_intent(id)
     }
 
-    /// Records a decline and detaches the card. Always returns `Err`, normally `error` with the intent added to it.
-    pub(super) fn decline_intent<T>(&mut self, id: &str, error: StripeError) -> Result<T, StripeError> {
+    /// Records a decline and detaches the card. Returns `error` with the intent added to it. Fails if `id` is unknown.
+    pub(super) fn record_decline(&mut self, id: &str, error: StripeError) -> Result<StripeError, StripeError> {
         let intent = self.intents.get_mut(id)?;
         let card_fields = ["payment_method", "payment_method_data", "source"];
         intent.params.fields.retain(|name, _| !card_fields.contains(&name.as_str()));
@@ -82,7 +82,7 @@ impl Account {
             intent.last_error["type"] = "card_error".into();
             intent.last_error["message"] = decline.message.clone().into();
         }
-        Err(error.with_field("payment_intent", self.render_current_intent(id)?))
+        Ok(error.with_field("payment_intent", self.render_current_intent(id)?))
     }
 
     pub(super) fn is_intent_open(&self, id: &str) -> bool {

@@ -4,7 +4,7 @@
 //! and refunded. The charge's `object` argument says which endpoint made it:
 //!
 //! - `"charge"`: `POST /v1/charges`.
-//! - [`CONFIRMED_ON_CREATION`]: `POST /v1/payment_intents` with `confirm=true`.
+//! - [`PAID_ON_CREATION`]: `POST /v1/payment_intents` with `confirm=true`.
 //! - [`CONFIRMATION`]: `POST /v1/payment_intents/{id}/confirm`.
 
 use retryscope_core::sim::live::{CONFIRMATION, Charge};
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::account::Account;
 use super::intents::Intent;
 use super::params::Params;
-use super::payments::{CONFIRMED_ON_CREATION, GUEST};
+use super::payments::{GUEST, PAID_ON_CREATION};
 use super::settlement::Settlement;
 use super::{cards, customers};
 
@@ -33,7 +33,7 @@ pub(super) fn intent_id(charge: &Charge) -> Option<String> {
     let text = |name| charge.args.map().get(name).and_then(Value::as_str);
     match text("object")? {
         // An intent that was created with `confirm=true` takes its id from its charge: `ch_3` gives `pi_3`.
-        CONFIRMED_ON_CREATION => Some(format!("pi_{}", charge.id.number())),
+        PAID_ON_CREATION => Some(format!("pi_{}", charge.id.number())),
         // A later call of `/confirm` names its intent.
         CONFIRMATION => text("payment_intent").map(str::to_owned),
         _ => None,

@@ -2,6 +2,10 @@
 //!
 //! A payment has two steps. The `prepare_*` methods validate the request and check its card, without any fault. Then
 //! [`StripeMock::pay`] submits it to the engine, which injects faults, deduplicates by key and records the charge.
+//!
+//! A *payment intent* is Stripe's object for one payment, and confirming it charges the card. The mock stores intents
+//! in `self.intents`. The exception is an intent that is paid on creation (`confirm=true`), of which only the charge is
+//! stored.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::Contract;
@@ -23,7 +27,7 @@ use crate::lab::mock::identity::{Payer, charge_call};
 /// The `customer` argument in the ledger if a request names no customer.
 pub(super) const GUEST: &str = "no customer";
 /// The `object` argument in the ledger for a payment intent that was created with `confirm=true`.
-pub(super) const CONFIRMED_ON_CREATION: &str = "payment_intent";
+pub(super) const PAID_ON_CREATION: &str = "payment_intent";
 
 const ERROR_NOT_STORED: &str = "Stripe stores a 500 under its key and replays it to every retry. The default contract \
     does not, so pass --contract stripe-v1 to test that.";
@@ -59,12 +63,11 @@ impl Account {
             let message = "This PaymentIntent cannot be confirmed without a payment method.";
             return Err(StripeError::bad_request_with_code("payment_intent_unexpected_state", message));
         }
-        match self.check_card_and_build_payment(CONFIRMED_ON_CREATION, params) {
+        match self.check_card_and_build_payment(PAID_ON_CREATION, params) {
             Err(error) if error.is_decline() => {
-                // `next_id` only previews the id that `create_intent` will assign.
-                let id = self.intents.next_id();
+                let id = self.intents.peek_next_id();
                 self.create_intent(params)?;
-                self.decline_intent(&id, error)
+                Err(self.record_decline(&id, error)?)
             }
             result => result,
         }
@@ -73,10 +76,11 @@ impl Account {
     /// `POST /v1/payment_intents/{id}/confirm`.
     pub(super) fn prepare_confirmation(&mut self, id: &str, params: &Params) -> Result<Payment, StripeError> {
         params.refuse_if_present(&["amount", "confirm", "currency", "customer"])?;
+
+        // An unknown id fails here. The errors below include this JSON.
         let intent_json = self.render_current_intent(id)?;
-        // `render_current_intent` searches both the ledger and `self.intents`. An intent that is only in the ledger was
-        // confirmed on creation, and cannot be confirmed again.
         let Ok(intent) = self.intents.get(id) else {
+            // The intent was paid on creation, so it cannot be confirmed again.
             return Err(StripeError::unexpected_state("confirm", intent_json));
         };
 
@@ -87,18 +91,18 @@ impl Account {
             return Err(StripeError::unexpected_state("confirm", intent_json));
         }
 
-        // A valid request goes to the engine even if the intent is already paid or cancelled. It may be a retry that
-        // needs a replay, and a fault may delay it, so the engine checks the state on arrival.
+        // Do not reject a valid request here because its intent is already paid. It may be a retry that needs a replay.
+        // The engine checks the state of the intent when the request arrives.
         match self.check_card_and_build_payment(CONFIRMATION, &params) {
-            // If the intent is paid or cancelled, that error outranks one about the card.
+            // The request is invalid, and the intent is also paid or cancelled. Report the state of the intent.
             Err(_) if !self.is_intent_open(id) => Err(StripeError::unexpected_state("confirm", intent_json)),
-            Err(error) if error.is_decline() => self.decline_intent(id, error),
+            Err(error) if error.is_decline() => Err(self.record_decline(id, error)?),
             result => result,
         }
     }
 
-    /// `object` is stored with the arguments in the ledger, to record which endpoint was called.
-    fn check_card_and_build_payment(&self, object: &str, params: &Params) -> Result<Payment, StripeError> {
+    /// `endpoint` says how the client asked for the payment. The ledger stores it as the argument `object`.
+    fn check_card_and_build_payment(&self, endpoint: &str, params: &Params) -> Result<Payment, StripeError> {
         if let Some(card) = self.card_to_charge(params) {
             cards::authorize(card)?;
         }
@@ -106,7 +110,7 @@ impl Account {
         // A retry must repeat the endpoint and every parameter, so all of them go into the arguments.
         let mut fields = params.fields.clone();
         fields.remove("amount");
-        fields.insert("object".to_owned(), object.into());
+        fields.insert("object".to_owned(), endpoint.into());
         fields.insert("customer".to_owned(), params.text("customer").unwrap_or(GUEST).into());
         fields.insert("amountCents".to_owned(), params.payment_amount()?.into());
         let args = Args::new(fields).map_err(ApiError::bad)?;
@@ -138,19 +142,20 @@ impl StripeMock {
             // The intent was already paid or cancelled when this confirmation arrived.
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
                 let error = StripeError::unexpected_state("confirm", self.account().render_current_intent(&id)?);
-                // The caller records an `Err` as a rejected request, but the engine has already recorded this one.
+                // Return the error response as `Ok`. The engine has already recorded this rejection, and the caller
+                // would record an `Err` a second time.
                 return Ok(error.response().expect("a rejection has a response"));
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),
         };
 
-        // A replay repeats the original response, even after a capture or a refund.
+        // Show the charge in its initial state, because a replay repeats the original response even after a refund.
         let object = match charge {
             Some(charge) if objects::intent_id(&charge).is_some() => {
                 self.account().render_paid_intent(&charge, Settlement::initial(&charge))
             }
             Some(charge) => self.account().render_charge(&charge, Settlement::initial(&charge)),
-            // A crash has stored the key without its charge.
+            // A crash has stored the key without a charge. There is no Stripe object to show, so send `{"done": true}`.
             None => api::response_body(&ApiResponse::Made(None, replayed)),
         };
         let mut response = self.expanded_response(object, params);

@@ -21,7 +21,7 @@ use super::account::Table;
 use super::error::StripeError;
 use super::intents::Intent;
 use super::params::Params;
-use super::payments::CONFIRMED_ON_CREATION;
+use super::payments::PAID_ON_CREATION;
 use super::{StripeMock, objects};
 use crate::http::ApiError;
 use crate::lab::engine::{charge_id, parse_charge_id_only};
@@ -85,7 +85,7 @@ impl CreationOrder {
         Self { charge: intent.next_charge_id_at_creation, index }
     }
 
-    const fn in_ledger(charge: ChargeId) -> Self {
+    const fn paid_on_creation(charge: ChargeId) -> Self {
         Self { charge, index: usize::MAX }
     }
 }
@@ -144,7 +144,7 @@ impl StripeMock {
     async fn list_charges(&self, params: &Params) -> Result<Value, StripeError> {
         let paging = Paging::parse("charges", params, &["customer"])?;
         let customer = params.text("customer").map(str::to_owned);
-        // A charge's `object` argument records which endpoint made the charge. This list does not filter by it.
+        // `object: None` lists the charges of every endpoint, including those that payment intents made.
         let matches =
             self.look_up(Query::Newest(Newest { customer, object: None, after: paging.charge_cursor()? })).await?;
         let account = self.account();
@@ -158,9 +158,8 @@ impl StripeMock {
         let customer = params.text("customer");
         let cursor = self.intent_cursor(&paging)?;
         let after = cursor.map(|cursor| cursor.charge);
-        // Find the intents that were paid on creation.
-        let query = Newest { customer: customer.map(str::to_owned), object: Some(CONFIRMED_ON_CREATION), after };
-        let in_ledger = self.look_up(Query::Newest(query)).await?;
+        let query = Newest { customer: customer.map(str::to_owned), object: Some(PAID_ON_CREATION), after };
+        let paid_on_creation = self.look_up(Query::Newest(query)).await?;
 
         let account = self.account();
         let mut intents = Vec::new();
@@ -173,10 +172,10 @@ impl StripeMock {
             }
         }
 
-        let count = intents.len() + in_ledger.count;
-        for charge in &in_ledger.first_page {
+        let count = intents.len() + paid_on_creation.count;
+        for charge in &paid_on_creation.first_page {
             if let Some(id) = objects::intent_id(charge) {
-                intents.push((CreationOrder::in_ledger(charge.id), id));
+                intents.push((CreationOrder::paid_on_creation(charge.id), id));
             }
         }
         intents.sort_unstable();
@@ -188,7 +187,7 @@ impl StripeMock {
         let intents = &self.account().intents;
         match paging.after.and_then(|id| intents.index(id).ok()) {
             Some(index) => Ok(Some(CreationOrder::stored(&intents.rows[index], index))),
-            None => Ok(paging.charge_cursor()?.map(CreationOrder::in_ledger)),
+            None => Ok(paging.charge_cursor()?.map(CreationOrder::paid_on_creation)),
         }
     }
 }

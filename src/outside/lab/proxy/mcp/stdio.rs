@@ -2,7 +2,7 @@
 //!
 //! Each line is one JSON-RPC message. One task relays the client's lines, and another the server's. A call of a
 //! selected tool is *intercepted* instead: the engine decides when and how often the server gets it, and what the
-//! client gets back.
+//! client gets back. The engine does that by passing the call through a simulated network.
 //!
 //! The client is disconnected if it closes its output, if the server exits, or if a fault breaks the connection. That
 //! ends the run. The proxy keeps the server's input open until the final count of effects, and then closes it.
@@ -97,7 +97,8 @@ impl StdioProxy {
             relays.spawn(Arc::clone(&proxy).relay_client(client.incoming));
             relays.spawn(Arc::clone(&proxy).relay_server(server.incoming));
 
-            // Take each count that the engine asks for, up to the one that ends the run.
+            // Take each count that the engine asks for, up to the one that ends the run. The call returns false if the
+            // engine can never ask again.
             while proxy.interceptor.meter.serve_next_count_request().await {
                 if proxy.interceptor.engine.is_closing() {
                     break;

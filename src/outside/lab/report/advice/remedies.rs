@@ -61,8 +61,8 @@ impl AdviceContext<'_> {
     /// How to give an SDK a response that it accepts, under `--any-path`.
     pub(super) fn response_body_hint(&self) -> &'static str {
         // The value is empty if the user passed `--any-path` without a response body.
-        let is_body_made_up = self.options.any_path.as_deref() == Some("");
-        if is_body_made_up {
+        let has_no_response_body = self.options.any_path.as_deref() == Some("");
+        if has_no_response_body {
             "Save a response body that the SDK accepts in a file, and pass it: --any-path \"@response.json\". Every \
              request gets that body, so include the fields of the login too. If the SDK needs more, run a test instance \
              of the service, and use --upstream with its URL instead of --any-path."
@@ -87,6 +87,9 @@ impl AdviceContext<'_> {
 }
 
 /// Aiming and timing the fault. `--match` selects the requests that count as writes.
+///
+/// `has_explicit_match` means that the command line had `--match`, and `has_default_match` that it did not. Both are
+/// false if the lab is used as a library.
 impl AdviceContext<'_> {
     /// For a run in which no request counted as a write.
     pub(super) const fn no_write_matched_hint(&self) -> &'static str {
@@ -112,6 +115,7 @@ impl AdviceContext<'_> {
     /// by including `none` in `--faults`.
     pub(super) const fn identify_write_hint(&self) -> &'static str {
         if self.has_fault_free_run {
+            // That run has not helped, so only `--match` is left.
             self.narrow_match_hint()
         } else if self.options.has_explicit_match {
             "Use --faults and include none, so that the lab learns which request writes."
@@ -150,8 +154,8 @@ impl AdviceContext<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // Suggest the full `--time-scale 1` only under `--at-most-once`, which lets a task stay undone. That scale also
-        // restores long outages, during which most clients run out of retries.
+        // `--time-scale 1` also gives outages their full length, so most clients would give up and leave their task
+        // undone. That fails the test unless the user has passed `--at-most-once`.
         let are_faults_shortened = self.time_scale < 1.0;
         if are_faults_shortened && self.options.at_most_once {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
@@ -210,7 +214,8 @@ impl AdviceContext<'_> {
         self.misplaced_key_advice.as_deref().unwrap_or_default()
     }
 
-    /// For a client that may have put its idempotency key in the right place, while `--key` names the wrong place.
+    /// Follows `move_key_hint`, which has just said where the client put its key. The client may be right, and `--key`
+    /// may name the wrong header or field.
     ///
     /// Changing `--key` cannot help with the mock payment API or with a vendor's contract, because each has its own
     /// rule for where the key belongs.
@@ -250,6 +255,7 @@ impl AdviceContext<'_> {
         Some(format!("The retry repeated an ID in {}. {remedy}.", place.describe(Protocol::Http)))
     }
 
+    /// Whether the problem might go away if the repeated ID were treated as an idempotency key.
     const fn could_unknown_key_help(&self, problem: Problem) -> bool {
         match problem {
             // The lab saw no idempotency key. At most it saw a task name such as `order_id`, which is not a key.
@@ -277,7 +283,8 @@ impl AdviceContext<'_> {
 
     /// For a client that sends idempotency keys and may have to report unknown. Names the options that let it pass.
     pub(super) fn accept_unknown_hint(&self) -> String {
-        // `--at-most-once` alone would make the mock of `--any-path` ignore the keys.
+        // Under `--at-most-once`, the `AnyPath` mock ignores keys by default. This client relies on its keys, so it
+        // also needs `--contract keyed`.
         let turns_keys_off = self.service == ServiceKind::AnyPath && self.options.has_default_contract;
         let contract = if turns_keys_off { " --contract keyed" } else { "" };
         self.missing_at_most_once_options()

@@ -39,7 +39,7 @@ impl Runner<'_> {
         }
 
         // If another check has shown this defect already, a short history adds less, so it gets half the time.
-        let budget = SHRINK_TIME + SHRINK_RESPONSE_TIMES * self.observations.shortest_response_time;
+        let budget = SHRINK_TIME + SHRINK_RESPONSE_TIMES * self.observations.response_time_estimate;
         let deadline = Instant::now() + if is_only_in_history { budget } else { budget / 2 };
         let failed_trial = &self.observations.trials_of(Check::History)[0];
         let trial_time = failed_trial.last().ended_at.saturating_sub(failed_trial.first().sent_at);

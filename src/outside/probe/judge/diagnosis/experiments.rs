@@ -50,8 +50,8 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
         return None;
     }
 
-    let copies_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Copy);
-    let retries_that_ran = handler_runs(trial, observations, |exchange| exchange.role == Role::Retry);
+    let copies_that_ran = count_handler_runs(trial, observations, |exchange| exchange.role == Role::Copy);
+    let retries_that_ran = count_handler_runs(trial, observations, |exchange| exchange.role == Role::Retry);
 
     // In each example, the first request has made order 1.
     if retries_that_ran == 0 {
@@ -85,7 +85,11 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
 }
 
 /// How often the handler ran for the selected requests of a trial: by the count, or else by their new results.
-pub(super) fn handler_runs(trial: &Trial, observations: &Observations, select: impl Fn(&Exchange) -> bool) -> u64 {
+pub(super) fn count_handler_runs(
+    trial: &Trial,
+    observations: &Observations,
+    select: impl Fn(&Exchange) -> bool,
+) -> u64 {
     let selected = trial.exchanges.iter().enumerate().filter(|(_, exchange)| select(exchange));
     let has_count = observations.counted_effects(trial).is_some();
     if has_count {
@@ -178,7 +182,7 @@ pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
 fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> {
     let [original, first_copy, second_copy] = trial.exchanges.as_slice() else { return None };
     original.success()?;
-    let has_duplicate = handler_runs(trial, observations, |_| true) > 1;
+    let has_duplicate = count_handler_runs(trial, observations, |_| true) > 1;
     if !counts_as_refused(first_copy) {
         // The first copy ran before anything was refused, so no refusal was needed for a duplicate.
         let ran_without_refusal = has_duplicate && first_copy.success().is_some();

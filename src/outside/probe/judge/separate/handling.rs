@@ -4,9 +4,11 @@
 //! order 1 too, the service has replayed. If he gets 403, he may simply not be allowed to order. So a *control* sends
 //! his request under a fresh key, which shows how the service responds when it does carry it out.
 //!
-//! `self.counted_effects` counts the effects of Ann's and Bob's requests under K. It is `None` without a reliable
-//! `--count`. A service may hide Bob's orders from Ann, so the probe also reads the *other user's count*, with Bob's
-//! credentials.
+//! `self.trial` holds the requests under K, so `self.trial.last()` is Bob's request. `self.counted_effects` counts
+//! their effects, and is `None` without a reliable `--count`. A service may hide Bob's orders from Ann, so the probe
+//! also reads the *other user's count*, with Bob's credentials.
+//!
+//! The comments use Ann and Bob throughout, but the same rules apply to a changed body or endpoint.
 
 use crate::probe::Check;
 use crate::probe::comparison::ResultRelation;
@@ -38,8 +40,8 @@ impl Judge<'_> {
             return Ok(Handling::Replayed);
         }
 
-        // The probe sends no control if even Ann's request failed.
-        let control = control.ok_or_else(|| self.first_request_failed_finding())?;
+        // The control is missing only if Ann's request failed, which leaves nothing to test.
+        let control = control.ok_or_else(|| self.new_operation_failed_finding())?;
         // Without a successful control, a refusal may only mean that Bob's request is invalid.
         let Some(control_reply) = control.first().success() else {
             return Err(unknown(format!(
@@ -76,6 +78,7 @@ impl Judge<'_> {
         self.counted_effects.is_some()
     }
 
+    /// Whether Bob's request raised either Ann's count or his own.
     fn count_shows_second_effect(&self) -> bool {
         self.counted_more_than(1) || (self.has_reliable_count() && raised_other_users_count(self.trial))
     }
@@ -90,16 +93,19 @@ impl Judge<'_> {
         if self.comparison.compare_results(reply, original) != ResultRelation::ProbablySame {
             return false;
         }
-        // If each user has their own ids, both Ann and Bob can get order 1. So Bob must also get Ann's body, either as
-        // her own retry would, or wrapped as in `{"cached": BODY}`.
+        // If each user has their own ids, both Ann and Bob can get order 1. So Bob must also get Ann's body. That body
+        // may differ in the fields that change on any retry, or be wrapped as in `{"cached": BODY}`.
         let has_original_body =
             self.comparison.is_equal_ignoring_retry_changes(reply, original) || reply.contains_body_of(original);
         if !has_original_body {
             return false;
         }
 
-        // A second effect normally disproves a replay. But a faulty service may write even when it replays.
-        !self.count_shows_second_effect() || self.writes_on_ordinary_retry()
+        if self.count_shows_second_effect() {
+            // Bob's request wrote. It can only have been a replay if this service is known to write when it replays.
+            return self.writes_on_ordinary_retry();
+        }
+        true
     }
 
     /// Whether the unchanged retries of the `replay` check had effects.
@@ -138,13 +144,15 @@ impl Judge<'_> {
     }
 }
 
-/// Compares two responses in which no field is known to identify the order.
+/// Whether two responses differ by more than a replay could. This is the last resort, if no field shows whether they
+/// describe the same order.
 fn differs_in_shape_or_words(reply: &Reply, original: &Reply) -> bool {
     // The JSON paths differ, as in `{"sent": true}` and `{"queued": true}`.
     if !reply.fields.has_same_paths(&original.fields) {
         return true;
     }
-    // "Sent at 12" after "Sent at 11" may be a replay with a new time.
+    // A replay may have a new id that belongs to the response and not to the order. It may also have a new number, as
+    // in "Sent at 12" after "Sent at 11".
     if reply.differs_in_id_or_only_in_numbers(original) {
         return false;
     }
