@@ -133,8 +133,8 @@ fn ordinary_events(bencher: Bencher, strategy: &str) {
     bencher.bench_local(events);
 }
 
-/// All extra runs. It also prints an upper limit of what the witnesses add to a default `explore` on all cores. That limit
-/// includes the crashes and the runs in which every attempt fails.
+/// All extra runs. It also prints an upper limit of what the witnesses add to a default `explore` on all cores. That
+/// limit includes the crashes and the runs in which every attempt fails.
 #[divan::bench(args = ["verify-then-retry", "pinned-intent-key", "guard"])]
 fn witnesses(bencher: Bencher, strategy: &str) {
     const ROUNDS: usize = 21;

@@ -1,7 +1,7 @@
 //! A room of seats on loopback, with the real program in a pseudo-terminal as its host.
 //!
-//! Run it with `--profile dev`, for the build that `cargo run` gives. With 30 seats, the targets are 100 ms for 95 % of the
-//! moves, 2 MB for each seat, and a host whose keys take at most twice as long as in an empty room. The last target
+//! Run it with `--profile dev`, for the build that `cargo run` gives. With 30 seats, the targets are 100 ms for 95 % of
+//! the moves, 2 MB for each seat, and a host whose keys take at most twice as long as in an empty room. The last target
 //! also holds for a talk that 200 phones follow, and for a question on which they vote while the workshop is saved.
 
 use std::io::{Read, Write};

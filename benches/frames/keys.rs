@@ -83,7 +83,8 @@ fn assert_responds(name: &str, opening: &str, key: &str) {
     }
 }
 
-/// The best time in each run. Other processes can only add to a time, most of all to that of a key that uses several threads.
+/// The best time in each run. Other processes can only add to a time, most of all to that of a key that uses several
+/// threads.
 fn best_times(opening: &str, key: &str) -> [Duration; 2] {
     ATTEMPTS.map(|attempts| (0..SAMPLES).map(|_| measure(attempts, opening, key)).min().expect("a sample"))
 }

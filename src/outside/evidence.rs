@@ -40,7 +40,7 @@ pub(crate) use assessment::Expectation;
 pub use assessment::{Assessment, Doubt, Remark, Source};
 pub use caller::caller;
 pub use identity::Identity;
-pub(crate) use ledger::{ChangedRetry, KnownNonWrites, TaskNameComparison, UnmatchedRetry};
+pub(crate) use ledger::{ChangedRetry, KnownNonWrites, OperationIdComparison, UnmatchedRetry};
 pub use ledger::{Counting, DeliveryId, Effect, Ledger};
 pub use payload::Fingerprint;
 pub use response::{EffectRange, Outcome, Response, estimate, has_error, object_id};

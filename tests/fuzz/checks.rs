@@ -1,4 +1,5 @@
-//! What must hold for each of our parsers on any input. The fuzz targets and `tests/rust/parsers.rs` share these checks.
+//! What must hold for each of our parsers on any input. The fuzz targets and `tests/rust/parsers.rs` share these
+//! checks.
 
 use retryscope_core::model::text::is_hidden;
 use retryscope_core::model::{Scenario, json};

@@ -1144,7 +1144,8 @@ fn check_only_passes_a_record_that_proves_its_verdict() {
     }
 }
 
-/// `summaries.json` has scenarios that use every kind of fault, contract clause and warning, with their released output.
+/// `summaries.json` has scenarios that use every kind of fault, contract clause and warning, with their released
+/// output.
 #[test]
 fn summary_wording_is_stable_for_all_settings() {
     for case in parsed(include_str!("../data/scenarios/summaries.json")).as_array().unwrap() {

@@ -12,7 +12,7 @@ use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
 use crate::model::strategy::{KeyPolicy, Verify};
 use crate::model::{Contract, Scenario};
 use crate::recipe::fix::client::ClientChange;
-use crate::recipe::fix::{FixLine, STORED_ERROR};
+use crate::recipe::fix::{AdviceLine, STORED_ERROR};
 use crate::recipe::{self, lifetime};
 
 /// The released form of `SpecAdvice::checklist`.
@@ -25,7 +25,7 @@ impl SpecAdvice {
     pub fn checklist(&self) -> Vec<String> {
         let Some(changes) = self.changes() else { return self.precautions() };
         let lines = changes.client_lines().into_iter().chain(changes.service_lines());
-        let steps = lines.filter_map(|line| if let FixLine::Step(step) = line { Some(step) } else { None });
+        let steps = lines.filter_map(|line| if let AdviceLine::Step(step) = line { Some(step) } else { None });
         steps.chain(self.precautions()).collect()
     }
 

@@ -19,7 +19,7 @@ pub(crate) mod service;
 mod trial;
 
 pub(crate) use changes::SendOnceReason;
-pub use changes::{Changes, FixLine};
+pub use changes::{AdviceLine, Changes};
 use client::ClientChange;
 use trial::{FixChange, ends_no_worse_than, is_corrected_by, with_fix, without};
 

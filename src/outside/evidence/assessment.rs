@@ -149,7 +149,7 @@ pub struct Assessment {
     /// The index of the first call of each task whose route never changed the count.
     pub(crate) uncounted_first_calls: Vec<usize>,
     /// Whether a field named the tasks, as with `--key order_id`, and no call had an idempotency key.
-    pub(crate) has_task_names_but_no_keys: bool,
+    pub(crate) has_operation_ids_but_no_keys: bool,
     /// How it is known which requests are the same task.
     pub identity: Source,
     /// How the effects are known.

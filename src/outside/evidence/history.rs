@@ -43,7 +43,7 @@ pub(crate) struct LoggedCall<'a> {
     /// The service that handled the call. `None` if only the client's side was logged.
     pub server: Option<Fingerprint>,
     /// The operation's ID, such as an order number. All attempts at the task share it, and no other task has it.
-    pub task_name: Option<Fingerprint>,
+    pub operation_id: Option<Fingerprint>,
     /// If a job such as `nightly-billing` ran twice, a call of the first run and its counterpart in the second run
     /// share this hash.
     pub rerun_fingerprint: Option<Fingerprint>,
@@ -56,7 +56,7 @@ pub(crate) struct LoggedCall<'a> {
     pub turn: Option<Fingerprint>,
     /// How long after a success an equal call in the same turn still counts as the same task.
     pub repeat_window: u64,
-    pub retry_location: RetryLocation,
+    pub expected_retry_location: RetryLocation,
     pub sent_at: u64,
     pub ended_at: u64,
     /// Whether the caller had no reason to retry.
@@ -67,7 +67,7 @@ pub(crate) struct LoggedCall<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RetryLocation {
     /// In a new trace, because the client starts a trace for each call.
-    OwnTrace,
+    NewTrace,
     /// In another run of the job that made the call, such as `nightly-billing`.
     Job {
         name: Fingerprint,
@@ -83,7 +83,7 @@ pub(crate) enum RetryLocation {
 /// Why a call belongs to the same task as an earlier one, from the strongest reason to the weakest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum LinkReason {
-    SameTaskName,
+    SameOperationId,
     SameKey,
     /// The corresponding call in another run of one job.
     JobRerun,
@@ -108,7 +108,7 @@ impl LinkReason {
     }
 
     pub(crate) const fn source(self) -> Source {
-        if matches!(self, Self::SameTaskName | Self::SameKey) { Source::Observed } else { Source::Inferred }
+        if matches!(self, Self::SameOperationId | Self::SameKey) { Source::Observed } else { Source::Inferred }
     }
 }
 
@@ -181,7 +181,7 @@ struct KeyUse {
     side: &'static str,
     service: Option<Fingerprint>,
     route: Fingerprint,
-    task_name: Option<Fingerprint>,
+    operation_id: Option<Fingerprint>,
     key: Fingerprint,
 }
 
@@ -231,18 +231,18 @@ impl History<'_> {
     /// Whether to look for a later attempt. A call with an operation ID needs no search, because the ID decides its
     /// task.
     fn is_failure_without_retry(&self, index: usize) -> bool {
-        !self.calls[index].succeeded && !self.has_linked_retry[index] && self.calls[index].task_name.is_none()
+        !self.calls[index].succeeded && !self.has_linked_retry[index] && self.calls[index].operation_id.is_none()
     }
 
     fn can_be_linked_as_retry(&self, index: usize) -> bool {
-        self.links[index].is_none() && self.calls[index].task_name.is_none()
+        self.links[index].is_none() && self.calls[index].operation_id.is_none()
     }
 
     fn link_by_name_or_rerun(&mut self) {
         let mut latest = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            let (link, value) = match (call.task_name, call.rerun_fingerprint) {
-                (Some(name), _) => (LinkReason::SameTaskName, name),
+            let (link, value) = match (call.operation_id, call.rerun_fingerprint) {
+                (Some(name), _) => (LinkReason::SameOperationId, name),
                 (None, Some(rerun)) => (LinkReason::JobRerun, rerun),
                 (None, None) => continue,
             };
@@ -267,7 +267,7 @@ impl History<'_> {
             // have only one side of a call. So the key is looked up once for each side.
             let sides = [("client", call.client), ("server", call.server)];
             for (side, service) in sides.into_iter().filter(|(_, service)| service.is_some()) {
-                let key_use = KeyUse { side, service, route: call.route, task_name: call.task_name, key };
+                let key_use = KeyUse { side, service, route: call.route, operation_id: call.operation_id, key };
                 let key_hash = Fingerprint::of(key_use);
                 let key_and_content_hash = Fingerprint::of((key_hash, call.payload_or_id_hash()));
 
@@ -288,7 +288,7 @@ impl History<'_> {
 
     fn link_by_payload_within_scope(&mut self) {
         let mut latest = HashMap::new();
-        for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.task_name.is_none()) {
+        for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.operation_id.is_none()) {
             let Some(content) = call.payload_or_id_hash() else { continue };
             let match_hash = Fingerprint::of((call.route, call.client, call.scope, content));
             if let Some(earlier) = latest.insert(match_hash, index)

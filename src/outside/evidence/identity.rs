@@ -126,7 +126,7 @@ impl Identity {
     }
 
     /// `None` unless both requests have an [`OperationId`].
-    pub(crate) fn has_same_name(&self, other: &Self) -> Option<bool> {
+    pub(crate) fn has_same_operation_id(&self, other: &Self) -> Option<bool> {
         Some(self.operation_id? == other.operation_id?)
     }
 

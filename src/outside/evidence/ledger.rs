@@ -53,7 +53,7 @@ mod interleavings;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::Range;
 
-pub(crate) use self::advice::TaskNameComparison;
+pub(crate) use self::advice::OperationIdComparison;
 use self::attribution::Attribution;
 use self::delivery::{Delivery, ReturnedObject};
 use self::effects::TaskResult;

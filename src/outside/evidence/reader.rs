@@ -186,7 +186,7 @@ pub(crate) enum Reason {
     InternalError,
     /// The error sounds like a refusal, as "invalid amount" and "no such table" do. It shows no effect. But unlike a
     /// `Rejection`, it does not rule one out, because the tool was already running.
-    RefusalAfterPossibleEffect,
+    LooksLikeRefusal,
     /// A text such as "rate limit exceeded". Unlike status 429, it may come from a later step of the tool.
     RateLimit,
     /// A program that a tool ran did not start.
@@ -194,7 +194,7 @@ pub(crate) enum Reason {
     /// A tool reports that it made no connection. An earlier step may have succeeded.
     ToolReportsNotSent,
     /// A tool reports a 4xx status. An earlier step may have succeeded.
-    ToolReportsRefusalStatus(u16),
+    ToolReports4xx(u16),
     /// The error follows a report of finished work.
     PartialFailure,
 
@@ -234,11 +234,11 @@ impl Reason {
             | Self::NotRunByHarness => ResponseKind::Rejection,
             Self::OtherError
             | Self::InternalError
-            | Self::RefusalAfterPossibleEffect
+            | Self::LooksLikeRefusal
             | Self::RateLimit
             | Self::ProgramNotStarted
             | Self::ToolReportsNotSent
-            | Self::ToolReportsRefusalStatus(_)
+            | Self::ToolReports4xx(_)
             | Self::PartialFailure => ResponseKind::OrdinaryError,
             Self::ErrorWithoutCause
             | Self::Unreadable

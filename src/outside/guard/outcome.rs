@@ -113,8 +113,8 @@ pub(super) fn task_lifetime(task: &Value) -> Option<i64> {
 /// Whether the message of an error may mean that something was not found.
 pub(super) fn may_mean_not_found(message: &str) -> bool {
     let reason = reader::classify(RawResponse::ClientError(message), CallInfo::default()).reason;
-    // `RefusalAfterPossibleEffect` covers messages such as "no such table".
-    matches!(reason, Reason::RefusalAfterPossibleEffect | Reason::ToolReportsRefusalStatus(404 | 410))
+    // `LooksLikeRefusal` covers messages such as "no such table".
+    matches!(reason, Reason::LooksLikeRefusal | Reason::ToolReports4xx(404 | 410))
 }
 
 /// Classifies the `reason` member of a `notifications/cancelled` message.

@@ -35,7 +35,8 @@ const RESET_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const UNSENT_BYTES_MAX: usize = 64 * 1024;
 const RESPONSE_FIRST_BYTE: &[u8] = b"H";
 
-/// Clones share the socket. hyper must be set to `half_close(true)`, because [`Self::drive`] detects disconnects.
+/// Clones share the socket. hyper must be set to `half_close(true)`, because [`Self::run_until_disconnect`] detects
+/// disconnects.
 #[derive(Clone, Debug)]
 pub(crate) struct Connection(Arc<Mutex<Socket>>);
 
@@ -117,7 +118,7 @@ impl Connection {
     }
 
     /// Runs `http`, which is hyper's side of the connection. If the client disconnects first, returns `None`.
-    pub(crate) async fn drive<F: Future + Unpin>(&self, mut http: F) -> Option<F::Output> {
+    pub(crate) async fn run_until_disconnect<F: Future + Unpin>(&self, mut http: F) -> Option<F::Output> {
         // Serve until the end of file.
         tokio::select! {
             biased;

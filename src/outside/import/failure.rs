@@ -22,10 +22,10 @@ pub(super) const fn to_outcome(classification: Classification) -> CallOutcome {
         Reason::Disconnect => CallOutcome::ConnectionReset,
         // A tool may relay the error of a request that it sent to another service. That counts as the call's own error.
         Reason::NotSent | Reason::ToolReportsNotSent => CallOutcome::NotSent,
-        Reason::ServerError(status) | Reason::ToolReportsRefusalStatus(status) => CallOutcome::Status(status),
+        Reason::ServerError(status) | Reason::ToolReports4xx(status) => CallOutcome::Status(status),
         // "Template not found" sounds like a refusal, but may have followed an effect. It counts as a refusal unless
         // the same call later succeeds. So does a program that the tool could not start.
-        Reason::RefusalAfterPossibleEffect | Reason::ProgramNotStarted => CallOutcome::ApparentRejection,
+        Reason::LooksLikeRefusal | Reason::ProgramNotStarted => CallOutcome::ApparentRejection,
         // Rate limits expire, so a later success casts no doubt on this refusal.
         Reason::RateLimit => CallOutcome::DEFINITE_REJECTION,
         // Some of the work was done.
@@ -58,7 +58,7 @@ pub(super) fn is_rejection(status: u16) -> bool {
 pub(super) fn outcome_of_transport_error(message: &str) -> Option<CallOutcome> {
     let classification = reader::classify(RawResponse::ClientError(message), UNKNOWN_CALL);
     let outcome = to_outcome(classification);
-    let names_status = matches!(classification.reason, Reason::ServerError(_) | Reason::ToolReportsRefusalStatus(_));
+    let names_status = matches!(classification.reason, Reason::ServerError(_) | Reason::ToolReports4xx(_));
     let got_no_response =
         matches!(outcome, CallOutcome::TimedOut | CallOutcome::ConnectionReset | CallOutcome::NotSent);
     if names_status || got_no_response { Some(outcome) } else { None }

@@ -307,7 +307,7 @@ fn effect_evidence(kind: FindingKind, task: &Task) -> String {
 const fn identity_evidence(link: Option<LinkReason>) -> &'static str {
     match link {
         None => "",
-        Some(LinkReason::SameTaskName) => "The calls belong to one named task.",
+        Some(LinkReason::SameOperationId) => "The calls belong to one named task.",
         Some(LinkReason::SameKey) => "The calls share an idempotency key.",
         Some(LinkReason::JobRerun) => "The job that makes the call ran again.",
         Some(LinkReason::SamePayloadAfterFailure) => "A failed call was repeated.",

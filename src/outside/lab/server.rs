@@ -156,9 +156,10 @@ impl Router {
         settings.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT).max_buf_size(HEAD_BYTES_MAX);
         settings.half_close(true).preserve_header_case(self.proxy.is_some());
         let mut http = settings.serve_connection(TokioIo::new(socket.clone()), service);
-        // `drive` returns `None` if the client disconnects first. The early return drops the pending request, so the
-        // engine learns that the client gave up.
-        let Some(ended) = socket.drive(poll_fn(|context| http.poll_without_shutdown(context))).await else {
+        // `run_until_disconnect` returns `None` if the client disconnects first. The early return drops the pending
+        // request, so the engine learns that the client gave up.
+        let Some(ended) = socket.run_until_disconnect(poll_fn(|context| http.poll_without_shutdown(context))).await
+        else {
             return;
         };
         if let Err(error) = ended {

@@ -1,6 +1,6 @@
 //! Matches responses to requests on the transports that have one stream for all responses: stdio and HTTP+SSE.
 //!
-//! A proxy calls `register` before it sends a request, and passes every message from the server to `route`.
+//! A proxy calls `register` before it sends a request, and passes every message from the server to `deliver_or_return`.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -52,7 +52,7 @@ impl PendingRequests {
     }
 
     /// Hands a response to its waiter. Returns any other message, which is for the client.
-    pub(crate) fn route(&self, message: Message) -> Option<Message> {
+    pub(crate) fn deliver_or_return(&self, message: Message) -> Option<Message> {
         if !message.is_response() {
             return Some(message);
         }

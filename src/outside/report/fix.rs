@@ -15,7 +15,7 @@
 //! part of the report at that stage.
 
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::recipe::fix::{Changes, FixLine};
+use retryscope_core::internal::recipe::fix::{AdviceLine, Changes};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::Value;
 
@@ -38,10 +38,10 @@ pub(super) fn add_changes(report: &mut Outline, changes: &Changes, remarks: Vec<
 
     let material_arguments_line = changes.material_arguments_line();
     let mut lines = changes.client_lines();
-    let has_client_steps = lines.iter().any(|line| matches!(line, FixLine::Step(_)));
+    let has_client_steps = lines.iter().any(|line| matches!(line, AdviceLine::Step(_)));
     if has_client_steps {
         lines.extend(material_arguments_line.clone());
-        lines.extend(remarks.into_iter().map(FixLine::Remark));
+        lines.extend(remarks.into_iter().map(AdviceLine::Remark));
     }
     lines.extend(changes.service_lines());
     add_instructions(report, lines, material_arguments_line.as_ref());
@@ -70,8 +70,8 @@ pub(super) fn add_snippet(report: &mut Outline, changes: &Changes) {
 /// `material_arguments_line` is the one of `lines` that lists the material arguments, such as the amount.
 pub(super) fn add_instructions(
     report: &mut Outline,
-    mut lines: Vec<FixLine>,
-    material_arguments_line: Option<&FixLine>,
+    mut lines: Vec<AdviceLine>,
+    material_arguments_line: Option<&AdviceLine>,
 ) {
     let part = report.add_lines(with_bullet(&lines, "- "));
 
@@ -80,12 +80,12 @@ pub(super) fn add_instructions(
     part.when_shortened(Cut::Details, with_bullet(&lines, "- "));
 
     // Each heading or remark starts a paragraph, which the steps after it join.
-    let paragraphs = lines.chunk_by(|_, next| matches!(next, FixLine::Step(_)));
+    let paragraphs = lines.chunk_by(|_, next| matches!(next, AdviceLine::Step(_)));
     part.when_shortened(Cut::Lists, paragraphs.map(|paragraph| with_bullet(paragraph, "").join(" ")));
 }
 
 /// The text of each line, with `bullet` before each step.
-fn with_bullet(lines: &[FixLine], bullet: &str) -> Vec<String> {
+fn with_bullet(lines: &[AdviceLine], bullet: &str) -> Vec<String> {
     lines.iter().map(|line| line.clone().into_text(bullet)).collect()
 }
 

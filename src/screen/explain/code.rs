@@ -43,7 +43,7 @@ pub struct CodeLine {
     /// How this line has duplicated or lost an effect in the run so far.
     pub flaw: Option<&'static str>,
     /// Whether this line is among the first to be hidden if the listing is too long for its area.
-    pub(crate) is_detail: bool,
+    pub(crate) is_hidden_first: bool,
 }
 
 /// How a line compares with the previous version.
@@ -74,7 +74,7 @@ impl<LineId: Copy + PartialEq> Statement<LineId> {
             is_current: !is_removed && current == Some(self.id),
             is_marked: false,
             flaw: if is_removed { None } else { self.flaw },
-            is_detail: self.is_detail,
+            is_hidden_first: self.is_detail,
         }
     }
 }
@@ -110,7 +110,7 @@ impl CodeView {
         let lines = listing.lines.iter().zip(1..).map(|(text, number)| {
             let (change, text) = if is_diff { split_marker(text) } else { (Change::Same, &**text) };
             let is_marked = listing.highlight.contains(&number);
-            CodeLine { text: text.to_owned(), change, is_current: false, is_marked, flaw: None, is_detail: false }
+            CodeLine { text: text.to_owned(), change, is_current: false, is_marked, flaw: None, is_hidden_first: false }
         });
         let title = listing.title.as_deref().or(listing.language.as_deref()).unwrap_or("Code");
         Self { title: title.to_owned(), subtitle: String::new(), lines: lines.collect() }

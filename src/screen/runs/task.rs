@@ -27,7 +27,7 @@ impl Spawner {
     }
 
     /// The same spawner, for jobs with this [`Job::result_id`].
-    pub(crate) fn with_search_id(&self, result_id: usize) -> Self {
+    pub(crate) fn with_result_id(&self, result_id: usize) -> Self {
         let spawn = Arc::clone(&self.0);
         Self::new(move |job| spawn(Job { result_id: Some(result_id), ..job }))
     }

@@ -182,7 +182,7 @@ fn last_blank_or_comment(lines: &[&CodeLine], rows: u16) -> Option<usize> {
 
 /// The last line that the listing itself marks as a detail that may be hidden.
 fn last_detail(lines: &[&CodeLine]) -> Option<usize> {
-    lines.iter().rposition(|line| line.is_detail && !must_keep(line))
+    lines.iter().rposition(|line| line.is_hidden_first && !must_keep(line))
 }
 
 const fn must_keep(line: &CodeLine) -> bool {

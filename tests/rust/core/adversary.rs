@@ -1,7 +1,7 @@
 //! An adversary attacks the policies that `advise` approves. Whatever breaks one must be named under "Not tested".
 //!
-//! It shares only the simulator with the safety check. It writes its attacks as scenario files, counts the ledger itself,
-//! and reads the verdict as a user does.
+//! It shares only the simulator with the safety check. It writes its attacks as scenario files, counts the ledger
+//! itself, and reads the verdict as a user does.
 
 use proptest::prelude::*;
 use proptest::sample::{Index, select};

@@ -9,7 +9,7 @@ use retryscope::search::fix::{NEVER, is_unsafe, is_wrong};
 use retryscope::trace::OutcomeKind;
 use retryscope::tui::why::Why;
 use retryscope_core::internal::advise::SpecAdvice;
-use retryscope_core::internal::recipe::fix::{self, Changes, FixLine};
+use retryscope_core::internal::recipe::fix::{self, AdviceLine, Changes};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
@@ -62,8 +62,8 @@ fn outcome(run: &RunSpec, fault: &Fault) -> OutcomeKind {
     run.with_fault(fault.clone()).simulate().expect("a short run").worst()
 }
 
-fn steps(lines: Vec<FixLine>) -> Vec<String> {
-    lines.into_iter().filter_map(|line| if let FixLine::Step(step) = line { Some(step) } else { None }).collect()
+fn steps(lines: Vec<AdviceLine>) -> Vec<String> {
+    lines.into_iter().filter_map(|line| if let AdviceLine::Step(step) = line { Some(step) } else { None }).collect()
 }
 
 fn all_steps(changes: &Changes) -> Vec<String> {

@@ -648,7 +648,8 @@ fn summary_omits_empty_categories() {
     );
 }
 
-/// One task is charged twice and reported as failed; the other, never charged and reported as completed, counts as worse.
+/// One task is charged twice and reported as failed; the other, never charged and reported as completed, counts as
+/// worse.
 #[test]
 fn a_worse_outcome_does_not_hide_a_duplicate() {
     let other =

@@ -259,8 +259,8 @@ fn a_version_3_journal_is_upgraded_whole() {
     assert_eq!(setup.unresolved().len(), 3);
 }
 
-/// Release fc4156b8 wrote the fixture in the directory `/` with only the variable `PATH`, with a call in each state, and
-/// was then killed. Never regenerate it.
+/// Release fc4156b8 wrote the fixture in the directory `/` with only the variable `PATH`, with a call in each state,
+/// and was then killed. Never regenerate it.
 #[test]
 fn a_version_4_journal_opens_unchanged() {
     const CALLS: &str = "SELECT json_array(id, server, server_name, tool, operation, identity, key, directory, state, \

@@ -91,7 +91,8 @@ fn client() {
     panic!("out of attempts");
 }
 
-/// A reset that must come is awaited. Nothing announces a silent loss, so other runs give up, and pass whenever they do.
+/// A reset that must come is awaited. Nothing announces a silent loss, so other runs give up, and pass whenever they
+/// do.
 fn wait_for_reset() -> Duration {
     let progress = fs::read_to_string(env::var(PROGRESS_FILE).expect("a path")).expect("the lab's progress");
     // Such as `2 of 19: lost-ack`.

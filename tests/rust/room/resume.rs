@@ -29,7 +29,8 @@ const FORWARD: &str = "\x1b[C\x1b[3~";
 const BACK: &str = "\x1b[D\x1b[3~";
 const OWN_LESSON: &[&str] = &["--lesson", "../lesson.json"];
 
-/// The program with its own current folder and state folder. Its lesson is short, because a room exports it at the start.
+/// The program with its own current folder and state folder. Its lesson is short, because a room exports it at the
+/// start.
 struct Host {
     session: Session,
     home: PathBuf,

@@ -352,8 +352,8 @@ impl Session {
         line.expect("a counter").to_owned()
     }
 
-    /// Steps the lesson's clock back and waits for the redraw, which proves that earlier input was handled. Unlike a page
-    /// turn, this draws exactly one frame.
+    /// Steps the lesson's clock back and waits for the redraw, which proves that earlier input was handled. Unlike a
+    /// page turn, this draws exactly one frame.
     pub(crate) fn step(&mut self) {
         let before = self.screen();
         self.send(b"<");

@@ -18,7 +18,7 @@ use crate::advise::spec::SpecAdvice;
 use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::number::thousands;
 use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
-use crate::recipe::fix::{Changes, FixLine, SendOnceReason};
+use crate::recipe::fix::{AdviceLine, Changes, SendOnceReason};
 use crate::search::assumption::{self, if_clause_suffix};
 use crate::search::coverage::{self, FileFault};
 use crate::search::fix::SweepResult;
@@ -35,13 +35,15 @@ impl SpecAdvice {
     }
 
     /// The client's changes, what a check of them shows, and the service's changes.
-    pub fn fix_outline(&self) -> Vec<FixLine> {
-        let Some(changes) = self.changes() else { return vec![FixLine::Remark("No changes are needed.".to_owned())] };
+    pub fn fix_outline(&self) -> Vec<AdviceLine> {
+        let Some(changes) = self.changes() else {
+            return vec![AdviceLine::Remark("No changes are needed.".to_owned())];
+        };
 
         let mut lines = changes.client_lines();
         lines.extend(changes.material_arguments_line());
 
-        lines.extend(self.describe_fixed_client(&changes).into_iter().map(FixLine::Remark));
+        lines.extend(self.describe_fixed_client(&changes).into_iter().map(AdviceLine::Remark));
 
         lines.extend(changes.service_lines());
         if self.results().found_no_remedy() {
@@ -52,7 +54,7 @@ impl SpecAdvice {
             } else {
                 "The check could not confirm that these changes are enough."
             };
-            lines.push(FixLine::Remark(warning.to_owned()));
+            lines.push(AdviceLine::Remark(warning.to_owned()));
         }
         lines
     }

@@ -33,7 +33,7 @@ pub struct Changes {
 
 /// A line of a fix.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum FixLine {
+pub enum AdviceLine {
     /// It introduces the steps below it, and has no final punctuation.
     Heading(String),
     Step(String),
@@ -41,7 +41,7 @@ pub enum FixLine {
     Remark(String),
 }
 
-impl FixLine {
+impl AdviceLine {
     /// The line as plain text, with `bullet` before a step.
     pub fn into_text(self, bullet: &str) -> String {
         match self {
@@ -101,7 +101,7 @@ impl Changes {
     }
 
     /// A sentence on the material arguments, if the client is told to pin its key.
-    pub fn material_arguments_line(&self) -> Option<FixLine> {
+    pub fn material_arguments_line(&self) -> Option<AdviceLine> {
         if !self.client.contains(&ClientChange::PinKey) {
             return None;
         }
@@ -113,7 +113,7 @@ impl Changes {
             return None;
         }
         let listed = truncated_name(&Text::new(&names.join(", ")));
-        Some(FixLine::Remark(format!("The material arguments, which a retry must not change, are {listed}.")))
+        Some(AdviceLine::Remark(format!("The material arguments, which a retry must not change, are {listed}.")))
     }
 
     /// The file with the client's changes, against today's service.
@@ -132,9 +132,9 @@ impl Changes {
     }
 
     /// A heading, and what the client can change today.
-    pub fn client_lines(&self) -> Vec<FixLine> {
+    pub fn client_lines(&self) -> Vec<AdviceLine> {
         if self.client.is_empty() {
-            return vec![FixLine::Remark("Your client already follows the recipe.".to_owned())];
+            return vec![AdviceLine::Remark("Your client already follows the recipe.".to_owned())];
         }
         if let [ClientChange::LetPersonWait(_)] = self.client[..] {
             return self.lines("A person decides too early".to_owned(), self.client_steps());
@@ -148,16 +148,16 @@ impl Changes {
     }
 
     /// A heading, and the service's changes, after which the client may resend. Empty if the service needs none.
-    pub fn service_lines(&self) -> Vec<FixLine> {
+    pub fn service_lines(&self) -> Vec<AdviceLine> {
         if self.service.is_empty() {
             return Vec::new();
         }
         self.lines("Only the service can remove the remaining risk".to_owned(), self.service_steps_then_resend())
     }
 
-    fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<FixLine> {
-        let steps = changes.map(|change| FixLine::Step(change.sentence(&self.run)));
-        std::iter::once(FixLine::Heading(heading)).chain(steps).collect()
+    fn lines(&self, heading: String, changes: impl Iterator<Item = FixChange>) -> Vec<AdviceLine> {
+        let steps = changes.map(|change| AdviceLine::Step(change.sentence(&self.run)));
+        std::iter::once(AdviceLine::Heading(heading)).chain(steps).collect()
     }
 
     /// `None` if the client can resend to today's service.

@@ -33,9 +33,9 @@ impl History<'_> {
         let mut routes: HashMap<Fingerprint, Vec<usize>> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             // An agent, for example, retries only within its conversation.
-            let may_retry_in_other_scope = call.retry_location != RetryLocation::SameScope;
+            let may_retry_in_other_scope = call.expected_retry_location != RetryLocation::SameScope;
             // Calls with an operation ID, such as an order number, have already been linked by that ID.
-            let has_operation_id = call.task_name.is_some();
+            let has_operation_id = call.operation_id.is_some();
             if may_retry_in_other_scope && !has_operation_id {
                 routes.entry(call.route).or_default().push(index);
             }
@@ -119,9 +119,9 @@ impl History<'_> {
             return may_be_resent.then_some(LinkReason::PossibleRetry);
         }
 
-        let is_new_trace_expected = match (earlier_call.retry_location, later_call.retry_location) {
+        let is_new_trace_expected = match (earlier_call.expected_retry_location, later_call.expected_retry_location) {
             // This client starts a trace for every call, and so also for a retry.
-            (RetryLocation::OwnTrace, RetryLocation::OwnTrace) => true,
+            (RetryLocation::NewTrace, RetryLocation::NewTrace) => true,
             // The shipping job does not retry the calls of the billing job.
             (RetryLocation::Job { name, .. }, RetryLocation::Job { name: other, .. }) if name != other => return None,
             // Both calls come from the billing job, which is expected to run again if it failed.

@@ -6,7 +6,7 @@ use crate::evidence::tasks::Task;
 
 /// Whether two calls have the same operation ID: the value of a field that the user has chosen, such as `order_id`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum TaskNameComparison {
+pub(crate) enum OperationIdComparison {
     Same,
     Different,
 }
@@ -68,9 +68,9 @@ impl Ledger {
     ///
     /// Returns `None` if either call has no ID. Also returns `None` if the client sent an idempotency key, because
     /// the service is then expected to go by that key.
-    pub(crate) fn compare_task_names(&self, [first, second]: [usize; 2]) -> Option<TaskNameComparison> {
+    pub(crate) fn compare_operation_ids(&self, [first, second]: [usize; 2]) -> Option<OperationIdComparison> {
         let is_same = self.operation_id_if_keyless(first)? == self.operation_id_if_keyless(second)?;
-        Some(if is_same { TaskNameComparison::Same } else { TaskNameComparison::Different })
+        Some(if is_same { OperationIdComparison::Same } else { OperationIdComparison::Different })
     }
 
     fn operation_id_if_keyless(&self, call: usize) -> Option<Fingerprint> {

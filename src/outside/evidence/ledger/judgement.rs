@@ -78,7 +78,7 @@ impl Judge<'_> {
             has_fault_hit_task_with_effect: false,
             uncounted_first_calls: Vec::new(),
             // The user can name tasks by an operation ID, such as an order number.
-            has_task_names_but_no_keys: self.run_has_explicit_operation_ids
+            has_operation_ids_but_no_keys: self.run_has_explicit_operation_ids
                 && ledger.tasks.all.iter().all(|task| task.identity.key.is_none()),
             identity: grouping_source,
             effects: effects_source,

@@ -38,7 +38,7 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     }
 
     let reason = classify_cause(text, context);
-    let has_4xx_status = matches!(reason, Reason::ToolReportsRefusalStatus(_));
+    let has_4xx_status = matches!(reason, Reason::ToolReports4xx(_));
     // "Error POSTing to endpoint: try again" looks ordinary, but a proxy has dropped the status, which may be a 5xx.
     if reason.kind() == ResponseKind::OrdinaryError && !has_4xx_status && hidden_cause::omits_http_status(text) {
         return Reason::ErrorWithoutCause;
@@ -106,7 +106,7 @@ fn classify_ordinary_error(message: &ErrorMessage<'_>, explicit: Option<Reason>,
         // says "could not send the receipt: connection refused", `reason` claims that nothing was sent, although the
         // payment may have been. A general refusal makes no such claim.
         let is_later_step = earlier_steps::blames_later_step(phrases, tool);
-        return if is_later_step { Reason::RefusalAfterPossibleEffect } else { reason };
+        return if is_later_step { Reason::LooksLikeRefusal } else { reason };
     }
 
     if phrases.has(PhraseList::NotStarted) {
@@ -115,7 +115,7 @@ fn classify_ordinary_error(message: &ErrorMessage<'_>, explicit: Option<Reason>,
         Reason::RateLimit
     } else if message.is_refusal {
         // "Invalid amount". The words alone cannot show whether the tool did something before it refused.
-        Reason::RefusalAfterPossibleEffect
+        Reason::LooksLikeRefusal
     } else {
         Reason::OtherError
     }

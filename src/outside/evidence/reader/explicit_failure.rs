@@ -21,7 +21,7 @@ pub(super) fn find(matches: &PhraseMatches) -> Option<Reason> {
     if let Some(ambiguous) = highest_status(matches, Reason::is_ambiguous).or_else(|| ambiguous_phrase(matches)) {
         return Some(ambiguous);
     }
-    if let Some(refusal) = highest_status(matches, |reason| matches!(reason, Reason::ToolReportsRefusalStatus(_))) {
+    if let Some(refusal) = highest_status(matches, |reason| matches!(reason, Reason::ToolReports4xx(_))) {
         return Some(refusal);
     }
     if matches.has(PhraseList::ConnectTimeout) || matches.has(PhraseList::NotConnected) {

@@ -62,7 +62,7 @@ fn classify_unsuccessful_status(status: u16) -> Reason {
 /// request of the tool. An earlier request may have had an effect, so the call does not count as rejected.
 pub(super) fn classify_relayed_status(status: u16) -> Reason {
     match classify_unsuccessful_status(status) {
-        Reason::RefusalStatus(_) | Reason::KeyInUse => Reason::ToolReportsRefusalStatus(status),
+        Reason::RefusalStatus(_) | Reason::KeyInUse => Reason::ToolReports4xx(status),
         reason => reason,
     }
 }

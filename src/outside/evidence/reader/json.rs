@@ -51,7 +51,7 @@ fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -
             let classification = context.descend(|inner| classify_object(object, object_depth, inner));
             // `{"error": "invalid address"}` sounds like a refusal, so `import` normally assumes that nothing was
             // written. With `"id": 7` beside it, the call may have created object 7, so it is a partial failure.
-            let is_refusal = classification.reason == Reason::RefusalAfterPossibleEffect;
+            let is_refusal = classification.reason == Reason::LooksLikeRefusal;
             if is_refusal && object_id(value).is_some() { Reason::PartialFailure.into() } else { classification }
         }
         Value::Array(items) => context.descend(|inner| classify_items(items, object_depth, inner)),

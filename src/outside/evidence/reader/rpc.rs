@@ -55,7 +55,7 @@ fn classify_error(error: &Value, context: Context<'_>) -> Classification {
         Some(URL_ELICITATION_REQUIRED) => Reason::InputRequired.into(),
         // A running tool asked the client for something, such as user input, and passed on the answer "not supported".
         // The tool may have had an effect by then.
-        Some(INVALID_REQUEST) if message.ends_with("not supported") => Reason::RefusalAfterPossibleEffect.into(),
+        Some(INVALID_REQUEST) if message.ends_with("not supported") => Reason::LooksLikeRefusal.into(),
         // These codes mean a rejection. But a tool can raise them too, so "upstream timed out" overrules the code.
         Some(
             PARSE_ERROR | METHOD_NOT_FOUND | INVALID_REQUEST | HEADER_MISMATCH | MISSING_CAPABILITY

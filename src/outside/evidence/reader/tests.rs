@@ -8,7 +8,7 @@
 //! | `Success` | Shows no sign of an error | `NoSignOfError`, `Confirmed` (by an id or "done"), `UnfinishedObject` |
 //! | `Pending` | Has not finished | `Accepted`, `StillRunning`, `KeyInUse` |
 //! | `Rejection` | Provably had no effect | `InvalidRequest`, `RefusalStatus`, `InputRequired` |
-//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `RefusalAfterPossibleEffect` |
+//! | `OrdinaryError` | Failed, perhaps after an effect | `OtherError`, `LooksLikeRefusal` |
 //! | `AmbiguousError` | May have succeeded unseen | `Timeout`, `Disconnect`, `ServerError`, `Unreadable` |
 
 mod doubts;
@@ -136,7 +136,7 @@ fn a_protocol_error_is_read_by_its_code_and_then_by_its_message() {
         // -32042 asks for user input.
         (-32_601, "Method not found", Reason::InvalidRequest),
         (-32_600, "upstream timed out", Reason::Timeout),
-        (-32_600, "Elicitation not supported", Reason::RefusalAfterPossibleEffect),
+        (-32_600, "Elicitation not supported", Reason::LooksLikeRefusal),
         (-32_042, "", Reason::InputRequired),
         (-32_603, "EISDIR: illegal operation", Reason::InternalError),
         (-32_603, "socket hang up", Reason::Disconnect),
@@ -246,8 +246,8 @@ fn wrappers_are_removed_also_from_strings() {
     for (text, expected) in [
         (block("Error: timed out after 45 seconds"), Reason::Timeout),
         (format!("[{}]", block("socket hang up")), Reason::Disconnect),
-        (block(&result("no such table", Flagged)), Reason::RefusalAfterPossibleEffect),
-        (block(&result(r#"{"status":400,"object":"error"}"#, Unflagged)), Reason::ToolReportsRefusalStatus(400)),
+        (block(&result("no such table", Flagged)), Reason::LooksLikeRefusal),
+        (block(&result(r#"{"status":400,"object":"error"}"#, Unflagged)), Reason::ToolReports4xx(400)),
         (block(&result(r#"{"id":"m2"}"#, Unflagged)), Reason::Confirmed),
         (block("Error: MCP error -32602: Invalid arguments for tool pay: []"), Reason::InvalidRequest),
         (json!({ "result": "Request timed out" }).to_string(), Reason::Timeout),

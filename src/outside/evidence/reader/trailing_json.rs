@@ -21,7 +21,7 @@ pub(super) fn refine(by_wording: Classification, message: &str, context: Context
 
     // In `Error POSTing to endpoint: {"status": 422}`, the body reveals the cause, and it was no timeout.
     // A 5xx would be `ServerError` instead.
-    let has_4xx_status = matches!(by_body.reason, Reason::ToolReportsRefusalStatus(_));
+    let has_4xx_status = matches!(by_body.reason, Reason::ToolReports4xx(_));
     if is_cause_hidden && has_4xx_status {
         return by_body;
     }

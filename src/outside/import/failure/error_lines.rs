@@ -11,7 +11,7 @@ const LINES_AT_EACH_END: usize = 12;
 pub(super) fn request_failure_in(text: &str) -> Option<CallOutcome> {
     let failures = first_and_last_lines(text).map(classify_error).filter(|error| {
         // The program reports that its request made no connection, or got a 4xx status.
-        let is_refusal = matches!(error.reason, Reason::ToolReportsNotSent | Reason::ToolReportsRefusalStatus(_));
+        let is_refusal = matches!(error.reason, Reason::ToolReportsNotSent | Reason::ToolReports4xx(_));
         error.kind == ResponseKind::AmbiguousError || is_refusal
     });
     // If one line reports a timeout and another a 404, choosing the 404 would hide a possible effect. `Reason` sorts

@@ -322,8 +322,8 @@ fn group_calls(task: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<Collect
         .iter()
         .map(|CollectedCall { call, task_field_hash }| {
             // Calls with the same hash end up in one task.
-            let task_name = logged_name_hash.or(*task_field_hash);
-            history::LoggedCall { task_name, ..call.grouping_facts(placeholder_route) }
+            let operation_id = logged_name_hash.or(*task_field_hash);
+            history::LoggedCall { operation_id, ..call.grouping_facts(placeholder_route) }
         })
         .collect();
     let memberships = history::group_into_tasks(&logged);

@@ -77,7 +77,7 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
     let used_mock_service = trace.knows_contract();
     let logged = calls.iter().map(|call| LoggedCall {
         // At the mock service, all calls that charge the same customer are one task.
-        task_name: used_mock_service.then(|| Fingerprint::of(payee(&call.argument_map()))),
+        operation_id: used_mock_service.then(|| Fingerprint::of(payee(&call.argument_map()))),
         ..call.grouping_facts(route)
     });
     let memberships = history::group_into_tasks(&logged.collect::<Vec<_>>());
@@ -226,7 +226,7 @@ impl Reader<'_> {
                     is_transport_retry: previous.is_some_and(|previous| previous + 1 == index),
                     // All calls of a simulated agent belong together, so they get the strongest reason that there is.
                     // For a real client, `split_by_operation` replaces it.
-                    grouping_reason: (index > 0).then_some(LinkReason::SameTaskName),
+                    grouping_reason: (index > 0).then_some(LinkReason::SameOperationId),
                     ..Call::default()
                 });
             }

@@ -74,7 +74,7 @@ impl<'a> Surroundings<'a> {
         }
     }
 
-    pub(super) fn task_name_hash(&self, span: SpanIndex) -> Option<Fingerprint> {
+    pub(super) fn operation_id_hash(&self, span: SpanIndex) -> Option<Fingerprint> {
         self.tree.spans[self.nearest_with_task.at_or_above(span)?].annotations.as_ref()?.task
     }
 
@@ -163,7 +163,7 @@ impl<'a> Surroundings<'a> {
             // be a lookup.
             let may_read_same_data = first_path_segment(request) == call_span.request().and_then(first_path_segment)
                 || request.protocol == Protocol::Tool;
-            if may_read_same_data && self.task_name_hash(*index) == self.task_name_hash(first.span) {
+            if may_read_same_data && self.operation_id_hash(*index) == self.operation_id_hash(first.span) {
                 lookups.push(lookup(span, request, nodes));
             }
         }

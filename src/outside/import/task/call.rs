@@ -301,7 +301,7 @@ impl Call {
             host: None,
             client: Some(placeholder),
             server: None,
-            task_name: None,
+            operation_id: None,
             rerun_fingerprint: None,
             key: self.key.text().map(Fingerprint::of),
             arguments: self.arguments.as_deref(),
@@ -309,7 +309,7 @@ impl Call {
             turn: Some(placeholder),
             // By default, a repeat may come at any later time, and a retry is expected in the same scope.
             repeat_window: u64::MAX,
-            retry_location: RetryLocation::SameScope,
+            expected_retry_location: RetryLocation::SameScope,
             sent_at: self.sent_at,
             ended_at: ended_at.unwrap_or(self.sent_at),
             succeeded: had_no_reason_to_retry,

@@ -6,9 +6,9 @@
 //! - Its [`Identity`], by which the lab groups the attempts at one task.
 //! - What the user sees in the run's trace: the key `k1`, and `{"tool": "POST /orders", "body": {"order_id": 42}}`.
 //!
-//! The user can also name a *task field*, as with `--key order_id`. Its value, 42, is the *task name*, which all
-//! attempts at the task share. If a request to a real service has no idempotency key, the trace shows the task name in
-//! place of the key.
+//! The user can also name a *task field*, as with `--key order_id`. Its value, 42, is the operation ID, which all
+//! attempts at the task share. If a request to a real service has no idempotency key, the trace shows the operation ID
+//! in place of the key.
 
 mod body;
 
@@ -34,9 +34,9 @@ const SHOWN_BYTES_MAX: usize = 4 * 1024;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
-    /// What the trace shows as the key: the idempotency key, or else the task name.
+    /// What the trace shows as the key: the idempotency key, or else the operation ID.
     /// A mock service also deduplicates by this value.
-    pub key_or_task_name: Option<String>,
+    pub key_or_operation_id: Option<String>,
     pub key_kind: ShownKeyKind,
     /// The arguments, as the trace shows them.
     pub args: Args,
@@ -55,22 +55,22 @@ pub(crate) struct Call {
     pub url_write: Option<UrlWrite>,
 }
 
-/// What the value in [`Call::key_or_task_name`] is.
+/// What the value in [`Call::key_or_operation_id`] is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ShownKeyKind {
     /// An idempotency key in a place where the service reads it.
     Idempotency,
-    /// The request has no such key, so its task name is shown, if it has one.
-    TaskName,
-    /// A task name that must be masked, as with `--key Authorization`.
-    SecretTaskName,
+    /// The request has no such key, so its operation ID is shown, if it has one.
+    OperationId,
+    /// An operation ID that must be masked, as with `--key Authorization`.
+    SecretOperationId,
 }
 
 impl Call {
     /// A charge request to the mock payment API.
     pub(crate) const fn mock_charge(idempotency_key: Option<String>, args: Args, identity: Identity) -> Self {
         Self {
-            key_or_task_name: idempotency_key,
+            key_or_operation_id: idempotency_key,
             key_kind: ShownKeyKind::Idempotency,
             args,
             identity,
@@ -107,7 +107,7 @@ impl Call {
         let query = read_query(route.split_once('?').map(|(_, query)| query));
         let sources = KeySources { headers, payload: &payload, query: &query };
         let found_key = rule.find(sources);
-        let task_name = task_field.and_then(|name| sources.task_name(name));
+        let operation_id = task_field.and_then(|name| sources.operation_id(name));
         let aws_or_soap_action = aws_or_soap_action(headers, &payload, &query);
         let procedure = aws_or_soap_action.or_else(|| json_rpc_or_graphql_procedure(&payload));
 
@@ -121,17 +121,19 @@ impl Call {
             .with_action(aws_or_soap_action)
             .with_caller(evidence::caller(header_pairs(headers)))
             .with_key(sent_key)
-            .with_name(task_name.as_deref());
+            .with_name(operation_id.as_deref());
 
         // A key in a place that the service ignores prevents no duplicate, so the trace does not show it as a key.
-        let (key_or_task_name, key_kind) = match found_key.as_ref().and_then(FoundKey::value_if_service_reads_it) {
+        let (key_or_operation_id, key_kind) = match found_key.as_ref().and_then(FoundKey::value_if_service_reads_it) {
             Some(key) => (Some(key), ShownKeyKind::Idempotency),
-            None if task_field.is_some_and(secrets::is_secret) => (task_name.as_deref(), ShownKeyKind::SecretTaskName),
-            None => (task_name.as_deref(), ShownKeyKind::TaskName),
+            None if task_field.is_some_and(secrets::is_secret) => {
+                (operation_id.as_deref(), ShownKeyKind::SecretOperationId)
+            }
+            None => (operation_id.as_deref(), ShownKeyKind::OperationId),
         };
 
         Self {
-            key_or_task_name: key_or_task_name.map(truncate_key),
+            key_or_operation_id: key_or_operation_id.map(truncate_key),
             key_kind,
             identity,
             procedure: procedure.map(Fingerprint::of),

@@ -39,15 +39,15 @@ impl Secrets {
         // Suppose that the client sends the note, then the password, and then retries the note. Masking only the retry
         // would make it look like a changed request. So the masker recognises a retry by its idempotency key, and
         // ignores the secrets that it has remembered since the first attempt.
-        let idempotency_key = call.key_or_task_name.as_ref().map(Fingerprint::of);
+        let idempotency_key = call.key_or_operation_id.as_ref().map(Fingerprint::of);
         let mut args = call.args.to_value();
 
         // The masker runs this closure once to collect the secrets, and again to replace them.
         let has_secret = self.masker.mask_and_remember(idempotency_key, |pass| {
-            match &mut call.key_or_task_name {
-                // The field may hold a task name instead of a key. With `--key Authorization`, tasks are named by that
-                // header, so the whole name is a credential.
-                Some(key) if call.key_kind == ShownKeyKind::SecretTaskName => pass.mask_whole(key),
+            match &mut call.key_or_operation_id {
+                // The field may hold an operation ID instead of a key. With `--key Authorization`, tasks are named by
+                // that header, so the whole name is a credential.
+                Some(key) if call.key_kind == ShownKeyKind::SecretOperationId => pass.mask_whole(key),
                 Some(key) => pass.mask_idempotency_key(key),
                 None => {}
             }
@@ -57,7 +57,7 @@ impl Secrets {
         });
         if has_secret {
             // A placeholder may be longer than the secret that it replaces, and keys have a length limit.
-            call.key_or_task_name = call.key_or_task_name.as_deref().map(truncate_key);
+            call.key_or_operation_id = call.key_or_operation_id.as_deref().map(truncate_key);
             call.args = masked_args(args, &call.args);
         }
     }

@@ -17,7 +17,7 @@ use retryscope_core::sim::live::{Entry, Live};
 use retryscope_core::trace::Verdict;
 
 use super::call_index;
-use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, TaskNameComparison};
+use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, OperationIdComparison};
 
 /// Two effects of one task that come from separate deliveries.
 #[derive(Clone, Debug)]
@@ -26,7 +26,7 @@ pub(crate) struct RepeatedEffect {
     pub second: Entry,
     /// Whether the two requests agree in the field that identifies a task, such as `order_id` if the user passed `--key
     /// order_id`. `None` if either request lacks that field, or has an idempotency key.
-    pub name_comparison: Option<TaskNameComparison>,
+    pub name_comparison: Option<OperationIdComparison>,
     pub has_same_caller: bool,
 }
 
@@ -72,7 +72,7 @@ impl Repeats {
             RepeatedEffect {
                 first: *first,
                 second: *second,
-                name_comparison: ledger.compare_task_names(both_calls),
+                name_comparison: ledger.compare_operation_ids(both_calls),
                 has_same_caller: ledger.have_same_caller(both_calls),
             }
         });

@@ -123,10 +123,10 @@ impl AnyPathMock {
         // If `--match` selects a PUT, the engine must know that repeating the PUT only overwrites, and adds no effect.
         call.url_write = Some(UrlWrite::of(head, body));
 
-        // With `--key order_id`, `key_or_task_name` may hold the order's ID, and the mock would deduplicate by it. A
+        // With `--key order_id`, `key_or_operation_id` may hold the order's ID, and the mock would deduplicate by it. A
         // real vendor deduplicates only by an idempotency key, so remove any other value.
         if call.key_kind != ShownKeyKind::Idempotency {
-            call.key_or_task_name = None;
+            call.key_or_operation_id = None;
         }
         call
     }

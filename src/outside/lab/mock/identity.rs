@@ -58,11 +58,12 @@ pub(super) fn charge_call(
     args: Args,
 ) -> Call {
     let task_field = engine.options().task_field();
-    let task_name = task_field.and_then(|field| find_task_name(field, headers, idempotency_key.as_deref(), &args));
+    let operation_id =
+        task_field.and_then(|field| find_operation_id(field, headers, idempotency_key.as_deref(), &args));
     let customer = if let Payer::Customer { stable_name } = payer { Some(stable_name.as_str()) } else { None };
     let identity = Identity::new("charge", &comparable_payload(&args, payer))
         .with_key(idempotency_key.as_deref())
-        .with_name(task_name.as_deref())
+        .with_name(operation_id.as_deref())
         .with_customer(customer);
     Call::mock_charge(idempotency_key, args, identity)
 }
@@ -91,7 +92,12 @@ fn take_payer_id(payload: &mut Map<String, Value>, payer: &Payer) -> Value {
 }
 
 /// The value of the task field, such as "A-17" under `--key order_id`. Headers are searched before arguments.
-fn find_task_name(task_field: &str, headers: &HeaderMap, idempotency_key: Option<&str>, args: &Args) -> Option<String> {
+fn find_operation_id(
+    task_field: &str,
+    headers: &HeaderMap,
+    idempotency_key: Option<&str>,
+    args: &Args,
+) -> Option<String> {
     // With `--key Idempotency-Key`, the key itself names the task.
     if fields::is_key(task_field) && idempotency_key.is_some() {
         return idempotency_key.map(str::to_owned);

@@ -208,7 +208,7 @@ impl Interceptor {
 /// Describes a tool call for the engine.
 ///
 /// The user can choose a `task_field` that identifies a task, as with `--key order_id`. The value of that field is the
-/// *task name*.
+/// operation ID.
 fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str>) -> Call {
     let mut call =
         Call::mcp_tool(request.called_tool_name().unwrap_or_default(), request.arguments(), headers, task_field);
@@ -216,17 +216,17 @@ fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str
     // `Call::mcp_tool` reads the arguments and headers. But a harness may put the idempotency key or the task's name in
     // `_meta`, out of the model's reach. Add those to the identity, by which the lab groups calls into tasks.
     let meta_idempotency_key = payload::find_key(request.meta());
-    let meta_task_name = task_field.and_then(|field| payload::find_field(request.meta(), field));
-    call.identity = call.identity.with_key(meta_idempotency_key.as_deref()).with_name(meta_task_name.as_deref());
+    let meta_operation_id = task_field.and_then(|field| payload::find_field(request.meta(), field));
+    call.identity = call.identity.with_key(meta_idempotency_key.as_deref()).with_name(meta_operation_id.as_deref());
 
     // The run's trace shows only one value as the call's key. An idempotency key in `_meta` takes
-    // precedence over any value from the arguments or headers. A task name in `_meta` is the last resort.
+    // precedence over any value from the arguments or headers. An operation ID in `_meta` is the last resort.
     if meta_idempotency_key.is_some() {
         call.key_kind = ShownKeyKind::Idempotency;
     }
-    let from_arguments_or_headers = call.key_or_task_name.take();
-    call.key_or_task_name =
-        meta_idempotency_key.or(from_arguments_or_headers).or(meta_task_name).as_deref().map(truncate_key);
+    let from_arguments_or_headers = call.key_or_operation_id.take();
+    call.key_or_operation_id =
+        meta_idempotency_key.or(from_arguments_or_headers).or(meta_operation_id).as_deref().map(truncate_key);
     call
 }
 

@@ -112,8 +112,8 @@ impl Problem {
             self,
             Self::NoKey
                 | Self::KeylessApi
-                | Self::SameTaskName
-                | Self::NewTaskName
+                | Self::SameOperationId
+                | Self::NewOperationId
                 | Self::NewKey
                 | Self::KeyNotLocked
                 | Self::KeyReleased
@@ -166,15 +166,15 @@ impl Problem {
                 ]),
             ),
             // `--key` can select a field that only names a task, such as `order_id`, rather than an idempotency key.
-            Self::SameTaskName if context.service == ServiceKind::Upstream => (
+            Self::SameOperationId if context.service == ServiceKind::Upstream => (
                 "The request has no idempotency key, and the service does not deduplicate by the --key field.",
                 Fix::client(&[PIN_KEY, &context.keyless_api_hint()]),
             ),
-            Self::SameTaskName => (
+            Self::SameOperationId => (
                 "The request has no idempotency key, and the mock does not deduplicate by the --key field.",
                 Fix::client(&[PIN_KEY, context.deduplicate_by_name_hint(), &context.keyless_api_hint()]),
             ),
-            Self::NewTaskName => (
+            Self::NewOperationId => (
                 "The client sends a new value in the --key field with its retry, so the retry looks like a new task.",
                 Fix::client(&[PIN_KEY, context.deduplicate_by_name_hint(), &context.keyless_api_hint()]),
             ),

@@ -44,10 +44,10 @@ pub(super) enum Problem {
     CopiedToKeylessApi,
     /// The client resent the same key, but the mock ignored it, as it does under `--any-path --at-most-once`.
     KeysTurnedOff,
-    /// The requests have no idempotency key, and the same *task name*: the `--key` field, such as an order number.
-    SameTaskName,
-    /// The retry has a new task name, and no idempotency key.
-    NewTaskName,
+    /// The requests have no idempotency key, and the same operation ID: the `--key` field, such as an order number.
+    SameOperationId,
+    /// The retry has a new operation ID, and no idempotency key.
+    NewOperationId,
     /// The retry has the same key or name, but other credentials.
     CallerChanged,
     /// The key is not where the service reads it, such as in the body instead of a header.

@@ -83,8 +83,8 @@ async fn dispatch(mut lines: Receiver<Line>, input: WeakSender<String>, pending:
                 continue;
             }
         };
-        // `route` gives the message back if no request is waiting for it.
-        if let Some(unclaimed) = pending.route(message)
+        // `deliver_or_return` gives the message back if no request is waiting for it.
+        if let Some(unclaimed) = pending.deliver_or_return(message)
             && unclaimed.is_request()
         {
             _ = write(&input, response_to_server(&unclaimed).to_string()).await;

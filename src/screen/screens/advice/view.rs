@@ -11,7 +11,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::advise::TOO_LONG;
 use retryscope_core::internal::advise::SpecAdvice;
-use retryscope_core::internal::recipe::fix::FixLine;
+use retryscope_core::internal::recipe::fix::AdviceLine;
 use retryscope_core::model::number::counted;
 
 use super::state::{AdviceState, Page};
@@ -66,17 +66,19 @@ fn draw_when_ready(
 
 /// Wraps and styles one sentence of a fix. Only a step gets a bullet, so that a heading such as "2 changes" has exactly
 /// two bullets below it.
-fn wrap_sentence(appearance: Appearance, sentence: &FixLine, columns: usize) -> Vec<Line<'static>> {
+fn wrap_sentence(appearance: Appearance, sentence: &AdviceLine, columns: usize) -> Vec<Line<'static>> {
     match sentence {
-        FixLine::Heading(heading) => lines::wrap_styled(appearance, StyleRole::Text, &format!("{heading}:"), columns),
-        FixLine::Step(step) => lines::wrap_beside_heading(
+        AdviceLine::Heading(heading) => {
+            lines::wrap_styled(appearance, StyleRole::Text, &format!("{heading}:"), columns)
+        }
+        AdviceLine::Step(step) => lines::wrap_beside_heading(
             LineBuilder::new(appearance).text(StyleRole::HIGHLIGHT, BULLET),
             BULLET.len(),
             StyleRole::Title,
             step,
             columns,
         ),
-        FixLine::Remark(remark) => lines::wrap_styled(appearance, StyleRole::Text, remark, columns),
+        AdviceLine::Remark(remark) => lines::wrap_styled(appearance, StyleRole::Text, remark, columns),
     }
 }
 

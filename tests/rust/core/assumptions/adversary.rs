@@ -1,4 +1,5 @@
-//! An adversary attacks the policies that `advise` approves. Every break must violate an assumption that the verdict names.
+//! An adversary attacks the policies that `advise` approves. Every break must violate an assumption that the verdict
+//! names.
 //!
 //! It shares only the simulator with the table. It writes its attacks as scenario files, counts the ledger itself, and
 //! has its own reading of each assumption's sentence.

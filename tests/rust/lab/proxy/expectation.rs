@@ -253,7 +253,8 @@ fn a_changed_request_under_a_known_key_beside_identical_ones_is_unknown() {
 #[test]
 fn identical_tasks_beside_a_reworded_retry_pass_in_every_order_if_they_are_named() {
     in_parallel([(0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3)], |(unlucky, retry_at)| {
-        // Without a name, an identical request between a failure and its retry is that task's duplicate, as tested above.
+        // Without a name, an identical request between a failure and its retry is that task's duplicate, as tested
+        // above.
         let is_retried_at_once = retry_at == unlucky + 1;
         for is_named in [true, false].into_iter().filter(|is_named| *is_named || is_retried_at_once) {
             let mut options = expecting(3);

@@ -13,7 +13,8 @@ use crate::support::generators::{sensible, times};
 use crate::tui::paint::{open, open_file, paint, part_of_row, press_unchecked, row, text};
 use crate::tui::stage::time_in;
 
-/// The rows of one narrow stage, each with the second that the axis gives it. A view may begin with rows that have none.
+/// The rows of one narrow stage, each with the second that the axis gives it. A view may begin with rows that have
+/// none.
 type Rows = Vec<(Option<u64>, String)>;
 
 fn second(at: Time) -> u64 {

@@ -57,7 +57,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::Killed => both_are(Reason::Killed),
         PhraseList::UnknownOutcome => both_are(Reason::UnknownOutcome),
         // "HTTP 404".
-        PhraseList::Status => matches!(unflagged, Reason::ToolReportsRefusalStatus(_) | Reason::ServerError(_)),
+        PhraseList::Status => matches!(unflagged, Reason::ToolReports4xx(_) | Reason::ServerError(_)),
         // A text that opens by announcing an error: "[fatal]: bad revision".
         PhraseList::ErrorOpening => unflagged.kind() == ResponseKind::OrdinaryError,
 
@@ -78,7 +78,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         PhraseList::HttpBodyPrefix => flagged == Reason::ErrorWithoutCause,
         // "[Invalid] amount" is an `OrdinaryError`. It sounds like a refusal, but words cannot rule out an effect.
-        PhraseList::Refusal => flagged == Reason::RefusalAfterPossibleEffect,
+        PhraseList::Refusal => flagged == Reason::LooksLikeRefusal,
         // "The user doesn't want to proceed". In a log, the harness wrote that. In a live result, the tool did.
         PhraseList::NotRun => {
             read_logged(example, Flagged) == Reason::NotRunByHarness && flagged.kind() == ResponseKind::OrdinaryError
@@ -93,7 +93,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // If the connection was for a later step, the reader must not say "not sent". It reports a general refusal, as
         // for "Invalid amount". Examples are "[Could not] send the receipt: connection refused", and "Connection
         // refused [after charging] the card".
-        PhraseList::FailedTo | PhraseList::AfterEarlierStep => flagged == Reason::RefusalAfterPossibleEffect,
+        PhraseList::FailedTo | PhraseList::AfterEarlierStep => flagged == Reason::LooksLikeRefusal,
 
         // --- Phrases that cancel another match ---
         // "[No error] found" and "[timeout set] to 30" are not failures.

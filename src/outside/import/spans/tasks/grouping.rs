@@ -59,7 +59,7 @@ impl TaskBuilder<'_> {
             client: node.call.is_logged_by_client.then(|| Fingerprint::of(&span.service_name)),
             server: node.server_span.map(|server| Fingerprint::of(&self.tree.spans[server].service_name)),
             // A value that all attempts at one task share, such as an order number.
-            task_name: node.task_field_hash.or_else(|| self.task_name_from_attributes(node)),
+            operation_id: node.task_field_hash.or_else(|| self.operation_id_from_attributes(node)),
             // `group` sets this afterwards, to link the calls of work that ran twice, such as the two charges.
             rerun_fingerprint: None,
             // The scope is the part of the log in which a failed call's retry is expected.
@@ -67,7 +67,7 @@ impl TaskBuilder<'_> {
             // A repeat after a success joins the same task only if this value is present, and equal for both calls.
             turn: if is_harmless_tool_call(node) { None } else { Some(self.stretch_between_deletions(node, trace)) },
             repeat_window: if span.format == LogFormat::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
-            retry_location: self.retry_location(node, conversation),
+            expected_retry_location: self.retry_location(node, conversation),
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
             ended_at: node.tool_failed_at.map_or(call_facts.ended_at, |failed_at| failed_at.min(call_facts.ended_at)),
             succeeded: call_facts.succeeded && node.tool_failed_at.is_none(),
@@ -81,9 +81,11 @@ impl TaskBuilder<'_> {
         Fingerprint::of((trace, self.surroundings.deletions_before(node)))
     }
 
-    fn task_name_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
+    fn operation_id_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
         // The server's span may be the only one with the attribute.
-        self.surroundings.task_name_hash(node.span).or_else(|| self.surroundings.task_name_hash(node.server_span?))
+        self.surroundings
+            .operation_id_hash(node.span)
+            .or_else(|| self.surroundings.operation_id_hash(node.server_span?))
     }
 
     /// Says whether a retry of this call may appear outside the call's scope: its conversation, or else its trace.
@@ -104,7 +106,7 @@ impl TaskBuilder<'_> {
         let Some(parent) = self.tree.parent(node.outermost_span) else {
             // If the span is a root, the client starts a trace for each call, so a retry would have its own trace.
             // If it is not a root, its parent is missing from the log.
-            return if span.is_root() { RetryLocation::OwnTrace } else { RetryLocation::Unknown };
+            return if span.is_root() { RetryLocation::NewTrace } else { RetryLocation::Unknown };
         };
 
         // The parent is the *job* that made the call, such as `nightly-billing`. A failed job is expected to run again,

@@ -66,5 +66,5 @@ impl Write {
 
 /// True for a message such as "Template not found". Its wording suggests that nothing happened, but cannot prove it.
 fn sounds_like_refusal(reason: Reason) -> bool {
-    reason == Reason::RefusalAfterPossibleEffect
+    reason == Reason::LooksLikeRefusal
 }

@@ -94,7 +94,7 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
         let facts = write.call.grouping_facts(Fingerprint::of(&write.tool_name));
         let mut call = LoggedCall {
             // With `--task-field order_id`, the user declares that the value of that argument names the task.
-            task_name: write.task_field_hash,
+            operation_id: write.task_field_hash,
             // A repeat after a success joins the same task only if this value is present, and equal for both calls.
             turn: if is_usually_repeated_on_purpose(write) { None } else { Some(stretch_of_work(write)) },
             ..facts

@@ -23,7 +23,7 @@ pub(crate) struct KeySources<'a> {
 impl KeySources<'_> {
     /// The value that tells this request's task from others. Despite its name, `--key` need not select an idempotency
     /// key: with `--key order_id`, this is the value of the header, field or query parameter `order_id`.
-    pub(in crate::lab::engine) fn task_name(self, name: &str) -> Option<String> {
+    pub(in crate::lab::engine) fn operation_id(self, name: &str) -> Option<String> {
         let in_header = self.header(|other| other.eq_ignore_ascii_case(name)).map(|(_, value)| value.to_owned());
         in_header.or_else(|| payload::find_field(self.payload, name)).or_else(|| payload::find_field(self.query, name))
     }

@@ -6,11 +6,11 @@
 //! |---|---|
 //! | `PUT /orders`, or `POST /orders/cancel` with `k1` | None |
 //! | `POST /v2/orders` with `k1` | `SameKeyOnAnotherPath` |
-//! | `POST /orders` with `k1`, or with the same task name | `SamePathAndTask` |
+//! | `POST /orders` with `k1`, or with the same operation ID | `SamePathAndTask` |
 //! | `POST /orders` with `k2` | `NewKeyOnSamePath` |
 //! | `POST /orders` without a key | `NoKeyOnSamePath` |
 //!
-//! A *task name* is the value of the field that the user names with `--key`, such as an order's ID. Despite the
+//! An operation ID is the value of the field that the user names with `--key`, such as an order's ID. Despite the
 //! option's name, that value need not be an idempotency key.
 
 use std::borrow::Cow;
@@ -66,7 +66,7 @@ pub(in crate::lab::engine) enum TaskCount {
 /// Why a later request may be the retry of an earlier one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pairing {
-    /// They have the same path, and the same idempotency key or task name.
+    /// They have the same path, and the same idempotency key or operation ID.
     SamePathAndTask,
     SameKeyOnAnotherPath,
     /// They have the same path, and at least one has no key.
@@ -180,9 +180,9 @@ impl SentRequest {
         }
         let [first, retry] = [self, later].map(|request| request.features(hints));
         // For names and keys, `None` means that one of the requests has none to compare.
-        let has_same_task_name = first.identity.has_same_name(&retry.identity);
+        let has_same_operation_id = first.identity.has_same_operation_id(&retry.identity);
         let has_other_procedure = first.procedure.zip(retry.procedure).is_some_and(|(first, retry)| first != retry);
-        if has_same_task_name == Some(false) || has_other_procedure {
+        if has_same_operation_id == Some(false) || has_other_procedure {
             return None;
         }
 
@@ -196,8 +196,8 @@ impl SentRequest {
             return (has_same_key == Some(true) && !is_next_step).then_some(Pairing::SameKeyOnAnotherPath);
         }
 
-        // The same task name proves a retry, even if the client has made a new key.
-        if has_same_task_name == Some(true) {
+        // The same operation ID proves a retry, even if the client has made a new key.
+        if has_same_operation_id == Some(true) {
             return Some(Pairing::SamePathAndTask);
         }
         Some(match has_same_key {

@@ -62,9 +62,9 @@ impl EngineState {
             self.current_run.secrets.mask_call(call);
         }
 
-        // The simulator holds a limited number of calls and keys. If a call has no key, the trace shows its task name
-        // instead, such as `42` with `--key order_id`. So the simulator stores that name as a key.
-        if !self.simulator.accepts(call.key_or_task_name.as_deref()) {
+        // The simulator holds a limited number of calls and keys. If a call has no key, the trace shows its operation
+        // ID instead, such as `42` with `--key order_id`. So the simulator stores that name as a key.
+        if !self.simulator.accepts(call.key_or_operation_id.as_deref()) {
             self.record_refused_write();
             return Err(Full);
         }
@@ -120,8 +120,12 @@ impl EngineState {
 
         // This hook sends an MCP client a progress notification when its request reaches the service.
         let wants_progress = hooks.has_arrival_hook();
-        let number =
-            self.simulator.request(AgentId::default(), call.key_or_task_name.as_deref(), call.args, wants_progress)?;
+        let number = self.simulator.request(
+            AgentId::default(),
+            call.key_or_operation_id.as_deref(),
+            call.args,
+            wants_progress,
+        )?;
 
         // `PUT /files/a?append=1` may add to the file, so the mock counts the repeat of any PUT with a query as a
         // second effect. Remember the request, so that the report can explain such a duplicate.

@@ -132,7 +132,7 @@ impl LegacyStream {
             let Ok(event) = event else { return self.send_to_client(Err(connection_reset_error())).await };
             if event.is_message() {
                 // A response that `deliver_once` waits for is taken here. Any other message goes on to the client.
-                let Some(message) = self.pending.route(Message::parse(event.data)) else { continue };
+                let Some(message) = self.pending.deliver_or_return(Message::parse(event.data)) else { continue };
                 proxy.interceptor.update_read_only_tools(&message);
             }
             self.send_to_client(Ok(event.raw.into())).await;

@@ -215,7 +215,7 @@ impl StdioProxy {
 
     async fn on_server_message(&self, message: Message) {
         // A response that `deliver_once` or `count` waits for is taken here. Any other message goes on to the client.
-        let Some(message) = self.pending.route(message) else { return };
+        let Some(message) = self.pending.deliver_or_return(message) else { return };
         self.interceptor.update_read_only_tools(&message);
         self.send_to_client(message.text).await;
     }

@@ -174,13 +174,14 @@ impl AdviceContext<'_> {
     }
 }
 
-/// Keys and task names.
+/// Keys and operation IDs.
 ///
-/// `--key` has two uses. It selects the field with the *task name*, such as `order_id`. It can also tell the lab which
+/// `--key` has two uses. It selects the field with the operation ID, such as `order_id`. It can also tell the lab which
 /// header or field holds the idempotency key.
 ///
 /// `--contract` says how a mock treats keys. With `--contract keyed`, the `AnyPath` mock honours keys, and also
-/// deduplicates by the task name. A *vendor's contract*, such as `square`, reads the key where that vendor's API does.
+/// deduplicates by the operation ID. A *vendor's contract*, such as `square`, reads the key where that vendor's API
+/// does.
 impl AdviceContext<'_> {
     /// For a run in which the lab could not tell a retry from a second task.
     pub(super) const fn name_tasks_hint(&self) -> &'static str {
@@ -200,7 +201,7 @@ impl AdviceContext<'_> {
         }
     }
 
-    /// For a duplicate that the real API might have prevented, by recognising the task name.
+    /// For a duplicate that the real API might have prevented, by recognising the operation ID.
     pub(super) const fn deduplicate_by_name_hint(&self) -> &'static str {
         if matches!(self.service, ServiceKind::AnyPath) && self.options.has_default_contract {
             "If the real API does deduplicate by that field, pass --contract keyed."
@@ -258,8 +259,8 @@ impl AdviceContext<'_> {
     /// Whether the problem might go away if the repeated ID were treated as an idempotency key.
     const fn could_unknown_key_help(&self, problem: Problem) -> bool {
         match problem {
-            // The lab saw no idempotency key. At most it saw a task name such as `order_id`, which is not a key.
-            Problem::NoKey | Problem::SameTaskName | Problem::NewTaskName => true,
+            // The lab saw no idempotency key. At most it saw an operation ID such as `order_id`, which is not a key.
+            Problem::NoKey | Problem::SameOperationId | Problem::NewOperationId => true,
             // If the user passed no `--contract`, the lab has only assumed that the real API has no keys.
             Problem::KeylessApi => self.options.has_default_contract,
             _ => false,

@@ -9,9 +9,9 @@
 //! | The key `a` both times | `KeyIgnored` |
 //! | The key `a`, and arrived together | `KeyNotLocked` |
 //! | The key `a`, and the first failed after its effect | `KeyReleased` |
-//! | No idempotency keys, but the task name 7 both times | `SameTaskName` |
+//! | No idempotency keys, but the operation ID 7 both times | `SameOperationId` |
 //!
-//! A *task name* is the value of a field that the user has chosen to identify tasks, such as `order_id`.
+//! An operation ID is the value of a field that the user has chosen to identify tasks, such as `order_id`.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use retryscope_core::model::fault::ServiceOutcome;
 use retryscope_core::sim::live::Live;
 
 use super::{Problem, fault_of, is_mock};
-use crate::evidence::TaskNameComparison;
+use crate::evidence::OperationIdComparison;
 use crate::lab::config::options::Options;
 use crate::lab::engine::{Judgement, RepeatedEffect};
 
@@ -69,16 +69,16 @@ impl Problem {
             return Self::CallerChanged;
         }
 
-        // This is `Some` only if both requests have a task name, and neither has an idempotency key.
+        // This is `Some` only if both requests have an operation ID, and neither has an idempotency key.
         if let Some(name_comparison) = name_comparison {
             return match name_comparison {
                 // A new name looks like a new task. But if any request followed a failure or repeated a task, the
                 // client may have renamed a retry.
-                TaskNameComparison::Different if judgement.has_possible_retry => Self::NewTaskName,
-                TaskNameComparison::Different => Self::UnexplainedEffects,
-                // A real service may use the task name as its key.
-                TaskNameComparison::Same if were_simultaneous && !is_mock(simulator) => Self::KeyNotLocked,
-                TaskNameComparison::Same => Self::SameTaskName,
+                OperationIdComparison::Different if judgement.has_possible_retry => Self::NewOperationId,
+                OperationIdComparison::Different => Self::UnexplainedEffects,
+                // A real service may use the operation ID as its key.
+                OperationIdComparison::Same if were_simultaneous && !is_mock(simulator) => Self::KeyNotLocked,
+                OperationIdComparison::Same => Self::SameOperationId,
             };
         }
 
@@ -128,9 +128,9 @@ impl Problem {
         if !judgement.has_possible_retry {
             return Self::UnexplainedEffects;
         }
-        // If a request has no idempotency key, the simulator stores its task name in that place. The rules below would
-        // then mistake the order number 7 for an idempotency key.
-        if judgement.assessment.has_task_names_but_no_keys {
+        // If a request has no idempotency key, the simulator stores its operation ID in that place. The rules below
+        // would then mistake the order number 7 for an idempotency key.
+        if judgement.assessment.has_operation_ids_but_no_keys {
             return Self::UnexplainedEffects;
         }
         if is_keyless_mock(simulator) {

@@ -17,7 +17,7 @@ use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
 use retryscope_core::internal::advise::SpecAdvice;
-use retryscope_core::internal::recipe::fix::FixLine;
+use retryscope_core::internal::recipe::fix::AdviceLine;
 
 use super::{COLUMNS_MAX, draw_prompt, wrap_sentence};
 use crate::frame::annotations::AnnouncementTopic;
@@ -60,20 +60,20 @@ pub(in crate::screens::advice) fn first_sentence_of_next_screenful(state: &Advic
     (end < sentences.len()).then_some(end)
 }
 
-fn sentences(advice: &SpecAdvice) -> Vec<FixLine> {
+fn sentences(advice: &SpecAdvice) -> Vec<AdviceLine> {
     if advice.results().is_safe() {
         // The first line is the verdict itself, which the previous page has shown. The others state its limits.
-        let limits = advice.verdict_lines().into_iter().skip(1).map(FixLine::Remark);
+        let limits = advice.verdict_lines().into_iter().skip(1).map(AdviceLine::Remark);
         // If there is nothing to fix, the outline is just "No changes are needed."
         return advice.fix_outline().into_iter().chain(limits).collect();
     }
 
-    let wrong_assumptions = advice.assumptions().describe_failed().into_iter().map(FixLine::Remark);
+    let wrong_assumptions = advice.assumptions().describe_failed().into_iter().map(AdviceLine::Remark);
     wrong_assumptions.chain(advice.fix_outline()).collect()
 }
 
 /// The sentences that fit above the last row of the current screen. There is at least one.
-fn visible_sentences(state: &AdviceState, sentences: &[FixLine], body: Rect) -> Range<usize> {
+fn visible_sentences(state: &AdviceState, sentences: &[AdviceLine], body: Rect) -> Range<usize> {
     let start = state.first_visible_detail().min(sentences.len());
     let mut height = 0;
     for index in start..sentences.len() {
@@ -82,7 +82,7 @@ fn visible_sentences(state: &AdviceState, sentences: &[FixLine], body: Rect) -> 
         let reaches_prompt_row = height >= body.height.into();
         if reaches_prompt_row && index > start {
             // A heading moves to the next screen with its first step, unless that would leave this screen empty.
-            let ends_with_heading = matches!(sentences[index - 1], FixLine::Heading(_));
+            let ends_with_heading = matches!(sentences[index - 1], AdviceLine::Heading(_));
             let fitting_count = index - start;
             let end = if ends_with_heading && fitting_count > 1 { index - 1 } else { index };
             return start..end;
@@ -92,13 +92,13 @@ fn visible_sentences(state: &AdviceState, sentences: &[FixLine], body: Rect) -> 
 }
 
 /// The rows of one sentence. A blank row sets each list of changes apart.
-fn sentence_rows(appearance: Appearance, sentences: &[FixLine], index: usize, body: Rect) -> Vec<Line<'static>> {
+fn sentence_rows(appearance: Appearance, sentences: &[AdviceLine], index: usize, body: Rect) -> Vec<Line<'static>> {
     let sentence = &sentences[index];
     let starts_group = index == 0
         || match sentence {
-            FixLine::Heading(_) => true,
-            FixLine::Remark(_) => matches!(sentences[index - 1], FixLine::Step(_)),
-            FixLine::Step(_) => false,
+            AdviceLine::Heading(_) => true,
+            AdviceLine::Remark(_) => matches!(sentences[index - 1], AdviceLine::Step(_)),
+            AdviceLine::Step(_) => false,
         };
 
     let mut rows = wrap_sentence(appearance, sentence, width_inside_margins(body));

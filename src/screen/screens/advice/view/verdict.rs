@@ -14,7 +14,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::assumption::if_clause_suffix;
-use retryscope_core::internal::recipe::fix::FixLine;
+use retryscope_core::internal::recipe::fix::AdviceLine;
 use retryscope_core::model::number::counted;
 
 use super::{draw_prompt, wrap_sentence};
@@ -45,8 +45,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let is_phone = area.width < DESKTOP_COLUMNS_MIN;
     let (headline, reasons) = verdict(advice, is_phone);
     let reasons = wrap_all(appearance, &reasons, columns);
-    let fix: Vec<FixLine> =
-        advice.fix_outline().into_iter().filter(|line| !matches!(line, FixLine::Remark(_))).collect();
+    let fix: Vec<AdviceLine> =
+        advice.fix_outline().into_iter().filter(|line| !matches!(line, AdviceLine::Remark(_))).collect();
     let rows_with_steps =
         |count| PICTURE_ROWS + wrap_all(appearance, first_steps(&fix, count), columns).len() + PROMPT_ROWS;
 
@@ -87,33 +87,33 @@ fn picture_and_steps_areas(area: Rect, step_rows: usize) -> [Rect; 2] {
     [picture, steps]
 }
 
-/// The headline, and the lines between it and the picture. The lines are not a fix, and use `FixLine` only to choose
+/// The headline, and the lines between it and the picture. The lines are not a fix, and use `AdviceLine` only to choose
 /// their style. For example, a `Step` is drawn with a bullet.
-fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<FixLine>) {
+fn verdict(advice: &SpecAdvice, is_phone: bool) -> (String, Vec<AdviceLine>) {
     if !advice.results().is_safe() {
         let example =
-            advice.smallest_failure().map(|failure| FixLine::Remark(format!("Example: {}.", failure.describe())));
+            advice.smallest_failure().map(|failure| AdviceLine::Remark(format!("Example: {}.", failure.describe())));
         return (advice.negative_verdict(), example.into_iter().collect());
     }
 
     let assumptions = advice.assumptions().relied_on;
-    let example = FixLine::Remark("In this run, the first response is lost.".to_owned());
+    let example = AdviceLine::Remark("In this run, the first response is lost.".to_owned());
     // A single assumption goes into the headline, except on a phone. Otherwise they are listed below it.
     let fits_in_headline = assumptions.is_empty() || (assumptions.len() == 1 && !is_phone);
     if fits_in_headline {
         return (format!("Safe{}.", if_clause_suffix(&assumptions)), vec![example]);
     }
-    let conditions = assumptions.iter().map(|assumption| FixLine::Step(assumption.sentence()));
+    let conditions = assumptions.iter().map(|assumption| AdviceLine::Step(assumption.sentence()));
     let headline = if assumptions.len() == 1 { "Safe, if this holds:" } else { "Safe, if all of these hold:" };
     (headline.to_owned(), conditions.chain([example]).collect())
 }
 
-const fn is_step(line: &FixLine) -> bool {
-    matches!(line, FixLine::Step(_))
+const fn is_step(line: &AdviceLine) -> bool {
+    matches!(line, AdviceLine::Step(_))
 }
 
 /// The first `count` steps of a fix, with their headings.
-fn first_steps(fix: &[FixLine], count: usize) -> &[FixLine] {
+fn first_steps(fix: &[AdviceLine], count: usize) -> &[AdviceLine] {
     let step_indices = (0..fix.len()).filter(|index| is_step(&fix[*index]));
     match step_indices.take(count).last() {
         Some(last) => &fix[..=last],
@@ -121,6 +121,6 @@ fn first_steps(fix: &[FixLine], count: usize) -> &[FixLine] {
     }
 }
 
-fn wrap_all(appearance: Appearance, sentences: &[FixLine], columns: usize) -> Vec<Line<'static>> {
+fn wrap_all(appearance: Appearance, sentences: &[AdviceLine], columns: usize) -> Vec<Line<'static>> {
     sentences.iter().flat_map(|sentence| wrap_sentence(appearance, sentence, columns)).collect()
 }

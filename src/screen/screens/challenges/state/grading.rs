@@ -135,7 +135,7 @@ impl<T: Clone + Send + 'static> Search<T> {
         let search_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;
-        task.start_with(&spawner.with_search_id(search_id), initial_result, move |publisher| {
+        task.start_with(&spawner.with_result_id(search_id), initial_result, move |publisher| {
             // An equal search may fill the slot while this worker waits for the lock.
             let mut cached = slot.lock();
             let result = cached.clone().unwrap_or_else(|| search(&monitored_challenge));

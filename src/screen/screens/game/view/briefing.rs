@@ -77,7 +77,7 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
 fn without_details(mut code: CodeView) -> CodeView {
     const LINES_MAX: usize = 7;
     while code.lines.len() > LINES_MAX
-        && let Some(detail) = code.lines.iter().position(|line| line.is_detail && !line.is_current)
+        && let Some(detail) = code.lines.iter().position(|line| line.is_hidden_first && !line.is_current)
     {
         code.lines.remove(detail);
     }

@@ -142,7 +142,8 @@ pub(super) struct Case {
     /// The first order number, which also appears in responses. It may need 64 bits.
     pub base_number: u64,
     pub is_concurrent: bool,
-    /// Whether the first task is sent first, but waits in the service until a second one has written twice. Never generated.
+    /// Whether the first task is sent first, but waits in the service until a second one has written twice. Never
+    /// generated.
     pub is_overtaken: bool,
 }
 
@@ -302,8 +303,8 @@ impl Case {
                 self.difference = Difference::OrderNumber;
             }
         }
-        // Identical tasks beside a changed retry also read as a duplicate beside a task that reused a key, and whether they
-        // do depends on the order of arrival. `expectation.rs` tests every order.
+        // Identical tasks beside a changed retry also read as a duplicate beside a task that reused a key, and whether
+        // they do depends on the order of arrival. `expectation.rs` tests every order.
         let has_changed_retry =
             matches!(self.change, Change::Field("wording") | Change::Clock | Change::SessionCookie | Change::Route);
         if self.difference == Difference::Nothing && self.key_policy == KeyPolicy::PerTask && has_changed_retry {
