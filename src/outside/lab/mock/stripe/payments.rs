@@ -144,7 +144,7 @@ impl StripeMock {
                 let error = StripeError::unexpected_state("confirm", self.account().render_current_intent(&id)?);
                 // Return the error response as `Ok`. The engine has already recorded this rejection, and the caller
                 // would record an `Err` a second time.
-                return Ok(error.response().expect("a rejection has a response"));
+                return error.response().ok_or(StripeError::ConnectionReset);
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),
         };

@@ -58,7 +58,8 @@ impl HeldCall {
         };
         let headers_if_streaming = stream_headers.borrow().clone();
         let Some(headers) = headers_if_streaming else {
-            return self.whole_reply(result_if_ended.expect("without an early event, the call has ended"));
+            // No early event arrived, so the call has ended.
+            return self.whole_reply(result_if_ended.ok_or_else(reset)?);
         };
 
         // An early event arrived. Start the client's stream now, and end it in the background.
