@@ -1309,5 +1309,5 @@ fn summary_aligns_a_name_with_wide_characters() {
 
 #[test]
 fn the_man_page_says_when_the_id_of_a_record_counts_as_a_key() {
-    assert!(stdout_of(["man"]).contains(r"such as an order, that needs \-\-contract keyed"));
+    assert!(stdout_of(["man"]).contains(r"only if you pass \-\-contract keyed explicitly"));
 }

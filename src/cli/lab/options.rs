@@ -145,12 +145,12 @@ pub struct LabOptions {
     #[arg(long, value_name = "FILE", requires = "upstream", help_heading = SERVICE)]
     ca_cert: Option<PathBuf>,
 
-    // The mock deduplicates by an ID such as `order` only if the user types `--contract keyed` explicitly.
     /// Header or field that identifies a task
     ///
     /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order,
     /// metadata.order. With --any-path, the mock also reads the idempotency key there. If NAME identifies a caller or
-    /// a record, such as an order, that needs --contract keyed. A vendor's contract keeps its own place for the key.
+    /// a record, such as an order, the mock does so only if you pass --contract keyed explicitly. A vendor's contract
+    /// keeps its own place for the key.
     #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     #[arg(help_heading = VERDICT)]
     key: Option<String>,

@@ -92,10 +92,9 @@ fn align_clocks(task: &mut Task) {
     }
 
     let direction = if shift > 0 { "behind" } else { "ahead of" };
-    // The shift is an estimate, so the note warns about events that are as close together as the size of the shift.
     task.add_note(format!(
-        "The service's clock was {direction} the client's, so its times are shifted by {}. The order of events that \
-         close together is unknown.",
+        "The service's clock was {direction} the client's, so its times are shifted by {}. Events that are closer \
+         together than that may be out of order.",
         shift_text(shift)
     ));
     if let Some(greatest) = greatest_shift
