@@ -28,7 +28,7 @@ use super::Check;
 use super::comparison::{ResponseComparison, ResultRelation};
 use super::observations::{CountReliability, Observations};
 use super::reply::Reply;
-use super::trial::{ExchangeResult, Role, Trial};
+use super::trial::{Exchange, ExchangeResult, Role, Trial};
 
 const NEEDS_COUNT: &str =
     "the responses do not show how many effects there were; pass --count, --count-command or --count-tool";
@@ -231,7 +231,11 @@ impl Judge<'_> {
 
     /// The finding if a request with an unused key got no success, which leaves the trial nothing to test.
     fn new_operation_failed_finding(&self) -> Finding {
-        let status = self.trial.first().describe_status();
+        Self::finding_for_failed_operation(self.trial.first())
+    }
+
+    fn finding_for_failed_operation(exchange: &Exchange) -> Finding {
+        let status = exchange.describe_status();
         unknown(format!("a new operation got {status}; if payloads must differ, put {{{{unique}}}} in --data"))
     }
 

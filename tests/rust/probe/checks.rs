@@ -289,3 +289,10 @@ fn an_equal_first_id_proves_no_replay_if_another_id_changes() {
         assert_eq!(run.check("replay")["status"], status, "{}", run.summary());
     });
 }
+
+#[test]
+fn a_failure_under_the_second_key_is_reported_with_its_own_status() {
+    let service = Service::start(&[Quirk::UniqueItems, Quirk::UnhandledConflict]);
+    let run = probe(&service, &[DATA, COUNT, &[&skip_slow("")]]);
+    assert!(run.check("new-key").to_string().contains("a new operation got 500"), "{}", run.summary());
+}

@@ -75,6 +75,8 @@ pub(crate) enum Quirk {
     Queued,
     TwoRowsPerOrder,
     UniqueItems,
+    /// With `UniqueItems`, answers an existing item with 500 instead of 409.
+    UnhandledConflict,
     CountsPerUser,
     KeyInBody,
     EchoesCredentials,
@@ -481,7 +483,8 @@ impl Service {
             return if is_locked { error(409, "the database is locked") } else { error(500, "the handler failed") };
         }
         if self.has(Quirk::UniqueItems) && self.rows.lock().iter().any(|row| row.item == *item) {
-            return error(409, "this item exists");
+            let status = if self.has(Quirk::UnhandledConflict) { 500 } else { 409 };
+            return error(status, "this item exists");
         }
         let status = if self.has(Quirk::Queued) {
             self.write_later(request, Duration::from_millis(100));

@@ -31,7 +31,7 @@ impl Judge<'_> {
         }
         // Each request has a key of its own, so both are new operations and must succeed.
         let original = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
-        let reply = second.success().ok_or_else(|| self.new_operation_failed_finding())?;
+        let reply = second.success().ok_or_else(|| Self::finding_for_failed_operation(second))?;
 
         // For example, `{"id": 1}` and `{"id": 2}`, or "order 1" and "order 2".
         let are_results_distinct = reply.differs_in_id_or_only_in_numbers(original);
