@@ -36,7 +36,7 @@ use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope_core::trace::{OutcomeKind, Tally, Trace};
-use specs::OwnSpecs;
+use specs::UserSpecs;
 
 use super::clock;
 
@@ -90,7 +90,7 @@ pub struct Grid {
     /// The user's own scenario, `[as opened, as last edited]`. Selecting another contract does not change it.
     pub own: [Scenario; 2],
     /// The two scenarios of `own`, together with their keys and circumstances.
-    own_specs: OwnSpecs,
+    user_specs: UserSpecs,
 
     /// The cell whose run the user has opened.
     pub chosen: Cell,
@@ -114,7 +114,8 @@ pub struct Grid {
     /// These are the outcomes of those two runs, which belong to no cell. They are simulated on first use.
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
 
-    /// Two times that `select_cell` remembers between calls. They are explained there.
+    /// The times `[requested, shown]` at the last switch of cell. They differ if, for example, the new run ends
+    /// earlier.
     pub clock: [Time; 2],
 }
 
@@ -186,7 +187,7 @@ impl Grid {
         shown
     }
 
-    /// Replaces the requested time that [`Self::select_cell`] remembers.
+    /// Replaces both the requested and the shown time that [`Self::select_cell`] remembers.
     pub(crate) const fn set_requested_time(&mut self, at: Time) {
         self.clock = [at; 2];
     }

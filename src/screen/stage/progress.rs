@@ -74,7 +74,7 @@ impl Mark {
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, scene: &Scene<'_>, bar_end: Time) {
     let Some(scale) = Scale::new(area, bar_end) else { return };
     let hidden_panes = &scene.staging.hide;
-    let mut marks = scale.marks(scene.trace, scene.all_events_shown_until());
+    let mut marks = scale.marks(scene.trace, scene.last_complete_instant());
     marks.retain(|(_, mark)| !hidden_panes.contains(&mark.pane()));
 
     let playhead = if scene.is_finished() { None } else { Some(scene.animated_at) };

@@ -24,7 +24,7 @@ pub(crate) enum RetryInitiator {
 }
 
 /// An *interval*: what an agent did between one request and its next.
-pub(crate) struct BetweenRequests<'a> {
+pub(crate) struct Interval<'a> {
     /// The request that starts the interval.
     pub(super) previous: &'a Message,
     /// The request that ends it.
@@ -38,12 +38,12 @@ pub(crate) struct BetweenRequests<'a> {
 
 impl<'a> RunHistory<'a> {
     /// The intervals that lead to each later request of the same agent.
-    pub(crate) fn intervals_after(self, request: &'a Message) -> impl Iterator<Item = BetweenRequests<'a>> {
+    pub(crate) fn intervals_after(self, request: &'a Message) -> impl Iterator<Item = Interval<'a>> {
         std::iter::successors(self.interval_after(request), move |interval| self.interval_after(interval.retry))
     }
 
     /// `None` if the agent has sent no request since `previous`.
-    fn interval_after(self, previous: &'a Message) -> Option<BetweenRequests<'a>> {
+    fn interval_after(self, previous: &'a Message) -> Option<Interval<'a>> {
         let mut restart: Option<&Event> = None;
         let mut lookup_end = None;
         let mut agent_or_sdk = RetryInitiator::Agent;
@@ -60,7 +60,7 @@ impl<'a> RunHistory<'a> {
                     } else {
                         agent_or_sdk
                     };
-                    return Some(BetweenRequests { previous, retry, initiator, restart, lookup_end });
+                    return Some(Interval { previous, retry, initiator, restart, lookup_end });
                 }
                 EventKind::HarnessResumed { progress_kept: false, .. } => restart = Some(event),
                 EventKind::Resending { .. } => agent_or_sdk = RetryInitiator::Sdk,

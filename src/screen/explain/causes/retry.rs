@@ -14,7 +14,7 @@ use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, EventKind, Message, MessageId};
 
-use super::initiator::{BetweenRequests, RetryInitiator};
+use super::initiator::{Interval, RetryInitiator};
 use super::lookup::LookupMiss;
 use super::wait::{ObstacleKind, RequestObstacle};
 use super::{Cause, RunHistory, StageAnchor};
@@ -166,14 +166,15 @@ impl<'a> RunHistory<'a> {
     ///
     /// The causes start with the obstacle, if any, that kept the previous request from getting a successful
     /// response. They end with the decision to send again.
-    fn explain_interval(self, first: &FirstRequest<'a>, interval: &BetweenRequests<'a>) -> Repeat {
-        let BetweenRequests { previous, retry, initiator, .. } = *interval;
+    fn explain_interval(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Repeat {
+        let Interval { previous, retry, initiator, .. } = *interval;
         let agent_id = first.request.agent;
         let agent = agent_name(self.trace, agent_id);
         let first_name = self.trace.message_label(first.request.id);
         let obstacle = self.obstacle(previous);
         let mut causes = Vec::from_iter(obstacle.as_ref().map(RequestObstacle::cause));
 
+        // The agent may have reported "unknown", after which a person told it to run the operation again.
         if let Some(decision) = self.person_decision_between(previous, retry) {
             let clause = format!("the person looked before {first_name} took effect, and chose \"failed\"");
             causes.push(Cause::new(decision.at, StageAnchor::Step(*decision), &clause));
@@ -217,7 +218,7 @@ impl<'a> RunHistory<'a> {
 
     /// The decision to retry, as a cause. For an agent, the cause points at the end of the agent's wait. An SDK's
     /// decision is not visible, so that cause points at the sending of the retry.
-    fn decision_after_obstacle(self, first: &FirstRequest<'a>, interval: &BetweenRequests<'a>) -> Option<Cause> {
+    fn decision_after_obstacle(self, first: &FirstRequest<'a>, interval: &Interval<'a>) -> Option<Cause> {
         let agent = agent_name(self.trace, first.request.agent);
         if interval.initiator == RetryInitiator::Sdk {
             let clause = format!("the SDK sent the request again, without telling {agent}");

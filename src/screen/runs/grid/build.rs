@@ -6,6 +6,12 @@
 //! The presets wait 30 s, so they might look safer than "mine" for that reason alone. For a fair comparison, a grid can
 //! *share* three settings of the user's strategy with the presets: its timeout, whether the agent crashes, and whether
 //! the model rewords a retry. If the timeout is shared, all five columns wait 10 s.
+//!
+//! | Constructor | Shares |
+//! |---|---|
+//! | `with_unchanged_presets` | Nothing |
+//! | `around` | The timeout |
+//! | `with_presets_adapted_to`, `around_edited_spec` | All three settings |
 
 use std::sync::{Arc, OnceLock};
 
@@ -18,14 +24,16 @@ use retryscope_core::trace::Trace;
 use super::circumstances::GridCircumstances;
 use super::column::StrategyColumn;
 use super::column_list::list_columns;
-use super::specs::OwnSpecs;
+use super::specs::UserSpecs;
 use super::{Cell, Grid, Sets};
 
 /// The inputs of a grid. To change one, take them out with `Grid::to_builder`, and `build` a new grid.
 pub(super) struct GridBuilder {
+    /// Which preset strategies and faults are shown.
     preset_sets: Sets,
     /// The user's scenario, as opened and as last edited. Each version can add a column and a row.
-    pub(super) own_specs: OwnSpecs,
+    pub(super) user_specs: UserSpecs,
+    /// The circumstances for every cell. They include the crash and the rewording, if those are shared.
     pub(super) circumstances: GridCircumstances,
     /// The shared timeout. With `None`, each preset keeps its own.
     preset_timeout: Option<SimDuration>,
@@ -36,7 +44,7 @@ impl GridBuilder {
     fn new(spec: &RunSpec) -> Self {
         Self {
             preset_sets: Sets::default(),
-            own_specs: OwnSpecs { opened: spec.clone(), latest: spec.clone() },
+            user_specs: UserSpecs { opened: spec.clone(), latest: spec.clone() },
             circumstances: GridCircumstances::of(spec),
             preset_timeout: None,
         }
@@ -56,17 +64,19 @@ impl GridBuilder {
     ///
     /// `chosen_run` is the run to open on screen. In a new grid, that is the user's scenario. In a rebuilt grid, it can
     /// be any cell's run. It always gets a column and a row, and all cells copy its task, contract and network.
+    ///
+    /// `chosen_run` needs no circumstances, because every cell gets those of the builder.
     pub(super) fn build(self, chosen_run: &RunSpec) -> Grid {
-        let Self { preset_sets, own_specs, circumstances, preset_timeout } = self;
+        let Self { preset_sets, user_specs, circumstances, preset_timeout } = self;
 
-        let own_columns = [&own_specs.opened, &own_specs.latest].map(StrategyColumn::of_spec);
+        let user_columns = [&user_specs.opened, &user_specs.latest].map(StrategyColumn::of_spec);
         let chosen_column = StrategyColumn::of_spec(chosen_run);
         let columns =
-            list_columns(&preset_sets, &own_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
+            list_columns(&preset_sets, &user_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
         let (strategies, column_keys): (Vec<_>, Vec<_>) =
             columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
 
-        let mut faults = list_rows(&preset_sets, &own_specs);
+        let mut faults = list_rows(&preset_sets, &user_specs);
 
         let column = strategies.iter().position(|strategy| *strategy == chosen_column.strategy);
         let chosen_cell = Cell {
@@ -75,13 +85,14 @@ impl GridBuilder {
         };
         let cell_count = strategies.len() * faults.len();
 
+        // The terse field names, such as `own` and `seen`, are released.
         let mut grid = Grid {
             base: chosen_run.base_scenario().clone(),
             cell_template: cell_template(chosen_run),
 
-            // `own` is the public form of `own_specs`, and holds only the scenarios.
-            own: [&own_specs.opened, &own_specs.latest].map(|spec| spec.base_scenario().clone()),
-            own_specs,
+            // The user's scenario is stored twice: as plain scenarios for the public API, and as whole specs.
+            own: [&user_specs.opened, &user_specs.latest].map(|spec| spec.base_scenario().clone()),
+            user_specs,
 
             sets: preset_sets,
             strategies,
@@ -90,12 +101,14 @@ impl GridBuilder {
             circumstances,
             preset_timeout,
 
-            // The open run (`chosen`) and the summary's cursor (`choice`) start on the same cell, at 00:00.
+            // The cell whose run is open.
             chosen: chosen_cell,
+            // The cursor on the Summary screen.
             choice: chosen_cell,
+            // The time that was requested at the last switch between cells, and the time that was then shown.
             clock: [Time::ZERO; 2],
 
-            // There is no recording of a real client yet.
+            // A real client's recorded run, and whether that run is on screen.
             seen: None,
             shows_seen: false,
 
@@ -121,8 +134,7 @@ impl Grid {
         GridBuilder::new(spec).share_timeout(spec).share_crash_and_rewording(spec).build(spec)
     }
 
-    /// The grid for an existing run, either simulated or recorded from a real client. It shares only the timeout. The
-    /// app can share the other two settings later, with `with_shared_crash_and_rewording`.
+    /// The grid for an existing run, either simulated or recorded from a real client. It shares only the timeout.
     pub fn around(run: Trace) -> Self {
         let spec = run.spec();
         let mut grid = GridBuilder::new(spec).share_timeout(spec).build(spec);
@@ -141,27 +153,29 @@ impl Grid {
     /// The grid for an edited scenario, which shares all three settings. The scenario as opened stays selectable.
     pub(crate) fn around_edited_spec(&self, latest: &RunSpec) -> Self {
         let mut builder = GridBuilder::new(latest).share_timeout(latest).share_crash_and_rewording(latest);
-        builder.own_specs.opened = replace_parts_with_same_name(&self.up_to_date_own_specs().opened, latest);
+        let opened = self.current_user_specs().opened;
+        builder.user_specs.opened = replace_parts_with_same_name(&opened, latest);
         builder.build(latest)
     }
 
     pub(super) fn to_builder(&self) -> GridBuilder {
         GridBuilder {
             preset_sets: self.sets.clone(),
-            own_specs: self.up_to_date_own_specs(),
+            user_specs: self.current_user_specs(),
             circumstances: self.circumstances.clone(),
             preset_timeout: self.preset_timeout,
         }
     }
 
     /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
+    ///
+    /// Like every rebuilt grid, the result holds no recorded run. The app hands that run over whenever it replaces a
+    /// grid.
     pub(crate) fn with_contract_and_sets(&self, contract: Contract, preset_sets: Sets) -> Self {
         let chosen_run =
             self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
         let grid = GridBuilder { preset_sets, ..self.to_builder() }.build(&chosen_run);
         let cursor = self.matching_cell_in(&grid, self.cursor());
-        // `shows_seen` says whether a real client's recording is on screen. Only that flag is copied here. The app
-        // copies the recording itself, with `inherit_recorded_run`.
         Self { choice: cursor, shows_seen: self.shows_seen, ..grid }
     }
 
@@ -177,9 +191,10 @@ impl Grid {
     }
 }
 
-/// A copy of `opened` that takes the strategy of `latest` if their names are equal, and likewise the fault.
+/// Updates the scenario as opened, so that its column and row do not repeat the names of the edited ones.
 ///
-/// For example, the user edits "mine" without renaming it. If both versions stayed, two columns would be called "mine".
+/// For example, the user edits the strategy "mine" without renaming it. The edited strategy then replaces the opened
+/// one, because otherwise two columns would be called "mine". The same goes for the fault.
 fn replace_parts_with_same_name(opened: &RunSpec, latest: &RunSpec) -> RunSpec {
     opened.edited(|copy| {
         if copy.base_scenario.strategy.name == latest.base_scenario().strategy.name {
@@ -193,16 +208,16 @@ fn replace_parts_with_same_name(opened: &RunSpec, latest: &RunSpec) -> RunSpec {
 
 /// The spec that each cell clones, and then fills with its own strategy and fault.
 fn cell_template(spec: &RunSpec) -> RunSpec {
-    // No cell uses this strategy. Its drift can hold long arguments, so dropping the drift makes the clones cheaper.
+    // A drift can hold long arguments, which are slow to clone. It can go, because each cell replaces the strategy.
     spec.edited(|parts| parts.base_scenario.strategy.drift = None)
 }
 
 /// The preset faults, and then any other fault of the user's scenarios.
-fn list_rows(sets: &Sets, own_specs: &OwnSpecs) -> Vec<Fault> {
+fn list_rows(sets: &Sets, user_specs: &UserSpecs) -> Vec<Fault> {
     let mut faults = sets.faults.clone();
     let extra_presets = if sets.every_fault { Fault::known() } else { &[] };
-    let own_faults = [&own_specs.opened, &own_specs.latest].map(|spec| &spec.base_scenario().fault);
-    for fault in extra_presets.iter().chain(own_faults) {
+    let user_faults = [&user_specs.opened, &user_specs.latest].map(|spec| &spec.base_scenario().fault);
+    for fault in extra_presets.iter().chain(user_faults) {
         find_or_push(&mut faults, fault);
     }
     faults

@@ -2,7 +2,7 @@
 //!
 //! They have two sources. Most are *chosen*, in a file or on the "What if" screen. The others are *shared* from the
 //! user's strategy, to make the comparison fair. For example, if that strategy crashes after 10 s, every other strategy
-//! does too. The user's strategy keeps its field, and the other strategies get the closest circumstance:
+//! does too. The user's strategy stays as it is, and the other strategies get the closest circumstance:
 //!
 //! | The user's strategy has | The other strategies get |
 //! |---|---|
@@ -18,6 +18,7 @@ use super::Grid;
 pub(super) struct GridCircumstances {
     chosen: Vec<Circumstance>,
     /// The candidates for sharing, already converted to circumstances. `should_share` decides on each.
+    /// The list is empty until `GridBuilder` fills it.
     pub(super) from_user_strategy: Vec<Circumstance>,
     /// Whether runs lose their `expect`, the result that the user's file predicts. A change on the What if screen sets
     /// this, because the prediction may no longer hold.
@@ -75,8 +76,8 @@ impl GridCircumstances {
             return false;
         }
 
-        // If an agent starts over, a `Rewording` changes its first call, but the user's `drift` does not. Sharing would
-        // then give the other strategies a harder test than the user's.
+        // A `Rewording` changes an agent's first call after starting over, but the user's `drift` does not. Sharing
+        // would then give the other strategies a harder test than the user's.
         if matches!(candidate, Circumstance::Rewording(_)) {
             let agent_starts_over = self.from_user_strategy.iter().chain(&self.chosen).any(starts_operation_over);
             return !agent_starts_over;

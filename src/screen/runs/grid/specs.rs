@@ -1,4 +1,4 @@
-//! Builds the specs that a [`Grid`] stores in pieces: that of each cell, and those of the user's own scenario.
+//! A [`Grid`] stores only the parts of its specs. This file puts them together.
 //!
 //! A grid has a column for each strategy, and a row for each fault. A cell's spec has these parts:
 //!
@@ -6,7 +6,7 @@
 //! |---|---|
 //! | The scenario | The grid's `base` scenario, with the column's strategy and the row's fault |
 //! | The first agent's *key source*, which says how it makes its key | The column |
-//! | The key sources of any other agents | The grid's `cell_template` |
+//! | The key sources of any other agents | The grid's `cell_template`, a spec that every cell starts from |
 //! | The circumstances, such as a restart | The grid. They are the same for every cell. |
 //!
 //! `spec.edited(|parts| …)` returns a copy of a spec, in which the closure has changed some parts.
@@ -32,8 +32,8 @@ impl Grid {
             parts.circumstances.clear();
 
             match self.column_keys.get(cell.strategy) {
-                // The column `pinned-key` stores no key source, because its material arguments depend on the run.
-                // `pin_key` works them out, and sets the key source.
+                // A pinned key's source lists the material arguments, which depend on the run. So the column
+                // `pinned-key` stores no source, and `pin_key` makes one for this run.
                 Some(ColumnKey::PinnedKeyPreset) => parts.pin_key(),
                 // Every other column stores one key source for all its runs.
                 Some(ColumnKey::Source(source)) if makes_key_for(source, strategy) => {
@@ -64,15 +64,15 @@ impl Grid {
         }
     }
 
-    /// Adds `circumstances` to a spec that has the strategy of `cell`.
+    /// Adds `circumstances` to `spec`. `cell` only says which column the spec belongs to.
     pub(super) fn in_circumstances(&self, spec: &RunSpec, cell: Cell, circumstances: &GridCircumstances) -> RunSpec {
         if circumstances.changes_nothing() {
             return spec.clone();
         }
         spec.edited(|parts| {
             circumstances.add_to(parts);
-            // Work out the material arguments again, because a circumstance can change that list. For example, if the
-            // model now rewords an e-mail's subject, the subject is no longer material.
+            // The preset `pinned-key` does not count text as material if a retry only rewords it. The circumstances may
+            // have added such a rewording, so list the material arguments again.
             if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedKeyPreset) {
                 parts.pin_key();
             }
@@ -81,7 +81,7 @@ impl Grid {
 
     /// A column's strategy, and the source of its key.
     pub(crate) fn policy(&self, column: usize) -> Policy {
-        // Any row will do, so take that of the cell which the user has chosen.
+        // Every row gives the same policy, so use the row of the run that is open.
         let cell = Cell { strategy: column, fault: self.chosen.fault };
         self.spec_without_circumstances(cell).policy()
     }
@@ -93,30 +93,35 @@ impl Grid {
     }
 }
 
-/// The specs of the user's own scenario, as it was opened and after the latest edit.
+/// The scenario that the user gave to the program, as it was opened and after the latest edit.
+///
+/// The grid's `base` starts as a copy of that scenario, but changes if the user selects another contract, for example.
+/// These specs keep the user's own settings available.
 #[derive(Clone, Debug)]
-pub(super) struct OwnSpecs {
+pub(super) struct UserSpecs {
     pub(super) opened: RunSpec,
     pub(super) latest: RunSpec,
 }
 
 impl Grid {
-    /// A copy of `own_specs`, updated with the scenarios in `own`.
+    /// The user's specs, including any change that was made through the public API.
     ///
-    /// Both fields hold the same two scenarios at first. But `own` is public, so a user of the library can change it.
-    pub(super) fn up_to_date_own_specs(&self) -> OwnSpecs {
+    /// The grid stores them twice: as plain scenarios in the public `Grid::own`, and as whole specs in the private
+    /// `Grid::user_specs`. Code outside this crate can change only `Grid::own`, so the scenarios are taken from there.
+    pub(super) fn current_user_specs(&self) -> UserSpecs {
         let [opened, latest] = &self.own;
-        OwnSpecs {
-            opened: with_scenario(&self.own_specs.opened, opened),
-            latest: with_scenario(&self.own_specs.latest, latest),
+        UserSpecs {
+            opened: with_scenario(&self.user_specs.opened, opened),
+            latest: with_scenario(&self.user_specs.latest, latest),
         }
     }
 
     /// Replaces the opened version of the user's scenario, after its file was reloaded. The latest edit stays.
     pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
+        // Update both of the grid's copies.
         let [opened, _latest] = &mut self.own;
         *opened = reloaded.base_scenario().clone();
-        self.own_specs.opened = reloaded;
+        self.user_specs.opened = reloaded;
     }
 }
 

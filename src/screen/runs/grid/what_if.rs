@@ -17,7 +17,7 @@ impl Grid {
         if let RunChange::Fault(fault) = change {
             // A grid has rows for the preset faults, and for the fault of the user's own scenario. Record the new fault
             // as an edit of that scenario, so that its row stays even after the user moves to another row.
-            builder.own_specs.latest = builder.own_specs.latest.with_fault(fault.clone());
+            builder.user_specs.latest = builder.user_specs.latest.with_fault(fault.clone());
         }
         builder.build(&self.spec_with_fault_after(change))
     }

@@ -1,6 +1,6 @@
 //! Divides playback into *holds*, in which the simulated clock stands still, and *movements*, in which it advances.
 //!
-//! Playback goes from one [`PlaybackInstant`] to the next. There is an instant at each end of the span that plays, at
+//! Playback goes from one [`PlaybackInstant`] to the next. There is an instant at each end of the period that plays, at
 //! each event, and at the *stop*, where a lesson page waits for the speaker. The [`Pace`] says how long each part
 //! plays.
 //!
@@ -42,14 +42,14 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
         }
         let Some(next) = instants.get(index + 1) else { break };
 
-        if instant.has_events {
+        if instant.has_activity {
             segments.push(hold_at(instant, pace, span));
         }
 
         let mut movements = movements(instant, next, pace, latency);
         // If a request leaves at the stop, it pauses before it arrives, so that the audience can compare its key with
         // the earlier one. This assumes that an event at the stop is the departure of the request that arrives next.
-        let keyed_request_leaves = instant.has_events && next.keyed_request_arrives;
+        let keyed_request_leaves = instant.has_activity && next.keyed_request_arrives;
         if is_stop && keyed_request_leaves {
             hold_before_arrival(&mut movements, pace.key_comparison_hold);
         }
@@ -74,8 +74,8 @@ fn hold_at(instant: &PlaybackInstant, pace: &Pace, span: Span) -> Segment {
 /// Whether an instant has events that were not already on screen during the stop or the lead-in.
 fn has_unseen_events(instant: &PlaybackInstant, span: Span) -> bool {
     match span.stop {
-        // A stop normally shows all events of its instant. With an event limit, it falls between two of them, such as a
-        // timeout and its retry, so the later event is still unseen.
+        // A stop normally shows all events of its instant. A stop with an `event_limit` shows only the first few, such
+        // as a timeout without its retry.
         Some(stop) if stop.at == instant.at => stop.event_limit.is_some(),
         // The lead-in has already shown the first instant.
         _ => instant.at != span.start,

@@ -20,8 +20,8 @@ use crate::runs::pace::Pace;
 pub(super) struct PlaybackInstant {
     pub(super) at: Time,
     /// False if nothing happens, as when playback starts in the middle of a wait.
-    pub(super) has_events: bool,
-    /// How long playback pauses for the events.
+    pub(super) has_activity: bool,
+    /// How long playback holds the clock still for the events.
     pub(super) hold_duration: Duration,
     pub(super) has_caption: bool,
     /// Whether a message leaves. Its arrow starts at normal speed, even if the wait after it is fast-forwarded.
@@ -41,7 +41,7 @@ pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<PlaybackI
 
     for run in runs {
         for event in run.during(span.start, span.end) {
-            // A page that hides the ledger sets this flag, because a pause at a charge would give that charge away.
+            // A page that hides the ledger sets this flag, because a hold at a charge would give that charge away.
             if span.holds_only_at_agent_events && !is_seen_by_agent(run, event) {
                 continue;
             }
@@ -55,7 +55,7 @@ pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<PlaybackI
             let has_caption =
                 is_decision || matches!(step.kind, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
             instants.push(PlaybackInstant {
-                has_events: true,
+                has_activity: true,
                 hold_duration,
                 has_caption,
                 ..PlaybackInstant::empty(step.at)
@@ -72,7 +72,7 @@ impl PlaybackInstant {
     const fn empty(at: Time) -> Self {
         Self {
             at,
-            has_events: false,
+            has_activity: false,
             hold_duration: Duration::ZERO,
             has_caption: false,
             has_departure: false,
@@ -91,7 +91,7 @@ impl PlaybackInstant {
         };
         Self {
             at: event.at,
-            has_events: true,
+            has_activity: true,
             hold_duration,
             has_caption: has_caption(event),
             keyed_request_arrives: is_arrival_of_key(run, event),
@@ -103,7 +103,7 @@ impl PlaybackInstant {
     fn merged(self, other: Self) -> Self {
         Self {
             at: self.at,
-            has_events: self.has_events || other.has_events,
+            has_activity: self.has_activity || other.has_activity,
             hold_duration: self.hold_duration.max(other.hold_duration),
             has_caption: self.has_caption || other.has_caption,
             keyed_request_arrives: self.keyed_request_arrives || other.keyed_request_arrives,

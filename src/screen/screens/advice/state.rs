@@ -62,7 +62,7 @@ pub struct AdviceState {
     run_from_answers: RunSpec,
     /// If the screen is reopened on any other run than this, the answers are reset. At first, this is the run that
     /// prefilled them. Answering does not change it.
-    run_that_keeps_answers: RunSpec,
+    run_expected_on_return: RunSpec,
     /// The contract that the user started with or last picked, before any answers changed it.
     selected_contract: Contract,
     /// Whether the user has confirmed the retention. The duration itself is in `run_from_answers`.
@@ -107,7 +107,7 @@ impl AdviceState {
             page: Page::Questions,
             details_scroll_stack: Vec::new(),
 
-            run_that_keeps_answers: without_fault_or_expectations(run),
+            run_expected_on_return: without_fault_or_expectations(run),
             // A file's `expect` states how the original run ends, which an answer may change.
             run_from_answers: run.edited(|parts| parts.base_scenario.expect = None),
             selected_contract: run.settings().contract.clone(),
@@ -138,7 +138,7 @@ impl AdviceState {
 
     /// Whether the answers should be kept if the screen is reopened on `run`.
     pub(crate) fn keeps_answers_for(&self, run: &RunSpec) -> bool {
-        is_same_spec(&self.run_that_keeps_answers, &without_fault_or_expectations(run))
+        is_same_spec(&self.run_expected_on_return, &without_fault_or_expectations(run))
     }
 
     /// Returns the run that the app should play, which is the counterexample if there is one. The answers will be kept
@@ -148,7 +148,7 @@ impl AdviceState {
             Some(assessment) => self.spec_advice(&assessment.advice).example_run(),
             None => without_fault_or_expectations(&self.run_from_answers),
         };
-        self.run_that_keeps_answers = without_fault_or_expectations(&run);
+        self.run_expected_on_return = without_fault_or_expectations(&run);
         run
     }
 

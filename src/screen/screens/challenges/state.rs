@@ -11,7 +11,8 @@
 //! |---|---|---|
 //! | Makes a move | A game | `record_game_grade` |
 //! | Sets the faults in the field editor, instead of making moves | A game | `grade_run` |
-//! | Submits a fix, or claims that no faults can break the strategy | A fix-it challenge, or a game | `submit` |
+//! | Claims that no faults can break the strategy | A game | `submit` |
+//! | Submits a fix | A fix-it challenge | `submit` |
 //!
 //! Each grade ends up in `record_grade`, which updates the progress. If the player leaves a challenge unsolved, their
 //! moves stay in `games`, and their edits in `drafts`.
@@ -101,7 +102,7 @@ pub struct OpenChallenge {
     pub hints: usize,
     /// The grade of the player's latest solution, while it is on screen. It has a `score` only if the solution works.
     pub judged: Option<Grade>,
-    /// `None`, unless the deprecated `toggle_fault_picker` has set it. No screen shows it.
+    /// The old fault picker, which no screen shows. Only the deprecated `toggle_fault_picker` sets it.
     pub placing: Option<WhatIf>,
 }
 

@@ -39,6 +39,7 @@ pub struct Edit {
     /// The undo history. Entries after `current` can be redone.
     history: Vec<RunSpec>,
     current: usize,
+    /// The objects and lists that the user has edited, so that the arrow keys can step back to them.
     custom_values: steps::CustomValues,
     rows: Vec<Row>,
     /// The index of the selected row.

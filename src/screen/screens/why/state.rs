@@ -178,6 +178,7 @@ impl Why {
         let causes = self.explanation(trace, &Snapshot::at(trace, self.explained_until())).causes;
         let links = causes.into_iter().zip(1..).map(|(cause, number)| Link {
             at: cause.at,
+            // `place` is where the stage marks the cause.
             kind: match cause.place {
                 StageAnchor::Arrow(_) | StageAnchor::Service(_) => LinkKind::Fault,
                 StageAnchor::Agent(_) | StageAnchor::Step(_) | StageAnchor::Sender(_) => LinkKind::Decision,

@@ -230,6 +230,7 @@ impl Stage<'_> {
         let (role, stroke) = self.lane_style(visible.lane);
         let style = appearance.line_style(role);
         // The lane of a request that the network has copied can start on the original's arrow: `──┬──`.
+        // An ordinary departure is a corner, so a departure in this cell must be such a copy.
         let starts_on_original = visible.lane.departure_row == Some(row_index);
         if starts_on_original {
             write_clipped(frame, (visible.x, row_area.y), appearance.down_tee_symbol(stroke), 1, style);

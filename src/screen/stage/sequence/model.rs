@@ -9,24 +9,13 @@
 //! │ description: "Bill for March"  │
 //! ```
 //!
-//! A call's *wording* is the part that the model can change, here the description. A change has one of three sources:
+//! A call's *wording* is the part that the model can change, here the description. It normally comes from the run's
+//! arguments. A lesson page can instead supply a *script*, with one text for each attempt. That text is either one
+//! argument, `memo: "May"`, or a whole call, `pay(acme)`.
 //!
-//! | Source | Is set by | Gives | For |
-//! |---|---|---|---|
-//! | *Script* | A lesson page | One argument, `memo: "May"`, or a whole call, `pay(acme)` | Each attempt |
-//! | *Rewording* | The circumstances | New text, such as "Bill for March" | Attempt 2 and later |
-//! | *Drift* | The strategy | New values for any arguments, even the amount | A chosen attempt and later |
-//!
-//! Each row is a [`Label`] with several *forms*, of which the longest that fits is drawn. For example,
-//! `retries in other words` shrinks to `rewords`. If room is still short, the parts with a low [`FieldRank`] are
-//! dropped. A shortened wording keeps the part that differs from its *contrasting value*, which is the same argument in
-//! the other call. Above, "March invoice" and "Bill for March" contrast with each other.
-//!
-//! A call normally takes two rows, as above. If the stage also draws the record of a pinned key, a call takes one row:
-//! `model writes "March invoice"`.
-//!
-//! A *comparison page* is a lesson page that compares the calls' keys or arguments. It shows the wording as a bare
-//! value on a solid background, in either layout.
+//! Each row is a [`Label`], which is built from required and optional parts. A part has several *forms*, of which the
+//! longest that fits is drawn. For example, `retries in other words` shrinks to `rewords`. If room is short, optional
+//! parts are dropped, starting with the lowest [`FieldRank`].
 
 mod arguments;
 mod call_text;
@@ -63,7 +52,7 @@ pub(super) fn changes_arguments(trace: &Trace, agent: AgentId) -> bool {
 }
 
 impl Stage<'_> {
-    // ── A call in two rows ──
+    // ── The usual layout: a heading, and the wording below it ──
 
     /// The row above a call's wording, such as `model retries in other words`.
     pub(super) fn call_heading_label(&self, label: Label, agent: AgentId, call: ModelCall) -> Label {
@@ -95,6 +84,9 @@ impl Stage<'_> {
     }
 
     /// The row below a call's heading.
+    ///
+    /// If a value must be shortened, it keeps the part that differs from its *contrasting value*, which is the same
+    /// argument in the other call. For example, "March invoice" and "Bill for March" contrast with each other.
     pub(super) fn wording_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let is_changed = self.differs_from_original(agent, call);
         let role = wording_role(is_changed);
@@ -108,7 +100,7 @@ impl Stage<'_> {
             };
             self.label_with_differs_sign_if(is_changed).with_required(role, forms)
         } else if self.compares_keys_or_arguments() {
-            // A comparison page: `"March invoice"`
+            // A lesson page that compares the calls highlights the bare value: `"March invoice"`
             self.with_solid_background(self.empty_label(), role, &self.quoted_wording_forms(agent, call))
         } else {
             // The usual case: `description: "March invoice"`
@@ -146,39 +138,46 @@ impl Stage<'_> {
     }
 
     /// The forms of a whole scripted call, such as `pay(acme)` and `pay(…)`.
+    ///
+    /// The first attempt's text wraps onto a further row if `split_call` finds a named argument after a comma:
+    ///
+    /// ```text
+    /// model writes the call
+    /// pay(acme,                this function
+    ///  memo: "May")            `rest_of_call_label`
+    /// ```
     fn whole_call_forms(&self, tool: &str, text: &Text, attempt: u32) -> Vec<String> {
         let ellipsis = self.scene.appearance.glyph(Glyph::Ellipsis);
-        // The call that opens the run can take two rows. `pay(acme, memo: "May")` then has only `pay(acme,` here.
         if attempt == 1
-            && let Some((first_row, _)) = split_call(text)
+            && let Some((before_wrap, _)) = split_call(text)
         {
-            vec![format!("{first_row},"), format!("{tool}({ellipsis},")]
+            vec![format!("{before_wrap},"), format!("{tool}({ellipsis},")]
         } else {
             vec![text.to_string(), format!("{tool}({ellipsis})")]
         }
     }
 
-    /// The second row of the first scripted call, such as `memo: "May")` below `pay(acme,`.
+    /// The wrapped end of the first scripted call, such as `memo: "May")`. `None` if that call does not wrap.
     pub(super) fn rest_of_call_label(&self, agent: AgentId) -> Option<Label> {
-        let (_, second_row) = split_call(self.script(agent).first()?)?;
-        let forms = ArgumentText::parse(second_row).forms(self.scene.appearance, None);
+        let (_, after_wrap) = split_call(self.script(agent).first()?)?;
+        let forms = ArgumentText::parse(after_wrap).forms(self.scene.appearance, None);
         Some(self.empty_label().with_required(ORIGINAL_ROLE, forms.iter().map(|form| format!(" {form})"))))
     }
 
-    // ── A call in one row ──
+    // ── The one-row layout, for a stage that also draws a pinned key's record ──
 
     /// A call's heading and wording in one row: `model writes "March invoice"`.
     ///
     /// If room is short, `writes` is dropped first, and then the wording is shortened.
     pub(super) fn one_row_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with_required(StyleRole::Title, [MODEL]);
-        let wording = self.longest_fitting_wording(agent, call, label.required_columns() + " ".len());
+        let wording: Option<String> = self.longest_fitting_wording(agent, call, label.required_columns() + " ".len());
 
         let is_changed = self.differs_from_original(agent, call);
         let verbs: &[&str] = if is_changed { &REWORDING_VERBS } else { &["writes"] };
         let label = label.with_optional(FieldRank::Medium, StyleRole::Text, verbs.iter().copied());
 
-        // The wording is already fitted, so the label gets no other forms of it.
+        // The wording is already fitted, so this list has at most one form.
         let forms = wording.as_slice();
         if self.compares_keys_or_arguments() {
             self.with_solid_background(label, wording_role(is_changed), forms)
@@ -216,7 +215,7 @@ impl Stage<'_> {
         first_fitting(&forms, room).or(forms.last()).cloned()
     }
 
-    // ── The wording as a single value, for one-row calls and comparison pages ──
+    // ── The wording as a single value, for the one-row layout and for pages that compare calls ──
 
     /// The forms of the wording's first value, such as `"March invoice"`.
     pub(super) fn quoted_wording_forms(&self, agent: AgentId, call: ModelCall) -> Vec<String> {
@@ -259,19 +258,20 @@ impl Stage<'_> {
     }
 
     /// Whether to show the model reading this attempt's timeout. It is shown if the next call is scripted, or is the
-    /// first call with a rewording or a drift.
-    pub(super) fn shows_model_after(&self, agent: AgentId, attempt: u32) -> bool {
+    /// first with changed arguments. The circumstance `model-rewords` changes them from attempt 2, and a strategy's
+    /// drift changes them from any attempt that it names.
+    pub(super) fn shows_model_reading_timeout(&self, agent: AgentId, attempt: u32) -> bool {
         let trace = self.scene.trace;
         let strategy = trace.strategy_of(agent);
         if attempt >= strategy.max_attempts.get() {
             return false;
         }
 
-        // Attempts count from 1, so `attempt` is also the index of the next attempt's text.
-        let is_next_scripted = self.script(agent).len() > attempt as usize;
-        let rewording_starts_next = attempt == 1 && trace.spec().rewording().is_some();
+        let next_attempt = attempt + 1;
+        let is_next_scripted = self.script(agent).len() >= next_attempt as usize;
+        let rewording_starts_next = next_attempt == 2 && trace.spec().rewording().is_some();
         let drift = strategy.drift.as_ref().filter(|drift| !drift.args.is_empty());
-        let drift_starts_next = drift.is_some_and(|drift| drift.from_attempt.get() == attempt + 1);
+        let drift_starts_next = drift.is_some_and(|drift| drift.from_attempt.get() == next_attempt);
         is_next_scripted || rewording_starts_next || drift_starts_next
     }
 
@@ -289,7 +289,7 @@ impl Stage<'_> {
     /// Whether a call's wording is free text such as a description, and not a value such as the amount.
     pub(super) fn is_wording_free_text(&self, agent: AgentId, call: ModelCall) -> bool {
         let trace = self.scene.trace;
-        // A script and a rewording always count as free text. Only a drift is checked for which arguments it changes.
+        // A script and `model-rewords` always count as free text. A drift counts only if it changes nothing but prose.
         self.scripted_text(agent, call).is_some()
             || trace.spec().rewording().is_some()
             || trace.strategy_of(agent).drift.as_ref().is_some_and(changes_only_prose)
@@ -304,7 +304,7 @@ impl Stage<'_> {
         self.script(agent).get(call.attempt as usize - 1)
     }
 
-    /// The value in the first scripted text that differs from `text`.
+    /// The value in the first scripted text that differs from `text`, such as `"June"` for `memo: "May"`.
     fn contrasting_scripted_value(&self, agent: AgentId, text: &Text) -> Option<&str> {
         let other = self.script(agent).iter().find(|other| *other != text)?;
         Some(ArgumentText::parse(other).value)

@@ -127,7 +127,7 @@ impl Stage<'_> {
 
     /// `attempt 1 ▰▰▰▰▱▱ 18 s left`. As room shrinks, it loses the word "left", then the gauge, and then the time.
     fn countdown(&self, label: Label, attempt: PendingAttempt, columns: u16) -> LineBuilder {
-        // The time is padded to its width at the start, so that nothing moves when `10 s` becomes `9 s`.
+        // The time is padded to the width of the full timeout, so that nothing moves when `10 s` becomes `9 s`.
         let time_columns = precise_duration(attempt.timeout()).len();
         let time = format!(" {:>time_columns$}", precise_duration(attempt.deadline.since(self.scene.snapshot.at)));
         if label.required_columns() + width(&time) > usize::from(columns) {

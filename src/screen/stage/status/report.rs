@@ -124,7 +124,7 @@ fn texts_with_operation_ids(scene: &Scene<'_>, missing: &str) -> Option<Vec<Stri
 fn choice_of_person(scene: &Scene<'_>) -> Option<&'static str> {
     for agent in scene.trace.agents() {
         if let Some((reported_at, Report::UnknownEscalate)) = scene.snapshot.report_of(agent)
-            && let Some(decision) = steps::latest_person_decision(scene.trace, agent, scene.all_events_shown_until())
+            && let Some(decision) = steps::latest_person_decision(scene.trace, agent, scene.last_complete_instant())
             && let StepKind::PersonDecides { found: effect_in_ledger, is_accepted: true } = decision.kind
             && reported_at <= decision.at
         {

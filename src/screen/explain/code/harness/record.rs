@@ -1,7 +1,7 @@
 //! Writes the lines of the harness's pseudocode that use a pinned key's record. The pseudocode calls the record `op`.
 //!
-//! The record changes the harness in two ways. Before an attempt, it may answer or stop the call. After an attempt, it
-//! allows the report "failed" only if no attempt can have taken effect, and otherwise makes that report "unknown".
+//! Before an attempt, the record may answer or stop the call. After an attempt, it allows the report "failed" only with
+//! proof that no attempt took effect. Without that proof, the report is "unknown".
 //!
 //! A check appears only if the run can need it. Here is the pseudocode of an agent that can restart. Each line that
 //! this file writes has its [`HarnessLineId`] on the right. The caller sorts all lines by those IDs.
@@ -19,20 +19,16 @@
 //! return "unknown: escalate"                     Exhausted
 //! ```
 //!
-//! In the pseudocode, "refused" means that the service answered and rejected the request. Any connection error is
-//! called "reset". A key is "too old" once the service may have forgotten it.
+//! "Refused" means that the service answered and rejected the request. A key is "too old" once the service may have
+//! forgotten it.
 //!
-//! The strategy above gives up on a refusal, so it checks for refusals after `send`. Any other strategy gets that check
-//! before `send` instead, in these words:
+//! A `Reaction` is what a strategy does about an attempt's result. It retries, or reports "completed", "failed"
+//! (`Fail`) or "unknown" (`Escalate`). `code_for` turns a reaction into pseudocode, such as `return "failed"`.
 //!
-//! ```text
-//!   if op was always refused: return "failed"    RecordFailed
-//! ```
-//!
-//! If the service takes no keys, the harness *sends once*: it never repeats a request that may have taken effect.
+//! The end of the file says which of these lines the screen hides or highlights.
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
-use retryscope_core::internal::names::{MessageNames as AttemptResult, RATE_LIMITED, REFUSED, RESET};
+use retryscope_core::internal::names::{MessageNames, RATE_LIMITED, REFUSED, RESET};
 use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use retryscope_core::internal::steps::wait_before_resend;
 use retryscope_core::model::strategy::Reaction;
@@ -46,7 +42,7 @@ use super::{
 const AMOUNT: &str = "amountCents";
 /// The most columns of an argument's name.
 const NAME_COLUMNS: usize = 16;
-/// The condition under which a record allows "failed".
+/// How the pseudocode says that no attempt can have taken effect.
 const NO_EFFECT: &str = "nothing can have run";
 
 pub(super) fn lines(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
@@ -56,6 +52,7 @@ pub(super) fn lines(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, Str
 fn before_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
     let stop = if stops_with_break(spec) { "break" } else { code_for(Reaction::Escalate) };
     let args_changed = material_name(spec, pin).map(|name| format!("{name} changed"));
+    // If the service takes no keys, the harness *sends once*: it never repeats a request that may have taken effect.
     let cannot_resend = if pin.sends_once() { "already sent" } else { "key too old" };
 
     let mut lines = Vec::new();
@@ -78,11 +75,37 @@ fn before_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, Strin
         lines.push((HarnessLineId::CannotResend, format!("if {condition}: {stop}")));
     }
 
-    // The strategy may retry after a refusal. If every attempt was refused, the record stops that retry.
+    // Once every attempt has been refused, the record holds "failed" as the final result. So even if the strategy
+    // retries, its next attempt returns "failed" without sending. A strategy that fails on a refusal needs no such
+    // line, because it has already returned.
     if !fails_on_refusal(spec) {
         lines.push((HarnessLineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
     lines
+}
+
+fn fails_on_refusal(spec: &RunSpec) -> bool {
+    spec.settings().strategy.on_refused == Reaction::Fail
+}
+
+/// Whether a check can stop the call with `break`, which leads to the `return` after the loop. Some strategies return
+/// "completed" there. That would be wrong for a stopped call, so each check then needs its own `return`.
+fn stops_with_break(spec: &RunSpec) -> bool {
+    after_last_attempt(&spec.settings().strategy) != Reaction::Completed
+}
+
+/// Whether an attempt can start although the record already holds a success. An agent returns as soon as it sees a
+/// success, so this needs a second agent, or an agent that starts over. An agent starts over after a crash, or if a
+/// later step fails (`TurnRepeats`).
+fn can_start_after_success(spec: &RunSpec) -> bool {
+    let settings = spec.settings();
+    has_circumstance(spec, CircumstanceKind::TurnRepeats)
+        || settings.strategy.crash.is_some()
+        || !settings.others.is_empty()
+}
+
+fn has_circumstance(spec: &RunSpec, kind: CircumstanceKind) -> bool {
+    spec.circumstances().iter().any(|circumstance| circumstance.kind() == kind)
 }
 
 fn after_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
@@ -90,18 +113,18 @@ fn after_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String
     let failed = code_for(Reaction::Fail);
     let mut lines = Vec::new();
 
-    // A result on which the strategy gives up (`Fail`) returns "failed" only with proof that no attempt took effect:
+    // Suppose that the strategy fails on a refusal or on a connection error ("reset"). The record adds a condition:
     // `if refused or reset, and nothing can have run: return "failed"`
     let mut provable_failures = results_leading_to(strategy, &[Reaction::Fail]);
     provable_failures.retain(|result| may_prove_no_effect(result, pin));
     if provable_failures == [REFUSED] {
-        // Usually a refusal is the only such result, which allows a shorter wording.
+        // This is the usual case, which has a shorter wording for "refused, and nothing can have run".
         lines.push((HarnessLineId::Fail, format!("if all attempts refused: {failed}")));
     } else if !provable_failures.is_empty() {
         lines.push((HarnessLineId::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
     }
 
-    // Without that proof, the result falls through to the next line, which it shares with the results that escalate:
+    // If an attempt may have run, those results give "unknown". So do the results on which the strategy escalates.
     // `if refused or reset: return "unknown: escalate"`
     let results_reported_as_unknown = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
     if !results_reported_as_unknown.is_empty() {
@@ -120,13 +143,14 @@ fn after_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String
 }
 
 /// Whether this result can ever prove that its attempt had no effect. A timeout, for example, never can.
-fn may_prove_no_effect(result: &AttemptResult, pin: &PinOptions) -> bool {
+///
+/// A result is identified by the constant that holds its names. `RATE_LIMITED` holds "rate limited" and "429".
+fn may_prove_no_effect(result: &MessageNames, pin: &PinOptions) -> bool {
     match *result {
         // A refusal is proof. So is one kind of reset: a failure to connect.
         REFUSED | RESET => true,
-        // An SDK can send a request that charges, resend it, and get a 429. So a 429 is normally no proof.
-        //
-        // The exception is a harness that sends once, because it assumes that its SDK never resends.
+        // A 429 is proof only for a harness that sends once, which assumes that its SDK never resends. Otherwise, the
+        // SDK's first request may have charged, and only its second request got the 429.
         RATE_LIMITED => pin.sends_once(),
         _ => false,
     }
@@ -168,6 +192,8 @@ fn material_name(spec: &RunSpec, pin: &PinOptions) -> Option<String> {
     Some(fit(&truncated_name(name), NAME_COLUMNS, "…"))
 }
 
+// ── Hiding and highlighting the lines ──
+
 /// Whether a line is among the first to be hidden if the listing is too long for its area.
 pub(super) fn is_hidden_first(id: HarnessLineId, pin: &PinOptions) -> bool {
     match id {
@@ -203,27 +229,4 @@ fn return_line_of_check(spec: &RunSpec, check: HarnessLineId) -> HarnessLineId {
 /// The `return` to highlight after the record has answered "failed", because every attempt was refused.
 pub(super) fn line_of_stored_failure(spec: &RunSpec) -> HarnessLineId {
     if fails_on_refusal(spec) { HarnessLineId::Fail } else { HarnessLineId::RecordFailed }
-}
-
-fn fails_on_refusal(spec: &RunSpec) -> bool {
-    spec.settings().strategy.on_refused == Reaction::Fail
-}
-
-/// Whether a check can stop the call with `break`. It cannot if the line after the loop returns "completed".
-fn stops_with_break(spec: &RunSpec) -> bool {
-    after_last_attempt(&spec.settings().strategy) != Reaction::Completed
-}
-
-/// Whether an attempt can start although the record already holds a success. An agent returns as soon as it sees a
-/// success, so this needs a second agent, or an agent that starts over. An agent starts over after a crash, or if a
-/// later step fails (`TurnRepeats`).
-fn can_start_after_success(spec: &RunSpec) -> bool {
-    let settings = spec.settings();
-    has_circumstance(spec, CircumstanceKind::TurnRepeats)
-        || settings.strategy.crash.is_some()
-        || !settings.others.is_empty()
-}
-
-fn has_circumstance(spec: &RunSpec, kind: CircumstanceKind) -> bool {
-    spec.circumstances().iter().any(|circumstance| circumstance.kind() == kind)
 }

@@ -108,7 +108,7 @@ fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) 
         return because_of_id("the harness sends it");
     }
 
-    // A hashed key ignores the operation ID. So credit the ID if a hashed key would lose the second effect.
+    // A hashed key ignores the operation ID. So the ID is the cause if a hashed key would lose the second effect.
     if changed.has_pinned_key() && changed.hash_would_suppress_effect_of(second_agent) {
         // Mention the key only if it matters to the service.
         return if changed.trace.scenario().contract.stores_keys() {

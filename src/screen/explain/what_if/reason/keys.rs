@@ -77,7 +77,7 @@ pub(super) fn key_expiry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<St
         return None;
     }
 
-    // Request 1 may have been so slow that it took effect after its retry.
+    // Request 1 may have been so slow that it took effect after its retry. It is then the last in this list.
     let is_overtaken = after.attempts_that_took_effect().last() == Some(&1);
     let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
     let forgets = format!("The service forgets the key after {retention}, so {repeat} looks new.");

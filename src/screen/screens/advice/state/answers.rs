@@ -101,7 +101,7 @@ impl AdviceState {
         *self = Self {
             cursor: questions.iter().position(|question| question.id == current_id).unwrap_or(0),
             questions,
-            run_that_keeps_answers: self.run_that_keeps_answers.clone(),
+            run_expected_on_return: self.run_expected_on_return.clone(),
             selected_contract: self.selected_contract.clone(),
             retention_status: self.retention_status,
             has_described_client: self.has_described_client,

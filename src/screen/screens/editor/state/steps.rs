@@ -1,14 +1,20 @@
 //! The values to which the arrow keys step a field of the editor.
 //!
-//! Each field is a `Row`, and `Row::accepts` lists the *kinds* of value that the field accepts. A step stays within the
-//! current kind if it can, and otherwise goes to the initial value of the adjacent kind. For example, a field that
-//! accepts the constant `forever` or a duration (`Span`) steps forward from `forever` to `30s`, and then to `40s`.
+//! Each field is a `Row`, and `Row::accepts` lists the *kinds* of value that the field accepts:
 //!
-//! The kind `Composite(initial)` is an object or a list, and stepping to that kind puts `initial` in the field. If
-//! `initial` is an object, every object that has all its keys is of that kind. If it is a list, every list is.
+//! | Kind | Holds | Initial value | A step within the kind |
+//! |---|---|---|---|
+//! | `Constant` | One fixed value, such as `forever` | That value | None |
+//! | `Number` | An integer in a range | The minimum | From 3 to 4 |
+//! | `Span` (a released name) | A duration | `30s` | From `30s` to `40s` |
+//! | `Text` | Any string | `""` | None |
+//! | `Composite(initial)` | An object or a list | `initial` | None |
 //!
-//! A step must not lose an object that the user has edited. So before each step, the editor saves the field's value in
-//! [`CustomValues`], and replaces `Row::accepts` with a list in which each saved value is a `Composite` of its own.
+//! A step stays within the current kind if it can, and otherwise goes to the initial value of the adjacent kind. For
+//! example, a field that accepts `forever` or a duration steps forward from `forever` to `30s`, and then to `40s`.
+//!
+//! A step must not lose an object that the user has edited. [`CustomValues`] saves such objects, and offers each one as
+//! a `Composite` of its own, so that the user can step back to it.
 
 use std::collections::BTreeMap;
 
@@ -32,6 +38,8 @@ const INITIAL_DURATION: &str = "30s";
 const CANDIDATES_MAX: usize = 12;
 
 /// The values in one direction, nearest first. The editor takes the first valid one, and `null` removes the field.
+///
+/// `row.accepts` must already include the saved objects, from [`CustomValues::kinds_with_saved_values`].
 pub(super) fn candidates(row: &Row, direction: StepDirection) -> Vec<Value> {
     let current = row.value_or_default().unwrap_or(&Value::Null);
     let nearest = next_across_kinds(row, current, direction);
@@ -46,7 +54,7 @@ fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Op
         return Some(next);
     }
 
-    // The current kind has no further value, so go to the adjacent kind.
+    // Go to the adjacent kind. An absent field has no kind (`None`), and comes before the first kind.
     match (direction, current_kind) {
         (StepDirection::Forward, None) => row.accepts.first().map(initial_value),
         (StepDirection::Forward, Some(index)) => row.accepts.get(index + 1).map(initial_value),
@@ -61,7 +69,8 @@ fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Op
 
 /// The index of the value's kind in `row.accepts`. `None` if no kind matches, as when the field is absent.
 fn exact_or_first_matching_kind(row: &Row, value: &Value) -> Option<usize> {
-    // Two saved strategies can have the same keys, and then each matches both kinds. So prefer an equal object.
+    // If two strategies A and B are saved, the field accepts `[Composite(A), Composite(B)]`. They have the same shape,
+    // so the first match for B would be `Composite(A)`. Look for an equal object first.
     let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(initial) if initial == value));
     exact.or_else(|| first_matching_kind(row, value))
 }
@@ -77,6 +86,8 @@ fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
         ValueKind::Span => value.as_str().is_some_and(|text| text.parse::<SimDuration>().is_ok()),
         ValueKind::Text => value.is_string(),
         ValueKind::Composite(initial) => match (initial, value) {
+            // An object needs every key of `initial`.
+            // For example, `{"a": 5, "b": 2}` is of the kind `Composite({"a": 1})`.
             (Value::Object(initial), Value::Object(value)) => initial.keys().all(|name| value.contains_key(name)),
             (Value::Array(_), Value::Array(_)) => true,
             _ => false,
@@ -140,6 +151,8 @@ pub(super) struct CustomValues {
 
 impl CustomValues {
     /// Saves the row's object or list, in place of any earlier version of it.
+    ///
+    /// `row.accepts` must be the field's original list, in which all versions of an object match the same kind.
     pub(super) fn remember(&mut self, row: &Row) {
         let Some(current @ (Value::Object(_) | Value::Array(_))) = &row.value else { return };
         let saved = self.by_json_pointer.entry(row.pointer.clone()).or_default();
@@ -156,6 +169,9 @@ impl CustomValues {
     }
 
     /// The new list for `row.accepts`. A kind that has saved values is replaced by one `Composite` for each of them.
+    ///
+    /// For example, `[Constant("naive-retry"), Composite(initial)]` becomes
+    /// `[Constant("naive-retry"), Composite(A), Composite(B)]` if the strategies A and B are saved.
     pub(super) fn kinds_with_saved_values(&self, row: &Row) -> Vec<ValueKind> {
         let Some(saved) = self.by_json_pointer.get(&row.pointer) else { return row.accepts.clone() };
         let mut accepted = Vec::new();

@@ -73,7 +73,7 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     write_paragraph(frame, below_goal, &wrap_styled(appearance, StyleRole::Title, target, width_inside_margins(area)))
 }
 
-/// Shortens long code for a small screen, by dropping the lines that are marked as details, topmost first.
+/// Shortens long code for a small screen, by dropping the lines that are marked `is_hidden_first`, topmost first.
 fn without_details(mut code: CodeView) -> CodeView {
     const LINES_MAX: usize = 7;
     while code.lines.len() > LINES_MAX

@@ -119,7 +119,7 @@ fn fitting_headline(input: &ViewInput<'_>, questions: &QuestionList, columns: us
 fn reason_lines(appearance: Appearance, reason: &str, area: Rect) -> impl Iterator<Item = Line<'static>> {
     /// Below this width, a reason may need three rows.
     const NARROW: usize = 74;
-    /// From this width, even the longest reason fits in two rows.
+    /// From this width, even the longest reason fits in two rows. In between, a third row is used if there is room.
     const WIDE: usize = 116;
     /// The rows to allow for all the text above the runs, if the reason has three rows.
     const TEXT_ROWS: u16 = 7;
@@ -214,6 +214,7 @@ fn outcome(input: &ViewInput<'_>, ending: Result<&RunEnding, NoRunReason>, colum
     match ending {
         Ok(ending) => {
             let phrase = best_fit(appearance, &phrases, columns.saturating_sub(GLYPH_COLUMNS));
+            // Quiet and loud duplicates get the same label.
             label_with_caveat(appearance, merge_duplicate_kinds(ending.kind), ending.caveat, phrase)
         }
         Err(_) => LineBuilder::new(appearance).text(StyleRole::Dim, best_fit(appearance, &phrases, columns)),

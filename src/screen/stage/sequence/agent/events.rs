@@ -40,7 +40,7 @@ impl Stage<'_> {
         // If the model writes the retry, show what it sees: `model reads "Error: timed out"`. A lesson page about the
         // saved record leaves this out, so that it does not compete with the record.
         if let EventKind::TimedOut { attempt, .. } = event
-            && self.shows_model_after(agent, attempt)
+            && self.shows_model_reading_timeout(agent, attempt)
             && !self.is_about_record()
             && let Some(error) = self.timeout_error_label(&label)
         {

@@ -57,19 +57,19 @@ impl EffectValues {
         Self { appearance, list }
     }
 
-    /// Keeps only the arguments that `first_call`, the values of the operation's first call, can show in `columns`.
+    /// Keeps only the arguments that the operation's first call can show in `columns`.
     ///
     /// All effects of an operation should list the same arguments, even if a retry has changed their lengths. For
     /// example, if the first call's description does not fit, a duplicate omits its description too, however short.
-    pub(super) fn match_layout_of(&mut self, mut first_call: Self, columns: u16) {
+    pub(super) fn match_layout_of(&mut self, mut first_values: Self, columns: u16) {
         // Prefer `Your parcel arrives today` alone to `Your parcel…` with another value beside it.
-        if first_call.fits_with_whole_main_value(columns) && self.fits_with_whole_main_value(columns) {
-            first_call.keep_main_value_whole();
+        if first_values.fits_with_whole_main_value(columns) && self.fits_with_whole_main_value(columns) {
+            first_values.keep_main_value_whole();
             self.keep_main_value_whole();
         }
 
-        if first_call.main_value_and_amount_fit(columns) {
-            self.keep_values_shown_in(&first_call, columns);
+        if first_values.main_value_and_amount_fit(columns) {
+            self.keep_values_shown_in(&first_values, columns);
         } else {
             // Even the main value and the amount do not fit together.
             self.reduce_to_stub_and_amount(columns);
@@ -81,13 +81,13 @@ impl EffectValues {
         self.label().fit_to_width(columns).into_line().to_string()
     }
 
-    /// Removes each value that `first_call` has no room to show in `columns`.
-    fn keep_values_shown_in(&mut self, first_call: &Self, columns: u16) {
+    /// Removes each value that `first_values` has no room to show in `columns`.
+    fn keep_values_shown_in(&mut self, first_values: &Self, columns: u16) {
         // Values are matched by position, which is impossible if a retry has added or removed an argument.
-        if self.list.len() != first_call.list.len() {
+        if self.list.len() != first_values.list.len() {
             return;
         }
-        for (index, is_shown) in first_call.label().shown_in(columns).into_iter().enumerate().rev() {
+        for (index, is_shown) in first_values.label().shown_in(columns).into_iter().enumerate().rev() {
             if !is_shown {
                 self.list.remove(index);
             }
@@ -166,7 +166,7 @@ impl EffectValue {
     }
 
     fn of_argument(appearance: Appearance, argument: &DisplayedArgument) -> Self {
-        // A single word such as `acme` identifies an effect better than a sentence or a bare `1` does.
+        // A single word such as `acme` identifies an effect better than a sentence, or than `1` without `quantity`.
         let is_single_word = !argument.value.contains(' ');
         let identifies_effect = is_single_word && argument.is_useful_without_name();
         Self {

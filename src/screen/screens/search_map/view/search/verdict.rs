@@ -5,8 +5,9 @@
 //! of run failed.
 //!
 //! A strategy may rely on *assumptions*, such as "the service's work never outlasts its 60 s lock". The search tests an
-//! assumption only if it is plausibly false. If the work takes 90 s, a witness shows the harm, and the assumption has
-//! *failed*. If the work takes 5 s, the search passes, and names the assumption: "That holds, if …".
+//! assumption only if there is a reason to doubt it. If the scenario says that the work takes 90 s, a witness shows the
+//! harm, and the assumption has *failed*. If it says 5 s, the search passes, and names the assumption:
+//! "That holds, if …".
 
 use retryscope_core::internal::assumption::{describe_harm, if_clause_suffix};
 use retryscope_core::internal::coverage;
@@ -56,8 +57,9 @@ fn result_sentence(forbidden_label: &str, findings: &Findings, conclusion: &Sear
     };
     match failure.trigger {
         Trigger::Faults => {
-            let verb = if findings.forbidden > 1 { "end" } else { "ends" };
-            format!("{} of {combinations} {verb} in {forbidden_label}.", thousands(findings.forbidden))
+            let forbidden_run_count = findings.forbidden;
+            let verb = if forbidden_run_count > 1 { "end" } else { "ends" };
+            format!("{} of {combinations} {verb} in {forbidden_label}.", thousands(forbidden_run_count))
         }
         Trigger::Exhaustion => format!("If every attempt fails, the run ends in {forbidden_label}."),
         // "The service accepts this client" is an assumption too. It fails if a required key is missing, for example.

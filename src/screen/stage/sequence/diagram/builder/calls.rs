@@ -194,7 +194,7 @@ impl DiagramBuilder<'_> {
     /// because that text refers to the call's rows: below a quoted call, `attempt 2` becomes `harness sends it`.
     fn add_rows_for_sent_call(&mut self, at: Time, agent: AgentId, key: Option<Key>, args: ArgsId) -> AttemptText {
         let state = &mut self.call_states[agent.index()];
-        // A harness without a pinned key may log no `Called` step. Such a harness sends exactly what the model wrote,
+        // A harness without a pinned key does not always log a `Called` step. It sends exactly what the model wrote,
         // so the call can be recovered from the request.
         if self.trace.spec().key_source_of(agent).pin_options().is_none() {
             state.pending_args.get_or_insert(args);

@@ -3,7 +3,7 @@
 //! A quick message crosses in one row. A slow one leaves in one row, runs down a vertical *lane*, and lands in a later
 //! row. A lane's horizontal position is reused once its message has landed.
 //!
-//! | Message | Rows | Until it arrives, it is in |
+//! | Message | Rows | Field that tracks it until it arrives |
 //! |---|---|---|
 //! | A quick request | Shares the row of its attempt | `unarrived_in_last_row` |
 //! | A quick response | Gets a row when it arrives | `awaiting_row` |
