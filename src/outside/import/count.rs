@@ -6,10 +6,11 @@
 //! |---|---|---|---|
 //! | Two deliveries, each with an `INSERT` | 2 | 0 | `Observed` |
 //! | Two deliveries with status 201, and no writes | 2 | 0 | `Inferred` |
+//! | One delivery with status 201, and one with 500, and no writes | 1 | 1 | `Partial` |
 //! | Only the client's side | 0 | 2 | `Unobserved` |
 //!
-//! An *uncertain* effect is possible, but not proven. In the last row, neither call proves an effect of its own: the
-//! first may have been lost, and the retry may have been deduplicated.
+//! An *uncertain* effect is possible, but not proven. In the last row, the success implies an effect, but the log does
+//! not show which call made it: the first may have been lost, or the retry may have been deduplicated.
 
 mod client;
 mod repeated_errors;
@@ -92,7 +93,7 @@ fn effect_visibility(task: &Task) -> EffectVisibility {
 fn is_graphql_query(task: &Task) -> bool {
     task.operation.ends_with("graphql")
         && task.deliveries().next().is_some()
-        && task.deliveries().all(|delivery| delivery.has_reads && delivery.effect_source.is_none())
+        && task.deliveries().all(|delivery| delivery.has_database_reads && delivery.effect_source.is_none())
 }
 
 const fn has_certain_or_uncertain_effects(delivery: &Delivery) -> bool {

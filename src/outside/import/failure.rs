@@ -87,7 +87,7 @@ pub(super) fn outcome_of_error(message: &str) -> CallOutcome {
 }
 
 /// The outcome of a tool call whose result may report a success or an error.
-pub(super) fn outcome_of_text(result: &str) -> CallOutcome {
+pub(super) fn outcome_of_unflagged_result(result: &str) -> CallOutcome {
     to_outcome(classify_result(result))
 }
 

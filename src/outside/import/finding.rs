@@ -76,7 +76,7 @@ pub struct Finding {
     /// Bounds on the number of effects. The lower bound counts only effects that the log shows.
     pub effects_min: usize,
     pub effects_max: usize,
-    /// How it is known that the calls are one task.
+    /// Whether the log states that the calls are one task, or the importer inferred that.
     pub identity_source: Source,
     /// How the effects were counted. `None` if the log shows none.
     pub effect_source: Option<Source>,
@@ -129,11 +129,9 @@ impl FindingKind {
             return Some(Self::Duplicate);
         }
 
+        // An uncertain effect is one that the log neither shows nor rules out, as after a timeout.
         let may_have_several_effects = effects + task.uncertain_effects > 1;
-        let has_unsafe_repeat = !task.is_safe_to_repeat() && task.calls.iter().any(makes_repeat_suspicious);
-        // Even calls that share a key may create two objects, such as two comments, if the service ignores the key.
-        let may_have_created_two = task.access != Access::Idempotent && responses_suggest_two_objects(task);
-        if may_have_several_effects && (has_unsafe_repeat || may_have_created_two) {
+        if may_have_several_effects && has_sign_of_duplicate(task) {
             return Some(Self::PossibleDuplicate);
         }
 
@@ -146,11 +144,23 @@ impl FindingKind {
     }
 }
 
-/// Whether this call suggests that the repeats in its task may be duplicates.
+/// Whether a task whose effects are uncertain is worth reporting. A repeat alone is not enough, because clients also
+/// repeat requests on purpose.
+fn has_sign_of_duplicate(task: &Task) -> bool {
+    // A repeat is safe if the request is idempotent, such as a `PUT`, or if the calls share a key.
+    if !task.is_safe_to_repeat() && task.calls.iter().any(is_suspicious) {
+        return true;
+    }
+    // A service may ignore the key, so the responses are checked too.
+    task.access != Access::Idempotent && responses_suggest_two_objects(task)
+}
+
+/// Whether this call is a reason to report its task.
 ///
-/// A repeat alone is not suspicious, because clients also repeat successful requests on purpose, for example to poll.
-fn makes_repeat_suspicious(call: &Call) -> bool {
-    // There is evidence of what the call did at the service, and not only of a repeat.
+/// Suppose that a client sends `POST /sync` twice, and gets 200 both times. If the log shows nothing more, the repeat
+/// is presumed to be intended, and neither call is suspicious.
+fn is_suspicious(call: &Call) -> bool {
+    // With a delivery, the effects were counted from what the service did, and that did not rule out a second one.
     if !call.deliveries.is_empty() {
         return true;
     }
@@ -158,7 +168,7 @@ fn makes_repeat_suspicious(call: &Call) -> bool {
     if call.client_view().outcome == ClientOutcome::Ambiguous {
         return true;
     }
-    match call.grouping_reason {
+    match call.link_reason {
         // "201 Created" says that the repeat made something new.
         Some(LinkReason::SamePayloadWithoutFailure) => call.status() == Some(201),
         // The call followed a failure, or shares a name, key or job with an earlier call.
@@ -168,15 +178,16 @@ fn makes_repeat_suspicious(call: &Call) -> bool {
     }
 }
 
-/// Whether two successful responses in a row seem to describe different objects, although their main id is equal.
+/// Whether two successful responses in a row share one id, but differ in another.
 ///
-/// For example, `{"authorId": 7, "commentId": 1}` and `{"authorId": 7, "commentId": 2}` suggest two comments. But if a
-/// `paymentId` is null at first and is filled in later, both responses are taken for the same object.
+/// For example, `{"authorId": 7, "commentId": 1}` is followed by `{"authorId": 7, "commentId": 2}`. The importer cannot
+/// be sure which id names the created object, so this suggests two comments without proving them.
 fn responses_suggest_two_objects(task: &Task) -> bool {
     let successes: Vec<_> =
         task.calls.iter().map(Call::client_view).filter(|view| view.outcome == ClientOutcome::Success).collect();
     successes.windows(2).any(|pair| {
         let (earlier, later) = (&pair[0], &pair[1]);
+        // A `paymentId` that was null and is now set shows an update of the same object.
         earlier.suggests_second_object(later) && !earlier.has_id_filled_in_by(later)
     })
 }
@@ -199,11 +210,12 @@ impl KeyBehavior {
 impl Finding {
     pub(super) fn new(kind: FindingKind, task: &Task, file: &Text) -> Self {
         // The grouping is only as certain as its weakest `LinkReason`. The weakest sorts last, so `max` finds it.
-        let weakest_link = task.calls.iter().filter_map(|call| call.grouping_reason).max();
+        let weakest_link = task.calls.iter().filter_map(|call| call.link_reason).max();
         let calls: Vec<FindingCall> =
             task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(|call| FindingCall::new(call, task)).collect();
         let key = KeyBehavior::of(&task.calls);
-        let evidence = format!("{} {}", effect_evidence(kind, task), identity_evidence(weakest_link));
+        let evidence = format!("{} {}", effect_evidence(kind, task), link_evidence(weakest_link));
+        let printable_name = Text::new(&task.operation);
         let reported = match &task.last_message {
             Some(message) => Some(Text::new(message)),
             None => task.reported_status().map(|status| Text::new(&status.to_string())),
@@ -215,8 +227,7 @@ impl Finding {
             line: calls[0].line,
             trace: task.trace_or_session_id.as_deref().map(Text::new),
             format: task.format.to_string(),
-            // The inner `Text` makes the name printable before its width is measured.
-            tool: Text::new(&fit(&Text::new(&task.operation), TOOL_NAME_WIDTH_MAX, "...")),
+            tool: Text::new(&fit(&printable_name, TOOL_NAME_WIDTH_MAX, "...")),
             attempts: task.attempts().len(),
             key,
             effects_min: task.effect_count(),
@@ -304,7 +315,7 @@ fn effect_evidence(kind: FindingKind, task: &Task) -> String {
 }
 
 /// The sentence that says why the calls are one task.
-const fn identity_evidence(link: Option<LinkReason>) -> &'static str {
+const fn link_evidence(link: Option<LinkReason>) -> &'static str {
     match link {
         None => "",
         Some(LinkReason::SameOperationId) => "The calls belong to one named task.",

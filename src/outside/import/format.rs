@@ -16,7 +16,7 @@ pub(super) enum LogFormat {
     EventLog,
     /// A run that the lab or the simulator saved.
     #[strum(to_string = "record")]
-    Record,
+    SavedRun,
     #[strum(to_string = "OpenAI chat")]
     OpenAiChat,
     #[strum(to_string = "OpenAI Responses")]

@@ -169,7 +169,7 @@ impl Summary {
     fn coverage(&self) -> String {
         let number = |count: usize| thousands(count as u64);
 
-        // The noun is repeated only after spans: "Read 40 calls: 6 may write", but "Read 90 spans: 6 calls may write".
+        // Spans are not calls, so name the unit after them: "Read 90 spans: 6 calls may write".
         let writes = if self.spans == 0 { number(self.writes) } else { counted(self.writes, "call") };
         let input = self.describe_input();
         format!(

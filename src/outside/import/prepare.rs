@@ -17,7 +17,7 @@ const REDIRECT_WINDOW_NS: u64 = 500 * MILLISECOND_NS;
 
 pub(super) fn for_display(task: &mut Task) {
     // A run that the lab or the simulator saved is shown as it is.
-    if task.format == LogFormat::Record {
+    if task.format == LogFormat::SavedRun {
         return;
     }
     merge_redirects(task);
@@ -43,7 +43,7 @@ fn merge_redirects(task: &mut Task) {
         if let Some(call) = task.calls.last_mut()
             && is_followed_redirect(call, &next)
         {
-            *call = Call { sent_at: call.sent_at, grouping_reason: call.grouping_reason, line: call.line, ..next };
+            *call = Call { sent_at: call.sent_at, link_reason: call.link_reason, line: call.line, ..next };
             followed += 1;
         } else {
             task.calls.push(next);
@@ -68,8 +68,9 @@ fn is_followed_redirect(call: &Call, next: &Call) -> bool {
 
 /// Shifts the service's times if a request or a response would otherwise arrive before it was sent.
 ///
-/// For example, the client logs a call from 100 to 150 ms, and the service logs it from 10 to 40 ms. The shift must be
-/// at least 90 ms and at most 110 ms, so 100 ms is chosen.
+/// For example, the client logs a call from 100 to 150 ms, and the service logs it from 10 to 40 ms. The request cannot
+/// arrive before 100 ms, so the shift is at least 90 ms. The response cannot leave after 150 ms, so the shift is at
+/// most 110 ms. The middle, 100 ms, is chosen.
 fn align_clocks(task: &mut Task) {
     let Some(least_shift) = least_clock_shift(task) else { return };
     let greatest_shift = greatest_clock_shift(task);
@@ -165,8 +166,8 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
         let mut next = Call { deliveries: vec![delivery], ..call.clone() };
         if let Some(previous) = requests.last_mut() {
             let estimated_sent_at = arrived_at.saturating_sub(latency);
-            // The client did not log why its library gave up on the previous request. If the service had responded
-            // with 429 or 5xx by then, that error is taken for the reason. Otherwise a timeout is assumed.
+            // The client did not log how the previous request ended, so infer that. It ended with the service's 429 or
+            // 5xx, if the service sent one before the resend arrived. Otherwise it timed out.
             let previous_delivery = &previous.deliveries[0];
             if let Some(status @ (429 | 500..)) = previous_delivery.status
                 && let Some(error_at) = previous_delivery.responded_at
@@ -186,6 +187,10 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
     requests
 }
 
+/// Tells the user how the effects were counted. In these notes, a "write" is a database write, such as an `INSERT`.
+///
+/// The best source for a count is the database writes that the service logged. Without them, the effects are `Inferred`
+/// from successful responses. If those prove too little as well, the task has no `effect_source`.
 fn note_effects(task: &mut Task) {
     // If the effects were counted from the ids in the client's responses, the task already has a note saying so.
     let is_already_noted = task.deliveries().any(|delivery| delivery.is_inferred_from_response);
@@ -197,13 +202,17 @@ fn note_effects(task: &mut Task) {
         ),
         Some(_) => {}
     }
-    let has_more_writes_than_effects = task
-        .deliveries()
-        .any(|delivery| delivery.write_count > 1 && delivery.write_count > delivery.effect_times.len());
-    if has_more_writes_than_effects {
+    let has_merged_database_writes = task.deliveries().any(|delivery| {
+        delivery.database_write_count > 1 && delivery.database_write_count > delivery.effect_times.len()
+    });
+    if has_merged_database_writes {
         task.add_note("Several writes in one request count as one effect. Pass --effect to count a particular write.");
     }
-    if task.calls.iter().any(|call| call.grouping_reason.is_some_and(|reason| !reason.is_certain())) {
+
+    // For example, a reworded call after a failure may be a retry, or a new operation.
+    let may_include_another_task =
+        task.calls.iter().any(|call| call.link_reason.is_some_and(|reason| !reason.is_certain()));
+    if may_include_another_task {
         task.add_note(
             "A later call may belong to another task, so its effects are not counted. Pass --task-field to decide.",
         );
@@ -213,6 +222,10 @@ fn note_effects(task: &mut Task) {
     }
 }
 
+/// Tells the user what the log lacks.
+///
+/// The client's side of a call has two parts, and either may be missing. `is_logged_by_client` says that the log has
+/// the sending, and `end` holds the result.
 fn note_gaps(task: &mut Task) {
     if !task.has_timestamps {
         task.add_note("The log has no usable timestamps. Events are shown in order, all at time 0.");
@@ -225,13 +238,14 @@ fn note_gaps(task: &mut Task) {
         task.add_note(format!("The log lacks the client's side of {}.", counted(service_only, "request")));
     }
 
-    // `is_logged_by_client` only says that the sending was logged. An event log can have `answered` without `sent`.
     note_calls(task, "The log lacks the sending time of", |call| !call.is_logged_by_client && call.end.is_some());
     note_calls(task, "The log has no result for", |call| call.is_logged_by_client && call.end.is_none());
     note_calls(task, "No connection was made, and so no effect, for", |call| {
         call.outcome() == Some(CallOutcome::NotSent)
     });
     note_calls(task, "The log hides or lacks the idempotency key of", |call| call.key == LoggedKey::Unknown);
+
+    // A delivery that was only inferred from the client's response does not come from the service's log.
     let has_service_side = task.effect_visibility != EffectVisibility::Unobserved
         && task.deliveries().any(|delivery| !delivery.is_inferred_from_response);
     if has_service_side {

@@ -1,7 +1,8 @@
 //! Completes the count of a task's effects from the service's side of a log.
 //!
 //! An earlier pass has given a delivery an effect if the log shows a database write, or a successful *downstream call*,
-//! such as a shop's call to its payment service. This file mainly judges the remaining deliveries.
+//! such as a shop's call to its payment service. This file mainly judges the remaining deliveries. Here, a *write*
+//! always means a database write.
 //!
 //! Suppose that a delivery has status 201, and no write in the log. What that means depends on the task's [`Source`]:
 //!
@@ -125,7 +126,7 @@ fn judge_success(
 
     let is_idempotent = access == Access::Idempotent;
     // A service can recognise a repeat by its key, or by finding the first result in its database.
-    let may_be_recognised = known_effects.has_key(key) || delivery.has_reads;
+    let may_be_recognised = known_effects.has_key(key) || delivery.has_database_reads;
     // A queue may redeliver a message on purpose, so the consumer may deduplicate too.
     let is_message = delivery.consumer.is_some();
     match source {

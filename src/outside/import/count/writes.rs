@@ -25,7 +25,7 @@ pub(super) fn discount_writes_of_replays(task: &mut Task) {
         if has_weaker_write_kind || replay_mark_overrules_effects(delivery) {
             delivery.effect_times.clear();
             delivery.uncertain_effects = 0;
-            delivery.write_count = 0;
+            delivery.database_write_count = 0;
         }
     }
 
@@ -59,10 +59,10 @@ fn replay_mark_overrules_effects(delivery: &Delivery) -> bool {
 /// If an effect took three inserts in one delivery, another delivery's single insert may be only an audit entry.
 fn remove_effects_with_fewer_writes(task: &mut Task, removal: Removal) {
     let with_one_effect = task.deliveries().filter(|delivery| delivery.effect_times.len() == 1);
-    let Some(writes_per_effect) = with_one_effect.map(|delivery| delivery.write_count).max() else { return };
+    let Some(writes_per_effect) = with_one_effect.map(|delivery| delivery.database_write_count).max() else { return };
     for delivery in deliveries_with_effects(task) {
         // With a count of 0, the effect does not come from database writes, so there is nothing to compare.
-        if delivery.write_count > 0 && delivery.write_count < writes_per_effect {
+        if delivery.database_write_count > 0 && delivery.database_write_count < writes_per_effect {
             truncate_effects(delivery, 0, removal);
         }
     }

@@ -17,7 +17,7 @@ impl From<LogFormat> for old::Form {
             LogFormat::Otlp => Self::Otlp,
             LogFormat::Jaeger | LogFormat::Zipkin => Self::Jaeger,
             LogFormat::Har => Self::Har,
-            LogFormat::Record => Self::Record,
+            LogFormat::SavedRun => Self::Record,
             _ => Self::Lines,
         }
     }
@@ -50,7 +50,7 @@ impl From<&old::Task> for Task {
             old::Form::Jaeger => LogFormat::Jaeger,
             old::Form::Har => LogFormat::Har,
             old::Form::Lines => LogFormat::EventLog,
-            old::Form::Record => LogFormat::Record,
+            old::Form::Record => LogFormat::SavedRun,
         };
         let lookup = |look: &old::Look| Lookup {
             at: look.at,
@@ -131,7 +131,7 @@ impl From<&Delivery> for old::Served {
             to: delivery.responded_at,
             status: delivery.status,
             effects: delivery.effect_times.clone(),
-            writes: delivery.write_count,
+            writes: delivery.database_write_count,
             open: delivery.uncertain_effects,
             replayed: delivery.is_replay,
             lost: delivery.is_response_lost,
@@ -147,7 +147,7 @@ impl From<&old::Served> for Delivery {
             responded_at: served.to,
             status: served.status,
             effect_times: served.effects.clone(),
-            write_count: served.writes,
+            database_write_count: served.writes,
             uncertain_effects: served.open,
             is_replay: served.replayed,
             is_response_lost: served.lost,

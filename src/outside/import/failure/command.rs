@@ -7,19 +7,17 @@
 //! | Outcome | Meaning | May the write have had an effect? |
 //! |---|---|---|
 //! | `NotSent`, `DEFINITE_REJECTION` (status 400) | It never started, or was refused. | No |
-//! | `UnexplainedError` | It reported an error of unknown cause. | Assumed not |
+//! | `UnexplainedError` | It reported an error of unknown cause. | Only if the agent later repeats it unchanged |
 //! | `TimedOut`, `AmbiguousError` | Its result is unknown. | Yes: the outcome is *ambiguous* |
-//!
-//! If the agent repeats a write after an `UnexplainedError`, a later pass may still report a possible duplicate.
 
 mod curl;
 mod output;
 
 pub(in crate::import) use self::output::ShellOutput;
 use super::error_lines::{
-    ambiguous_request_failure_in, has_output_before_error, request_failure_in, says_program_did_not_start,
+    ambiguous_network_or_http_error_in, has_output_before_error, network_or_http_error_in, says_program_did_not_start,
 };
-use super::{classify_error, outcome_of_text, to_outcome};
+use super::{classify_error, outcome_of_error, outcome_of_unflagged_result};
 use crate::evidence::reader::Reason;
 use crate::import::shell::{OutputVisibility, Preconditions, ProgramKind};
 use crate::import::task::CallOutcome;
@@ -62,8 +60,8 @@ impl PlaceInCommand {
         if is_still_running || output.has_timed_out() {
             return CallOutcome::TimedOut;
         }
-        // If `cd app && curl ...` finds no such directory, the write never runs. This check needs the
-        // whole output, so it is skipped if the result has only the latest part.
+        // If `cd app && curl ...` finds no such directory, the write never runs. Only the whole output can show
+        // that. An agent that polls a long-running command gets just the latest part.
         let exited_with_error = output.exit_code.is_some_and(|code| code != 0);
         if exited_with_error && output.is_whole && self.preconditions.are_unmet(output.text) {
             return CallOutcome::NotSent;
@@ -72,10 +70,13 @@ impl PlaceInCommand {
         if self.is_detached && !output.is_error {
             return CallOutcome::TimedOut;
         }
+        // A killed command may already have sent its request. Prefer a specific cause, such as a printed timeout.
         if output.was_killed() {
-            return ambiguous_request_failure_in(output.text_without_header()).unwrap_or(CallOutcome::AmbiguousError);
+            return ambiguous_network_or_http_error_in(output.text_without_header())
+                .unwrap_or(CallOutcome::AmbiguousError);
         }
 
+        // curl's failures can be read more exactly. For example, its error 7 means that it could not connect.
         if let ProgramKind::Curl { prints_status } = self.program_kind
             && let Some(failure) = curl::failure(self, output, prints_status)
         {
@@ -88,11 +89,13 @@ impl PlaceInCommand {
     /// `curl ... | tail` exits with 0 even if curl fails.
     fn outcome_without_error_flag(&self, output: ShellOutput<'_>) -> CallOutcome {
         let printed = output.text_without_header();
-        let outcome = outcome_of_text(printed.trim());
+        let outcome = outcome_of_unflagged_result(printed.trim());
         if outcome.is_success() {
-            return failure_in_trailing_json(printed).unwrap_or(outcome);
+            return json_error_in_last_line(printed).unwrap_or(outcome);
         }
-        // An error in JSON is taken for the service's response to the write. Any other may come from any command.
+
+        // The text reports an error. If the output is JSON from its very start, as in `{"error": "invalid amount"}`,
+        // it is taken for the service's response to this write. Other text may come from any command in the line.
         let is_json_response = printed.trim_start().starts_with('{');
         if is_json_response { outcome } else { self.outcome_after_error(output) }
     }
@@ -105,7 +108,7 @@ impl PlaceInCommand {
             return CallOutcome::DEFINITE_REJECTION;
         }
         // After a failure such as a timeout, the write may have had an effect, whichever command reported the failure.
-        let request_failure = request_failure_in(printed);
+        let request_failure = network_or_http_error_in(printed);
         if let Some(outcome) = request_failure
             && outcome.is_ambiguous()
         {
@@ -131,16 +134,15 @@ impl PlaceInCommand {
         }
         // A stack trace shows a crash, so its wording, such as "not found", is not taken for a service's refusal.
         let has_stack_trace = printed.contains("Traceback (most recent") || printed.contains("\n    at ");
-        if has_stack_trace { CallOutcome::UnexplainedError } else { to_outcome(classify_error(printed)) }
+        if has_stack_trace { CallOutcome::UnexplainedError } else { outcome_of_error(printed) }
     }
 }
 
-/// Finds a JSON error in the last line of an output that otherwise looks successful.
-///
-/// The error may be another command's. So it is returned only if a repeat of this write can then still be reported as a
-/// possible duplicate. That is true of an ambiguous or unexplained error, but a refusal would rule out the effect.
-fn failure_in_trailing_json(printed: &str) -> Option<CallOutcome> {
+/// Finds an error such as `{"error": "timed out"}` in the last line, after output that looks successful.
+fn json_error_in_last_line(printed: &str) -> Option<CallOutcome> {
     let json = printed.trim_end().lines().next_back().filter(|line| line.starts_with('{'))?;
-    let outcome = outcome_of_text(json);
-    (outcome.is_ambiguous() || outcome == CallOutcome::UnexplainedError).then_some(outcome)
+    let outcome = outcome_of_unflagged_result(json);
+    // The last line may be another command's. So ignore a refusal, which would wrongly rule out this write's effect.
+    let is_error_with_possible_effect = outcome.is_ambiguous() || outcome == CallOutcome::UnexplainedError;
+    is_error_with_possible_effect.then_some(outcome)
 }

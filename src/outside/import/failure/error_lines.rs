@@ -8,7 +8,7 @@ use crate::import::task::CallOutcome;
 const LINES_AT_EACH_END: usize = 12;
 
 /// The transport failure or HTTP error that a text reports.
-pub(super) fn request_failure_in(text: &str) -> Option<CallOutcome> {
+pub(super) fn network_or_http_error_in(text: &str) -> Option<CallOutcome> {
     let failures = first_and_last_lines(text).map(classify_error).filter(|error| {
         // The program reports that its request made no connection, or got a 4xx status.
         let is_refusal = matches!(error.reason, Reason::ToolReportsNotSent | Reason::ToolReports4xx(_));
@@ -19,9 +19,9 @@ pub(super) fn request_failure_in(text: &str) -> Option<CallOutcome> {
     failures.max_by_key(|error| error.reason).map(to_outcome)
 }
 
-/// Like [`request_failure_in`], but only a failure that may have followed an effect.
-pub(super) fn ambiguous_request_failure_in(text: &str) -> Option<CallOutcome> {
-    request_failure_in(text).filter(|outcome| outcome.is_ambiguous())
+/// Like [`network_or_http_error_in`], but only a failure that may have followed an effect.
+pub(super) fn ambiguous_network_or_http_error_in(text: &str) -> Option<CallOutcome> {
+    network_or_http_error_in(text).filter(|outcome| outcome.is_ambiguous())
 }
 
 /// Whether a failed command printed an ordinary line first, such as "Sent to Ann", and so may have done some work. If

@@ -52,7 +52,7 @@ impl Proposal {
             self.infer_from_second_effect(&second_effect);
         } else if task.deliveries().any(|delivery| delivery.is_replay) {
             // A run that the lab or the simulator saved states its replays. In other logs, they may be guesses.
-            let certainty = if task.format == LogFormat::Record { Certainty::Observed } else { Certainty::Inferred };
+            let certainty = if task.format == LogFormat::SavedRun { Certainty::Observed } else { Certainty::Inferred };
             self.explain("contract", "keyed", certainty, "a repeated request had no new effect");
         } else {
             self.explain("contract", "keyed", Certainty::Default, "no repeated key was seen at the service");

@@ -113,11 +113,11 @@ impl CallEvidence<'_> {
 
     fn request_fate(&self) -> RequestDelivery {
         let call = self.call;
-        let Some(first) = self.logged_arrival else { return self.request_fate_without_arrival() };
+        let Some(first) = self.logged_arrival else { return self.fate_if_never_arrived() };
         // The request arrived, but the connection was reset, and there was no effect. A simulated arrival would cause
         // an effect. So this call is treated as if its request had never arrived.
         if self.is_known_to_have_no_effect() && call.outcome() == Some(CallOutcome::ConnectionReset) {
-            return self.request_fate_without_arrival();
+            return self.fate_if_never_arrived();
         }
 
         // Several arrivals are simulated as evenly spaced copies.
@@ -135,7 +135,7 @@ impl CallEvidence<'_> {
     }
 
     /// The fate of a request that has no logged arrival to simulate.
-    fn request_fate_without_arrival(&self) -> RequestDelivery {
+    fn fate_if_never_arrived(&self) -> RequestDelivery {
         if self.call.outcome() == Some(CallOutcome::NotSent) {
             return RequestDelivery::Refused;
         }
@@ -162,6 +162,7 @@ impl CallEvidence<'_> {
 
         // `BothRun` means that the service runs two requests with one key, if they are in progress at the same time.
         // To reproduce such a duplicate, this request must arrive before the service has finished the retry.
+        // Halfway through the retry is safely before that.
         let must_overlap_retry = self.next_sent_at.is_some() && contract.in_progress == InProgress::BothRun;
         let delay = if must_overlap_retry { delay.min(self.time_until_retry_is_half_processed()) } else { delay };
         (delay > self.scenario_without_faults.network.latency).then_some(delay)
@@ -233,6 +234,11 @@ impl CallEvidence<'_> {
     fn unusual_latency(&self, ns: u64) -> Option<SimDuration> {
         let normal = self.scenario_without_faults.network.latency;
         let latency = rounded_duration(ns);
-        (latency > normal + normal + JITTER || normal > latency + latency + JITTER).then_some(latency)
+        let is_much_slower = latency > normal + normal + JITTER;
+        if is_much_slower {
+            return Some(latency);
+        }
+        let is_much_faster = normal > latency + latency + JITTER;
+        is_much_faster.then_some(latency)
     }
 }

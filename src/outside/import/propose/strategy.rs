@@ -223,7 +223,7 @@ fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
     if task.calls.iter().all(|call| call.key == LoggedKey::Absent) {
         return match task.format {
             // A run that the lab or the simulator saved lists its keys. Other logs may leave them out.
-            LogFormat::Record => (KeyPolicy::None, Certainty::Observed, "no call has a key"),
+            LogFormat::SavedRun => (KeyPolicy::None, Certainty::Observed, "no call has a key"),
             _ => (KeyPolicy::None, Certainty::Inferred, "no key was logged; --key-attribute names another field"),
         };
     }

@@ -174,7 +174,7 @@ impl EventLog {
         }
         let event = Event::parse(JsonObject(members), line, options)?;
         let names = [&event.call_id, &event.task_name, event.payload.key.text().unwrap_or_default()];
-        // Each event also counts with a fixed size, which covers short names.
+        // The importer adds a fixed size for each event, which covers short names.
         let bytes = memory::bytes_for_long_names(names)
             + event.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         self.events.push(event);
@@ -338,13 +338,13 @@ fn emit_tasks(name: TaskName<'_>, events: Vec<&Event>, emit: &mut dyn FnMut(Task
 
     let is_only_task = groups.len() == 1;
     for group in groups {
-        let operation: Arc<str> = if name == TaskName::Unnamed { "calls" } else { name.as_str() }.into();
+        let label: Arc<str> = if name == TaskName::Unnamed { "calls" } else { name.as_str() }.into();
         let calls = group.into_iter().map(|collected| collected.call).collect();
-        let mut task = Task::new(LogFormat::EventLog, Arc::clone(&operation), calls);
-        task.trace_or_session_id = if name == TaskName::Unnamed { None } else { Some(operation) };
+        let mut task = Task::new(LogFormat::EventLog, Arc::clone(&label), calls);
+        task.trace_or_session_id = if name == TaskName::Unnamed { None } else { Some(label) };
         // With several tasks, nothing says which one the report is about.
         task.report = if is_only_task { report } else { None };
-        if task.calls.iter().any(|call| call.grouping_reason == Some(LinkReason::SamePayloadWithoutFailure)) {
+        if task.calls.iter().any(|call| call.link_reason == Some(LinkReason::SamePayloadWithoutFailure)) {
             task.add_note("No event names a task. Equal calls are treated as one task, even after a success.");
         }
         count::count_effects_unless_read_only(&mut task, LogCoverage::EVENT_LOG);

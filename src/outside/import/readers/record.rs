@@ -27,14 +27,14 @@ use crate::import::task::{
 pub(in crate::import) fn tasks(trace: &Trace, options: &TrackedOptions) -> Vec<Task> {
     let selected_agent = options.given.selection.trace.as_ref();
     let agents = trace.agents().filter(|agent| selected_agent.is_none_or(|selected| *selected == agent_number(*agent)));
-    let one_per_agent: Vec<Task> = agents.filter_map(|agent| read_agent(trace, agent)).collect();
-    let mut tasks: Vec<Task> = one_per_agent.iter().flat_map(|task| split_by_operation(trace, task.clone())).collect();
+    let unsplit_tasks: Vec<Task> = agents.filter_map(|agent| read_agent(trace, agent)).collect();
+    let mut tasks: Vec<Task> = unsplit_tasks.iter().flat_map(|task| split_by_operation(trace, task.clone())).collect();
 
     // If the record's verdict is "duplicate" but no task has two effects, merge all calls into one task. That happens,
     // for example, if two agents each charged the same invoice once.
     let hides_duplicate = trace.verdict() == Verdict::Duplicate && tasks.iter().all(|task| task.effect_count() <= 1);
     if hides_duplicate && selected_agent.is_none() {
-        tasks = merged(one_per_agent).into_iter().collect();
+        tasks = merged(unsplit_tasks).into_iter().collect();
     }
 
     for task in &mut tasks {
@@ -104,7 +104,7 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
 /// All of an agent's calls as one provisional task, for [`split_by_operation`]. `None` if the agent made no call.
 fn read_agent(trace: &Trace, agent: AgentId) -> Option<Task> {
     let (tool, _) = trace.tool_call_of(agent);
-    let mut task = Task::new(LogFormat::Record, tool.into(), Vec::new());
+    let mut task = Task::new(LogFormat::SavedRun, tool.into(), Vec::new());
     task.trace_or_session_id = (trace.agents().len() > 1).then(|| agent_number(agent).into());
     let mut reader = Reader {
         trace,
@@ -224,9 +224,9 @@ impl Reader<'_> {
                     arguments: (!arguments.is_empty()).then(|| Arc::new(Arguments::from_payload(arguments.clone()))),
                     // Two calls in a row within one attempt mean that the HTTP library sent the request again.
                     is_transport_retry: previous.is_some_and(|previous| previous + 1 == index),
-                    // All calls of a simulated agent belong together, so they get the strongest reason that there is.
-                    // For a real client, `split_by_operation` replaces it.
-                    grouping_reason: (index > 0).then_some(LinkReason::SameOperationId),
+                    // All calls of a simulated agent belong together, so link them as if they shared an operation ID.
+                    // For a real client, `split_by_operation` replaces this reason.
+                    link_reason: (index > 0).then_some(LinkReason::SameOperationId),
                     ..Call::default()
                 });
             }

@@ -29,7 +29,10 @@ use crate::import::task::{Call, CallOutcome, Delivery, LoggedKey, Task};
 pub(in crate::import) fn build_trace(task: &Task, scenario: Scenario, source: Text) -> Trace {
     let mut builder = TraceBuilder::new(task, scenario);
     // Responses are added after all commits, because a replayed response may refer to the commit of any call.
-    let responses: Vec<PendingResponse> = (0..task.calls.len()).flat_map(|call| builder.add_call(call)).collect();
+    let mut responses: Vec<PendingResponse> = Vec::new();
+    for call in 0..task.calls.len() {
+        responses.extend(builder.add_call(call));
+    }
     builder.add_commits();
     for response in &responses {
         builder.add_response(response);
@@ -142,6 +145,7 @@ fn clamp(at: u64, earliest: u64, latest: Option<u64>) -> u64 {
 
 impl<'a> TraceBuilder<'a> {
     fn new(task: &'a Task, scenario: Scenario) -> Self {
+        // The task's own arguments have the default id.
         let mut known_args = BTreeMap::from([(canonical_json(&scenario.task.args.to_value()), ArgsId::default())]);
         let mut known_keys = BTreeMap::new();
         let mut trace = Trace::new(Arc::new(scenario));
@@ -161,7 +165,7 @@ impl<'a> TraceBuilder<'a> {
                 LoggedKey::Known(key) => Some(*known_keys.entry(key).or_insert_with(|| assign_id(key))),
             };
             let args = scenario_args(call.argument_map());
-            // A call without logged arguments is shown with those of the task, which have the default id.
+            // A call without logged arguments is shown with those of the task.
             let args = if args.map().is_empty() {
                 ArgsId::default()
             } else {

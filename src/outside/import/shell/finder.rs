@@ -46,7 +46,7 @@ pub(super) fn find_writes(source: &SourceText) -> WriteList {
 /// Where and how a command runs.
 #[derive(Clone, Debug, Default)]
 struct Scope {
-    /// The hosts and containers that its wrappers name, joined. Empty if they name none.
+    /// The hosts and containers that its wrappers name, concatenated from the outside in. Empty if they name none.
     target: Rc<str>,
     /// The number of wrappers and scripts around the command.
     depth: usize,
@@ -126,7 +126,7 @@ impl Finder {
         self.list.note_fallible_step();
         // In `curl A; curl B`, an error message from curl may be about B, and so proves nothing about A.
         if programs::base_name(program) == "curl" {
-            self.list.mark_writes_as_followed_by_curl();
+            self.list.mark_earlier_writes_as_followed_by_curl();
         }
 
         if let Some(WrappedCommand { target, inner }) = wrappers::wrapped_command(&command) {

@@ -97,6 +97,7 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
     // `kcat -P` produces messages. The same program can also consume them.
     let is_sender =
         words::list_contains(SENDERS, program) || (program == "kcat" && arguments.iter().any(|word| word == "-P"));
+    // A path such as `./bin/deploy` is taken for a script.
     let is_path_without_extension = path.contains('/') && !program.contains('.');
     let mut write = if is_sender {
         ProgramWrite::new(program, Access::Create, ComparedArguments::of_arguments(arguments))
@@ -133,6 +134,7 @@ fn add_standard_input(compared: &mut ComparedArguments, input: Option<&StandardI
     }
 }
 
+/// The option may have a value, as in `kubectl --dry-run=client`.
 fn is_dry_run_option(word: &str) -> bool {
     DRY_RUN_OPTIONS.contains(&word.trim_end_matches("=client").trim_end_matches("=true"))
 }
@@ -299,7 +301,7 @@ pub(super) fn script_file(command: &Command) -> Option<&str> {
 }
 
 /// Whether a program's operands are text, even if they name another program. `grep curl`, `make curl` and `gh search
-/// curl` do not name a curl command to run.
+/// curl` do not run curl.
 pub(super) fn has_free_text_operands(program: &str) -> bool {
     words::list_contains(LOCAL_UTILITIES, program)
         || words::list_contains(TASK_RUNNERS, program)

@@ -15,9 +15,9 @@ use super::tokens::{self, Token, Word, WordPiece};
 use crate::evidence::{Fingerprint, words};
 use crate::import::limit::{Limit, TOKENS_MAX};
 
-/// Reserved words that make the order of commands depend on more than `&&` and `||`.
+/// A space-separated list of the reserved words that make a line more than a plain chain of commands.
 const NESTING: &str = "if while until for case function { !";
-/// Reserved words and built-ins that may come before a command or an assignment.
+/// A space-separated list of the reserved words and built-ins that may come before a command or an assignment.
 const PREFIXES: &str = "if then elif else while until do ! { } export local readonly";
 
 /// The operator between a command and the one before it.
@@ -26,8 +26,8 @@ pub(super) enum Separator {
     /// `;`, `&`, a line break or nothing.
     Sequence,
     And,
-    /// The command does not depend on the previous one, but is not certain to run. In `make; A=$(date) && curl`, curl
-    /// depends only on the assignment.
+    /// The `; A=1 &&` in `make; A=1 && curl`. It counts as one separator, because an assignment is not a command.
+    /// curl runs whether or not make succeeds, but only if the assignment does.
     SequenceButMayNotRun,
     /// `||`. An unknown separator is treated as `||` too, which assumes the least about which commands ran.
     #[default]
@@ -83,6 +83,14 @@ pub(super) struct Command {
     pub is_detached: bool,
 }
 
+/// A subshell, a loop, a branch or `{ ... }`.
+struct Group {
+    /// The index of the first command whose output goes into the group's output. That is `a` in both `{ a; b; }` and
+    /// `a | { b; }`.
+    first_command: usize,
+    closing_token: &'static str,
+}
+
 /// The line as parsed so far.
 #[derive(Default)]
 struct PartialLine {
@@ -92,17 +100,10 @@ struct PartialLine {
     pending_redirection: Option<&'static str>,
     /// The index in `finished` at which the current pipeline starts.
     pipeline_start: usize,
-    /// The subshells, loops, branches and `{ ... }` blocks that have not ended yet. The innermost comes last.
-    open_groups: Vec<OpenGroup>,
-    /// The `start` of the group that ended last. In `(a; b) > file`, the redirection applies from there on.
-    last_closed_group_start: usize,
-}
-
-/// A *group* is a subshell, a loop, a branch or `{ ... }`.
-struct OpenGroup {
-    /// The index in `PartialLine::finished` at which the group's pipeline starts. In `a | { b; }`, that is at `a`.
-    start: usize,
-    closing_token: &'static str,
+    /// The groups that have not ended yet. The innermost comes last.
+    open_groups: Vec<Group>,
+    /// The group that the latest closing token ended, if it ended one. A redirection may follow, as in `(a; b) > out`.
+    last_closed_group: Option<Group>,
 }
 
 /// Parses the lines of one tool call.
@@ -224,7 +225,7 @@ impl Parser {
         }
     }
 
-    /// Fills in a word's known variables and constant outputs. Adds the commands that it substitutes to `commands`.
+    /// Replaces each `$NAME` and `$(...)` whose value is known. Adds the commands inside `$(...)` to `commands`.
     fn expand(&mut self, word: &Word<'_>, commands: &mut Vec<Command>) -> String {
         let mut text = String::new();
         for piece in &word.pieces {
@@ -257,7 +258,8 @@ impl Parser {
 impl PartialLine {
     fn add_word(&mut self, word: String) {
         // `done` closes a loop only at the start of a command, and not in `echo done`.
-        if self.current.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
+        let is_at_start_of_command = self.current.words.last().is_none_or(|last| words::list_contains(PREFIXES, last));
+        if is_at_start_of_command {
             self.open_or_close_group(&word);
         }
         self.current.words.push(word);
@@ -272,23 +274,21 @@ impl PartialLine {
             "case" => self.open_group("esac"),
             ")" | "}" | "fi" | "done" | "esac" => {
                 // A group ends only at its own closing token. The `)` in `case x in a) b;; esac` closes nothing.
-                let closed = self.open_groups.pop_if(|group| group.closing_token == token);
-                // If nothing was closed, a redirection after this token applies to the whole line so far.
-                self.last_closed_group_start = closed.map_or(0, |group| group.start);
+                self.last_closed_group = self.open_groups.pop_if(|group| group.closing_token == token);
             }
             _ => {}
         }
     }
 
     fn open_group(&mut self, closing_token: &'static str) {
-        self.open_groups.push(OpenGroup { start: self.pipeline_start, closing_token });
+        self.open_groups.push(Group { first_command: self.pipeline_start, closing_token });
     }
 
     fn start_redirection(&mut self, operator: &'static str) {
         // In `mail < <(render)`, `mail` reads the output of `render`. The tokenizer yields two `<` in a row for that.
         let is_process_substitution = self.pending_redirection == Some("<");
         if is_process_substitution {
-            // The hash is only a placeholder. As a known limit, `< <(render)` and `< <(date)` count as the same input.
+            // Known limit: the inner command is not hashed, so `< <(render)` and `< <(date)` count as the same input.
             self.current.input = Some(StandardInput::Piped(Fingerprint::of(operator)));
         }
         self.pending_redirection = Some(operator);
@@ -316,19 +316,31 @@ impl PartialLine {
         /// Without this limit, a long line with many redirections would take quadratic time.
         const EARLIER_COMMANDS_MAX: usize = 64;
 
+        let start = self.first_command_covered_by_redirection();
+        let earlier = &mut self.finished[start..];
+        let file = Rc::from(file);
+        for command in earlier.iter_mut().rev().take(EARLIER_COMMANDS_MAX).chain([&mut self.current]) {
+            command.final_output_file.get_or_insert_with(|| Rc::clone(&file));
+        }
+    }
+
+    /// The index in `finished` of the first command whose output a redirection at this point captures.
+    fn first_command_covered_by_redirection(&self) -> usize {
         let may_follow_group = match self.current.words.first() {
             // `{ a; b; } > out`
             Some(word) => matches!(word.as_str(), "}" | "done" | "fi" | "esac"),
             // In `(a; b) > out`, the `)` is an operator, so the current command has no words.
             None => true,
         };
-        // Without a group, the redirection covers the current pipeline, as in `a | b > out`.
-        let redirects_group = may_follow_group && self.current.line_has_nesting;
-        let start = if redirects_group { self.last_closed_group_start } else { self.pipeline_start };
-        let earlier = &mut self.finished[start..];
-        let file = Rc::from(file);
-        for command in earlier.iter_mut().rev().take(EARLIER_COMMANDS_MAX).chain([&mut self.current]) {
-            command.final_output_file.get_or_insert_with(|| Rc::clone(&file));
+        let follows_group = may_follow_group && self.current.line_has_nesting;
+        if !follows_group {
+            // `a | b > out`
+            return self.pipeline_start;
+        }
+        match &self.last_closed_group {
+            Some(group) => group.first_command,
+            // The group's start is unknown. Cover the whole line, so that no redirected output is taken for printed.
+            None => 0,
         }
     }
 }
@@ -357,6 +369,7 @@ impl Command {
         Some((self.overwritten_file.as_deref()?, self.constant_output()?))
     }
 
+    /// The command's output, if the line spells it out, as `echo hi` does.
     fn constant_output(&self) -> Option<Rc<str>> {
         if let StandardInput::Text(text) = self.output()? { Some(text) } else { None }
     }

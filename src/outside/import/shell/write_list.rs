@@ -66,7 +66,7 @@ impl WriteList {
     }
 
     /// Once curl runs again, an error message from curl need not be about any of the writes so far.
-    pub(super) fn mark_writes_as_followed_by_curl(&mut self) {
+    pub(super) fn mark_earlier_writes_as_followed_by_curl(&mut self) {
         for write in &mut self.writes {
             write.place_in_command.is_followed_by_curl = true;
         }

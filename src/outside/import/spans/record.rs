@@ -218,7 +218,7 @@ impl SpanRecord {
     /// The outcome of a span without status codes, such as a tool run, from its error message and its result.
     fn outcome_from_texts(&self) -> Option<CallOutcome> {
         let message = self.error_message();
-        let outcome_in_result = self.tool_result().map(|result| failure::outcome_of_text(&result.text));
+        let outcome_in_result = self.tool_result().map(|result| failure::outcome_of_unflagged_result(&result.text));
         let failure_in_result = outcome_in_result.filter(|outcome| !outcome.is_success());
         if !self.has_failed && message.is_empty() {
             return Some(failure_in_result.unwrap_or(CallOutcome::SUCCESS));

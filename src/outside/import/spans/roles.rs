@@ -12,7 +12,8 @@
 //! | The proxy's own `POST /charges` | `Other` | It is below a proxy. |
 //! | The service's handler | `Delivery` | It does the work. |
 //!
-//! All three client spans start as a `Call`. One pass from the top then corrects them, and classifies the handlers.
+//! The *client spans*, here the tool and the two `POST`s, all start as a `Call`. One pass from the top then corrects
+//! them, and classifies the handlers.
 //!
 //! The user can name the only requests to import, as in `--match "POST /charges"`. Those requests are *selected*.
 //! Without that option, all requests are selected, except those to a language model.
@@ -143,7 +144,7 @@ fn handler_role(request: &Request, position: CallPathPosition, caller_is_tool: b
 /// Marks the client spans that may write, except those that talk to a model.
 fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     // A `POST` inside a model request only talks to the model, unless a tool or a handler lies between the two.
-    let nearest_model_tool_or_handler = tree.nearest_by_span(|index| match &tree.spans[index].activity {
+    let nearest_model_or_tool_or_handler = tree.nearest_by_span(|index| match &tree.spans[index].activity {
         Activity::ModelRequest | Activity::Handler(_) => true,
         Activity::Client(request) => request.protocol == Protocol::Tool,
         _ => false,
@@ -155,7 +156,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     for (index, span) in tree.spans.iter().enumerate() {
         let Activity::Client(request) = &span.activity else { continue };
         let is_for_model = !has_match_option
-            && nearest_model_tool_or_handler
+            && nearest_model_or_tool_or_handler
                 .at_or_above(index)
                 .is_some_and(|nearest| matches!(tree.spans[nearest].activity, Activity::ModelRequest));
         if request.is_selected && !request.has_read_only_method() && !is_for_model {
@@ -165,7 +166,7 @@ fn candidate_calls(tree: &SpanTree, options: &TrackedOptions) -> Vec<SpanRole> {
     if !has_match_option {
         // A span has an *unknown protocol* if it is not recognisably HTTP, RPC, a message or a tool.
         unmark_unknown_spans_around_reads(tree, &mut roles);
-        unmark_unknown_spans_inside_tools(tree, &nearest_model_tool_or_handler, &mut roles);
+        unmark_unknown_spans_inside_tools(tree, &nearest_model_or_tool_or_handler, &mut roles);
     }
     roles
 }
@@ -186,7 +187,7 @@ fn unmark_unknown_spans_around_reads(tree: &SpanTree, roles: &mut [SpanRole]) {
 /// Inside a tool, a span of unknown protocol is only part of the tool's work, unless a server answered that span.
 fn unmark_unknown_spans_inside_tools(
     tree: &SpanTree,
-    nearest_model_tool_or_handler: &NearestSpans<'_>,
+    nearest_model_or_tool_or_handler: &NearestSpans<'_>,
     roles: &mut [SpanRole],
 ) {
     let servers = (0..tree.spans.len()).filter(|index| tree.spans[*index].kind.is_server_or_consumer());
@@ -197,7 +198,7 @@ fn unmark_unknown_spans_inside_tools(
 
     for (index, span) in tree.spans.iter().enumerate() {
         if has_unknown_protocol(span)
-            && nearest_model_tool_or_handler.above(index).is_some_and(|nearest| tree.spans[nearest].is_tool())
+            && nearest_model_or_tool_or_handler.above(index).is_some_and(|nearest| tree.spans[nearest].is_tool())
             && !answered_by_server.contains(&index)
         {
             roles[index] = SpanRole::Other;

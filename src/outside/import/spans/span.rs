@@ -69,8 +69,8 @@ pub(super) enum Activity {
 /// The attributes that few spans have.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Annotations {
-    /// The task that the span and its descendants work on.
-    pub task: Option<Fingerprint>,
+    /// Identifies the operation that the span and its descendants work on.
+    pub operation_id_hash: Option<Fingerprint>,
     pub conversation: Option<Fingerprint>,
     /// The agent's final report, in a run that retryscope exported.
     pub report: Option<Report>,
@@ -130,7 +130,8 @@ impl Span {
 
     /// The span's share of the memory that an import may use.
     pub(in crate::import) fn memory_usage(&self) -> MemoryUsage {
-        // Memory is measured in ordinary spans. A HAR entry or a tool run counts as `CALL_WEIGHT` ordinary spans.
+        // Memory is measured in ordinary spans. A tool run counts as `CALL_WEIGHT` of them. So does an entry of a
+        // browser's HAR file, which is converted to a span.
         let weight = if self.format == LogFormat::Har || self.is_tool() { CALL_WEIGHT } else { 1 };
         let span_names = [&*self.trace_id, &*self.service_name];
         let Some(request) = self.request() else {
@@ -187,19 +188,20 @@ fn annotations(record: &SpanRecord, options: &TrackedOptions) -> Annotations {
         options.matched.add(OptionValue::TaskField);
     }
     Annotations {
-        task: named_task.map(|name| Fingerprint::of(spelling::normalized_text(&name))).or(exported_task),
+        operation_id_hash: named_task.map(|name| Fingerprint::of(spelling::normalized_text(&name))).or(exported_task),
         conversation: record.conversation().map(Fingerprint::of),
         // Only the status before any colon is read, such as `completed`.
         report: record
             .string_attribute(&["retryscope.report"])
             .and_then(|report| Report::named(report.split(':').next()?)),
-        // An export that may lack effects has the outcome `not known, REASON`. With `--effect`, the user's own spans
-        // count as the effects instead of the exported ones, so the export no longer vouches for their completeness.
-        shows_every_effect: !options.has_effect_option()
-            && record
-                .string_attribute(&["retryscope.outcome"])
-                .is_some_and(|outcome| !outcome.starts_with("not known")),
+        // With `--effect`, other spans count as the effects, and the export does not vouch for those.
+        shows_every_effect: !options.has_effect_option() && is_complete_export(record),
     }
+}
+
+/// An export that may lack effects has the outcome `not known, REASON`.
+fn is_complete_export(record: &SpanRecord) -> bool {
+    record.string_attribute(&["retryscope.outcome"]).is_some_and(|outcome| !outcome.starts_with("not known"))
 }
 
 fn activity(record: &SpanRecord, options: &TrackedOptions, strings: &mut Interner) -> Activity {

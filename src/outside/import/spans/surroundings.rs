@@ -4,8 +4,18 @@
 //! A *lookup* is a read with which the client may have checked on a failed call. A *deletion* makes a repeat a new
 //! task: after `DELETE /orders/7`, another `POST /orders` is intended. `/orders` is the *collection* of both.
 //!
+//! [`Annotations`] are facts from a span's attributes. These three also apply to every span below that span:
+//!
+//! | Annotation | Attribute |
+//! |---|---|
+//! | The operation ID | The task field, such as `order_id`, or else `retryscope.task.id` |
+//! | The *conversation*, which is an agent's chat | For example, `gen_ai.conversation.id` |
+//! | Whether the trace shows every effect | `retryscope.outcome` |
+//!
+//! The `retryscope.*` attributes come from an *export*: a trace that retryscope wrote from one of its own runs.
+//!
 //! A [`CallNode`] has a call's own `span`, such as `POST /orders`. If a tool or an SDK made the call, `outermost_span`
-//! is the span of that wrapper. A span's `service_name` is the program that logged the span, which here is the client.
+//! is the span of that tool or SDK.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -25,21 +35,22 @@ const READS_MAX: usize = 200;
 
 pub(super) struct Surroundings<'a> {
     tree: &'a SpanTree,
-    // A span inherits its `Annotations`, such as its task's name, from the nearest ancestor that has them.
-    nearest_with_task: NearestSpans<'a>,
+    // Given a span, each of these three finds the nearest span at or above it that has one annotation.
+    nearest_with_operation_id: NearestSpans<'a>,
     nearest_with_conversation: NearestSpans<'a>,
-    /// This annotation marks a run that retryscope exported with all its effects.
-    nearest_with_every_effect: NearestSpans<'a>,
+    nearest_complete_export: NearestSpans<'a>,
+
     /// The reads of each trace, in order. A read inside another, such as the `GET` of a search tool, is left out.
     reads: HashMap<&'a str, Vec<SpanIndex>>,
-    /// When each deletion succeeded, by client, trace and collection.
+    /// The sorted times of the successful deletions, by [`collection_id`].
     deletions: HashMap<Fingerprint, Vec<u64>>,
 }
 
 #[derive(Clone, Copy)]
 enum Collection<'a> {
     Path(&'a str),
-    /// Tools share one collection, because their names do not say what they undo.
+    /// A tool such as `refund` is a deletion too. Its name does not say which tool it undoes, so all tools
+    /// count as one collection.
     AllTools,
 }
 
@@ -66,16 +77,16 @@ impl<'a> Surroundings<'a> {
 
         Self {
             tree,
-            nearest_with_task: nearest_annotated(tree, |annotations| annotations.task.is_some()),
+            nearest_with_operation_id: nearest_annotated(tree, |annotations| annotations.operation_id_hash.is_some()),
             nearest_with_conversation: nearest_annotated(tree, |annotations| annotations.conversation.is_some()),
-            nearest_with_every_effect: nearest_annotated(tree, |annotations| annotations.shows_every_effect),
+            nearest_complete_export: nearest_annotated(tree, |annotations| annotations.shows_every_effect),
             reads,
             deletions,
         }
     }
 
     pub(super) fn operation_id_hash(&self, span: SpanIndex) -> Option<Fingerprint> {
-        self.tree.spans[self.nearest_with_task.at_or_above(span)?].annotations.as_ref()?.task
+        self.tree.spans[self.nearest_with_operation_id.at_or_above(span)?].annotations.as_ref()?.operation_id_hash
     }
 
     pub(super) fn conversation(&self, span: SpanIndex) -> Option<Fingerprint> {
@@ -84,7 +95,7 @@ impl<'a> Surroundings<'a> {
 
     /// Whether the span is in a run that retryscope exported with all its effects.
     pub(super) fn shows_every_effect(&self, span: SpanIndex) -> bool {
-        self.nearest_with_every_effect.at_or_above(span).is_some()
+        self.nearest_complete_export.at_or_above(span).is_some()
     }
 
     /// How many deletions from the call's collection the client had made in this trace before it sent the call.
@@ -95,7 +106,7 @@ impl<'a> Surroundings<'a> {
             return 0;
         }
 
-        // A call can be in two collections: a `DELETE` on its path may undo it, and so may a tool such as `refund`.
+        // If the tool `pay` sends `POST /charges`, both `DELETE /charges/7` and the tool `refund` may undo that call.
         let path_collection = request.target.strip_prefix("POST ").map(Collection::Path);
         let tool_collection = match self.tree.spans[node.outermost_span].tool_request() {
             // A refund may undo a charge, but not an earlier refund.
@@ -118,10 +129,9 @@ impl<'a> Surroundings<'a> {
 
         let span = &self.tree.spans[parent];
         let status = if let Some(annotations) = span.annotations.as_deref()
-            && (annotations.report.is_some() || annotations.shows_every_effect)
+            && is_from_export(annotations)
         {
-            // Either annotation shows that retryscope exported this trace from one of its own runs. Such a trace
-            // states the agent's report, if the agent made one.
+            // An export states the agent's report, if there was one. For other traces, it is inferred below.
             annotations.report?
         } else if span.failure.is_some() {
             Report::Failed
@@ -155,6 +165,7 @@ impl<'a> Surroundings<'a> {
         for index in reads_during_task {
             let span = &self.tree.spans[*index];
             let Some(request) = read_request(span) else { continue };
+            // OpenTelemetry calls any program that logs spans a service, even a client.
             let is_from_same_client = span.service_name == call_span.service_name;
             if !is_from_same_client {
                 continue;
@@ -163,6 +174,7 @@ impl<'a> Surroundings<'a> {
             // be a lookup.
             let may_read_same_data = first_path_segment(request) == call_span.request().and_then(first_path_segment)
                 || request.protocol == Protocol::Tool;
+            // The read must also have the call's operation ID, or both must have none.
             if may_read_same_data && self.operation_id_hash(*index) == self.operation_id_hash(first.span) {
                 lookups.push(lookup(span, request, nodes));
             }
@@ -173,6 +185,11 @@ impl<'a> Surroundings<'a> {
 
 fn nearest_annotated(tree: &SpanTree, has: fn(&Annotations) -> bool) -> NearestSpans<'_> {
     tree.nearest_by_span(|index| tree.spans[index].annotations.as_deref().is_some_and(has))
+}
+
+/// Only an export has either of these annotations.
+const fn is_from_export(annotations: &Annotations) -> bool {
+    annotations.report.is_some() || annotations.shows_every_effect
 }
 
 fn read_request(span: &Span) -> Option<&Request> {
@@ -225,17 +242,19 @@ fn lookup(span: &Span, request: &Request, nodes: &[CallNode]) -> Lookup {
 
 /// A warning about the tasks of an exported run for which nothing was sent.
 pub(super) fn warning_about_unsent_tasks(tree: &SpanTree, nodes: &[CallNode]) -> Option<String> {
+    // Start with every task that has a report, and then remove each one that made a call.
     let all_annotations = tree.spans.iter().filter_map(|span| span.annotations.as_deref());
-    let reported = all_annotations.filter_map(|annotations| Some((annotations.task?, annotations.report?)));
+    let reported =
+        all_annotations.filter_map(|annotations| Some((annotations.operation_id_hash?, annotations.report?)));
     let mut without_calls: BTreeMap<Fingerprint, Report> = reported.collect();
     if without_calls.is_empty() {
         return None;
     }
 
-    let nearest_with_task = nearest_annotated(tree, |annotations| annotations.task.is_some());
-    for span in nodes.iter().filter_map(|node| nearest_with_task.at_or_above(node.span)) {
-        if let Some(task) = tree.spans[span].annotations.as_ref().and_then(|annotations| annotations.task) {
-            without_calls.remove(&task);
+    let nearest_with_operation_id = nearest_annotated(tree, |annotations| annotations.operation_id_hash.is_some());
+    for span in nodes.iter().filter_map(|node| nearest_with_operation_id.at_or_above(node.span)) {
+        if let Some(id) = tree.spans[span].annotations.as_ref().and_then(|annotations| annotations.operation_id_hash) {
+            without_calls.remove(&id);
         }
     }
     if without_calls.is_empty() {

@@ -37,10 +37,10 @@ pub(in crate::import) struct Call {
     /// The call's line in the log, or 0 if that is unknown.
     pub line: usize,
     /// Whether the import's totals already include this call: from a copy in another file, or from another write in the
-    /// same command line.
+    /// same shell command, as in `curl -d a=1 URL; curl -d b=2 URL`.
     pub is_counted_elsewhere: bool,
     /// Why it belongs to the task. `None` for the first call.
-    pub grouping_reason: Option<LinkReason>,
+    pub link_reason: Option<LinkReason>,
     /// Calls with the same number certainly belong together, like a call and its exact retry. A reworded retry gets a
     /// new number, because it may really be another task.
     pub certain_group: usize,
@@ -69,7 +69,7 @@ pub(in crate::import) enum CallOutcome {
     /// An error such as "something went wrong". It counts as no effect, because an agent usually corrects its call. If
     /// the agent repeats the call instead, the importer revises this outcome to `AmbiguousError`.
     UnexplainedError,
-    /// An error without a status that may have followed an effect.
+    /// An error without a status that may have followed an effect, as when a command is killed while it runs.
     AmbiguousError,
     /// A result that reports neither an error nor finished work, and that the agent took for a failure. For example,
     /// `create_ticket` returns `{}`, and the agent calls it again.
@@ -174,8 +174,8 @@ pub(in crate::import) struct Delivery {
     /// Of its database writes, the kind that is most likely to have a second effect if repeated, such as an insert.
     pub write_kind: Option<WriteKind>,
     /// The number of database writes of that kind.
-    pub write_count: usize,
-    pub has_reads: bool,
+    pub database_write_count: usize,
+    pub has_database_reads: bool,
     /// The consumer, if this is a message from a queue. Each of several consumers may process the message once.
     pub consumer: Option<Fingerprint>,
     /// Whether the effects are spans that `--effect` names, or `effect` lines of an event log.
@@ -206,7 +206,7 @@ impl Delivery {
 impl Call {
     /// Stores how the call relates to the other calls of its task.
     pub(super) const fn set_membership(&mut self, membership: &TaskMembership) {
-        self.grouping_reason = membership.link;
+        self.link_reason = membership.link;
         self.certain_group = membership.certain_part;
         self.may_have_unfound_retry = membership.may_have_unfound_retry;
     }

@@ -51,15 +51,15 @@ use crate::import::options::TrackedOptions;
 use crate::import::task::{Call, Lookup, excerpt};
 use crate::import::tool_kind::ToolKind;
 
-/// Without timestamps, steps serve as nanoseconds. The gap leaves room for a call's inferred arrival at the service,
-/// between the call at 20 and its result at 30.
+/// Entries are 10 steps apart. That leaves room for a call's inferred arrival at the service, between the call at 20
+/// and its result at 30. In a log without timestamps, a step counts as a nanosecond.
 const STEPS_PER_ENTRY: u64 = 10;
 
 /// A tool call's position in its conversation: 0 for the first call, 1 for the second, and so on.
 type ToolCallIndex = usize;
 
 /// The writes of one tool call, as indices into a conversation's `writes`.
-type WriteIndices = Range<usize>;
+type WriteRange = Range<usize>;
 
 #[derive(Debug, Default)]
 pub(super) struct Conversation {
@@ -95,7 +95,7 @@ pub(super) struct Conversation {
     /// The tools that were called. Some formats use a tool's name in place of an id.
     tool_names: HashSet<Fingerprint>,
     /// The commands that were left running in the background. The map's key is a handle such as `bash_1`.
-    running_commands: HashMap<String, WriteIndices>,
+    running_commands: HashMap<String, WriteRange>,
     /// The latest call that wrote under each name, such as `Bash: curl`.
     latest_call_by_tool_name: HashMap<Arc<str>, ToolCallIndex>,
 
@@ -143,7 +143,7 @@ struct Write {
     start_timestamp: Option<u64>,
     end_timestamp: Option<u64>,
 
-    // In Codex, a script such as `exec "tools.pay(...)"` can show one payment twice. The import guesses the payment
+    // The import can read one payment twice from a Codex script such as `exec "tools.pay(...)"`. It guesses the payment
     // from the script's source code, and Codex may also log the real call of `pay`.
     /// Set on the guess, once the log shows any real write of its script.
     is_superseded_guess: bool,
@@ -172,9 +172,9 @@ struct Read {
 /// A tool call that has no result yet. The numbers are indices into the conversation's `writes` or `reads`.
 #[derive(Clone, Debug)]
 enum WaitingCall {
-    Writes(WriteIndices),
+    Writes(WriteRange),
     /// A call that asks for the result of a running command, which has these writes.
-    Poll(WriteIndices),
+    Poll(WriteRange),
     Read(usize),
     /// A local edit, or a write that the user's `--match` filter excludes from the check.
     OtherChange,

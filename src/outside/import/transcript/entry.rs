@@ -79,7 +79,11 @@ impl ToolCall {
 impl ToolResult {
     /// How the call ended, judged by this result alone.
     pub(super) fn outcome(&self) -> CallOutcome {
-        if self.is_error { failure::outcome_of_error(&self.text) } else { failure::outcome_of_text(&self.text) }
+        if self.is_error {
+            failure::outcome_of_error(&self.text)
+        } else {
+            failure::outcome_of_unflagged_result(&self.text)
+        }
     }
 
     /// Treats the result as everything that a command printed.

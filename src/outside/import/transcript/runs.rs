@@ -161,6 +161,7 @@ impl TracedSteps {
     }
 
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
+        // A tool may be logged both as a marked step and as a general span. Keep only one of the two.
         let marked_tools = self.marked_tool_names();
         let tools_without_marked_steps: HashSet<String> =
             self.tool_names().difference(&marked_tools).map(|name| (*name).to_owned()).collect();

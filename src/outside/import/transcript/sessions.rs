@@ -53,7 +53,7 @@ fn may_precede(earlier: &Task, later: &Task) -> bool {
 }
 
 fn join(mut earlier: Task, mut later: Task) -> Task {
-    later.calls[0].grouping_reason = Some(LinkReason::SamePayloadAfterFailure);
+    later.calls[0].link_reason = Some(LinkReason::SamePayloadAfterFailure);
     earlier.calls.append(&mut later.calls);
     earlier.lookups.append(&mut later.lookups);
 

@@ -4,7 +4,7 @@
 //! shell's exit code may be the only sign. An outcome is *ambiguous* if the request may still have taken effect.
 
 use super::{PlaceInCommand, ShellOutput};
-use crate::import::failure::error_lines::{ambiguous_request_failure_in, request_failure_in};
+use crate::import::failure::error_lines::{ambiguous_network_or_http_error_in, network_or_http_error_in};
 use crate::import::task::CallOutcome;
 
 /// How curl starts an error message. Its exit code follows.
@@ -21,12 +21,14 @@ pub(super) fn failure(place: &PlaceInCommand, output: ShellOutput<'_>, prints_st
     let printed = output.text_without_header();
     let failure = match curl_exit_code(place, output) {
         // The text may be more specific, for example if curl timed out before it had a connection.
-        Some(CURL_TIMED_OUT) => request_failure_in(printed).unwrap_or(CallOutcome::TimedOut),
+        Some(CURL_TIMED_OUT) => network_or_http_error_in(printed).unwrap_or(CallOutcome::TimedOut),
         // A bad option (2) or URL (3), no address (5, 6), no connection (7), an unreadable file (26), or a failed TLS
         // handshake (35, 60). That request was not sent, but the text may show that another request timed out.
-        Some(2 | 3 | 5..=7 | 26 | 35 | 60) => ambiguous_request_failure_in(printed).unwrap_or(CallOutcome::NotSent),
+        Some(2 | 3 | 5..=7 | 26 | 35 | 60) => {
+            ambiguous_network_or_http_error_in(printed).unwrap_or(CallOutcome::NotSent)
+        }
         // This code covers both 404 and 503, so the failure is known only if the text names it.
-        Some(CURL_HTTP_ERROR) => request_failure_in(printed)?,
+        Some(CURL_HTTP_ERROR) => network_or_http_error_in(printed)?,
         // A partial (18) or empty (52) response, or a failure in sending (55), receiving (56) or HTTP/2 (92).
         Some(18 | 52 | 55 | 56 | 92) => CallOutcome::ConnectionReset,
         _ => failure_in_final_number(printed, place, prints_status)?,

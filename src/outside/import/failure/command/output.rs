@@ -9,7 +9,7 @@
 //! ```
 
 use crate::evidence::words;
-use crate::import::failure::error_lines::request_failure_in;
+use crate::import::failure::error_lines::network_or_http_error_in;
 use crate::import::task::CallOutcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.
@@ -75,7 +75,7 @@ impl<'a> ShellOutput<'a> {
         // Gemini CLI's header starts with the command, which may contain any words, such as "timeout".
         let quotes_command = header.starts_with("Command:");
         let header_reports_timeout =
-            !quotes_command && request_failure_in(first_line(header)) == Some(CallOutcome::TimedOut);
+            !quotes_command && network_or_http_error_in(first_line(header)) == Some(CallOutcome::TimedOut);
         header_reports_timeout || self.exit_code == Some(EXIT_TIMED_OUT)
     }
 

@@ -75,7 +75,8 @@ impl CallsBuilder<'_> {
         Some(nodes[sent_count.saturating_sub(1)])
     }
 
-    /// The calls in sending order, except those that a service made while it handled another call.
+    /// Groups the calls by their content, each group in sending order. Leaves out the calls that a service made while
+    /// it handled another call.
     fn calls_by_content(&self) -> HashMap<Fingerprint, Vec<NodeIndex>> {
         let mut by_content: HashMap<Fingerprint, Vec<NodeIndex>> = HashMap::new();
         for (node_index, node) in self.calls.nodes.iter().enumerate() {

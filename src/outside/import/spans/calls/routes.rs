@@ -21,13 +21,20 @@ impl LoggedRouteInTrace {
     }
 }
 
+type GroupingRoute = Fingerprint;
+
+/// For the logged route of each wrapper, the grouping route of the first request inside such a wrapper.
+type FirstRequests = HashMap<LoggedRouteInTrace, GroupingRoute>;
+
 impl CallsBuilder<'_> {
+    /// Applies the general rule, and then two special cases.
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
-        let first_route_by_wrapper = self.separate_requests_of_different_tasks();
-        self.join_calls_with_route_of_wrapper(&first_route_by_wrapper);
+        let first_requests = self.separate_requests_of_different_tasks();
+        self.join_tools_without_requests(&first_requests);
+        self.join_requests_of_sdk(&first_requests);
     }
 
-    /// The first pass adds two things to a request's grouping route:
+    /// Adds two things to the grouping route of each request inside a wrapper:
     ///
     /// - The logged route of its wrapper, because equal requests from different tools are different tasks.
     /// - The number of earlier successes, because a tool that charges again after a success is assumed to mean it.
@@ -39,13 +46,12 @@ impl CallsBuilder<'_> {
     /// └ POST /charges  201    (pay, POST /charges, 1)    another task
     /// ```
     ///
-    /// Returns a map from each wrapper's logged route to the grouping route of its first request. Here, it maps `pay`
-    /// to `(pay, POST /charges, 0)`.
-    fn separate_requests_of_different_tasks(&mut self) -> HashMap<LoggedRouteInTrace, Fingerprint> {
+    /// Here, the result maps `pay` to `(pay, POST /charges, 0)`.
+    fn separate_requests_of_different_tasks(&mut self) -> FirstRequests {
         let spans = &self.tree.spans;
-        // The number of successful requests so far, by wrapper and logged route.
+        // The number of successful requests so far, by wrapper and logged route. Each run of `pay` counts from 0.
         let mut success_counts: HashMap<(SpanIndex, Fingerprint), usize> = HashMap::new();
-        let mut first_route_by_wrapper = HashMap::new();
+        let mut first_requests = HashMap::new();
 
         for node_index in 0..self.calls.nodes.len() {
             let call_span = self.calls.nodes[node_index].span;
@@ -63,39 +69,48 @@ impl CallsBuilder<'_> {
             if node.call.succeeded() {
                 *earlier_successes += 1;
             }
-            first_route_by_wrapper.entry(LoggedRouteInTrace::of(&spans[wrapper])).or_insert(node.grouping_route);
+            first_requests.entry(LoggedRouteInTrace::of(&spans[wrapper])).or_insert(node.grouping_route);
         }
-        first_route_by_wrapper
+        first_requests
     }
 
-    /// The second pass finds each call that has the same logged route as a wrapper. That call gets the grouping route
-    /// of the wrapper's first request, so that the two can be one task. This matters in two cases.
-    ///
-    /// In the first case, a tool times out with no request in the log, and the agent runs the tool again:
+    /// Lets a tool's run that logged no request be one task with another run that did. The empty run takes the grouping
+    /// route of that tool's first request:
     ///
     /// ```text
-    ///                          before this pass           after it
+    ///                          before                     after
     /// pay  timed out           pay                        (pay, POST /charges, 0)
     /// pay
     /// └ POST /charges  201     (pay, POST /charges, 0)    unchanged
     /// ```
-    ///
-    /// In the second case, an SDK is asked for one charge, but makes two. The first pass took the second 201 for
-    /// another task. That request has the same logged route as the SDK's span, so this pass joins the two again:
+    fn join_tools_without_requests(&mut self, first_requests: &FirstRequests) {
+        for node in &mut self.calls.nodes {
+            let span = &self.tree.spans[node.span];
+            // A tool's span is among the calls only if it has no request inside.
+            if span.is_tool()
+                && let Some(&route) = first_requests.get(&LoggedRouteInTrace::of(span))
+            {
+                node.grouping_route = route;
+            }
+        }
+    }
+
+    /// Lets an SDK's requests be one task even after a success. Unlike a tool, an SDK that is asked for one charge does
+    /// not mean to make two. Such a request is recognised by having the same logged route as a wrapper:
     ///
     /// ```text
-    /// pay                      before this pass           after it
-    /// └ POST /charges (SDK)
-    ///   ├ POST /charges  201   (SDK, POST /charges, 0)    unchanged
-    ///   └ POST /charges  201   (SDK, POST /charges, 1)    (SDK, POST /charges, 0)
+    /// pay                        before                               after
+    /// └ POST /charges, the SDK
+    ///   ├ POST /charges  201     (POST /charges, POST /charges, 0)    unchanged
+    ///   └ POST /charges  201     (POST /charges, POST /charges, 1)    (POST /charges, POST /charges, 0)
     /// ```
-    fn join_calls_with_route_of_wrapper(&mut self, first_route_by_wrapper: &HashMap<LoggedRouteInTrace, Fingerprint>) {
-        let spans = &self.tree.spans;
+    ///
+    /// This special case covers only an SDK that a tool calls. Any other SDK follows the general rule.
+    fn join_requests_of_sdk(&mut self, first_requests: &FirstRequests) {
         for node in &mut self.calls.nodes {
-            // Known limit: if an SDK charges twice outside any tool, its requests stay separate tasks.
-            if node.is_tool_or_inside_tool
-                && let Some(&route) = first_route_by_wrapper.get(&LoggedRouteInTrace::of(&spans[node.span]))
-            {
+            let span = &self.tree.spans[node.span];
+            let is_request_inside_tool = node.is_tool_or_inside_tool && !span.is_tool();
+            if is_request_inside_tool && let Some(&route) = first_requests.get(&LoggedRouteInTrace::of(span)) {
                 node.grouping_route = route;
             }
         }

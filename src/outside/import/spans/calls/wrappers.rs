@@ -22,12 +22,14 @@ use crate::import::spans::request::{Protocol, Request};
 use crate::import::spans::tree::{SpanIndex, SpanTree};
 use crate::import::task::{Call, LoggedKey};
 
-/// The span directly inside a wrapper. In the picture above, that is a `Tool` for `shop_pay`, the `Sdk` for `pay`, and
-/// the `Call` for `charges.create`.
+/// What lies directly inside a wrapper.
 #[derive(Clone, Copy)]
 enum InnerSpan<'a> {
+    /// A tool, such as `pay` inside `shop_pay`.
     Tool { name: &'a str },
+    /// An SDK's span, such as `charges.create` inside `pay`.
     Sdk,
+    /// The call's request, such as `POST /charges` inside `charges.create`.
     Call,
 }
 
@@ -48,10 +50,11 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     let Some(call_request) = tree.spans[node.span].request() else { return };
     let Some(wrapper) = tree.spans[wrapper_index].request() else { return };
 
-    // `outermost_span` starts at the call's own span, and moves outwards with each wrapper.
-    let inner = match tree.spans[node.outermost_span].tool_request() {
+    // This is the wrapper that was applied last. Before the first wrapper, it is the call's own span.
+    let inner_index = node.outermost_span;
+    let inner = match tree.spans[inner_index].tool_request() {
         Some(tool) => InnerSpan::Tool { name: &tool.operation },
-        None if node.outermost_span == node.span => InnerSpan::Call,
+        None if inner_index == node.span => InnerSpan::Call,
         None => InnerSpan::Sdk,
     };
     node.outermost_span = wrapper_index;
@@ -81,7 +84,7 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
 }
 
 fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpan<'_>) {
-    // The call takes the wrapper's arguments, unless it logged a payload of its own.
+    // The call takes the wrapper's arguments, unless it logged its own payload, such as the body of the `POST`.
     let call_has_payload = is_logged_payload(call.arguments.as_deref());
     let takes_arguments = wrapper.arguments.is_some() && !call_has_payload;
     if takes_arguments {
@@ -103,9 +106,9 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpa
                 call.key = LoggedKey::Unknown;
             }
         }
-        // `Absent` means that the wrapper has no key. This matters only for a tool that is logged twice. If the inner
-        // `pay` logged no arguments, the arm above has set the call's key to `Unknown`. The outer `shop_pay` now
-        // supplies those arguments, and they contain no key, so set it back.
+        // `Absent` means that the wrapper has no key. That settles the call's key only if a tool is logged twice.
+        // Suppose that `pay` logged no arguments, which left the call's key unknown. If `shop_pay` now supplies those
+        // arguments, and they contain no key, then the call had none.
         LoggedKey::Absent => {
             let is_tool_logged_twice = matches!(inner, InnerSpan::Tool { .. });
             if is_tool_logged_twice && takes_arguments {
@@ -118,8 +121,9 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpa
 /// A tool's name usually says more than its request does: `search_orders` only reads, even if it sends a `POST`.
 const fn access_inside_tool(by_request: Access, by_tool_name: Access) -> Access {
     match (by_request, by_tool_name) {
-        // There are two exceptions. A name that only says "may write" is too vague to overrule the request. And an
-        // idempotent request, such as a `PUT`, is safe to repeat even inside `create_order`.
+        // The request decides in two cases:
+        // - The tool's name is too vague to show whether the tool writes.
+        // - The request is idempotent. A `PUT` is safe to repeat even inside `create_order`.
         (_, Access::MayWrite) | (Access::Idempotent, Access::Create) => by_request,
         _ => by_tool_name,
     }

@@ -118,7 +118,7 @@ impl<'a> Attributor<'a> {
         if let Some(request) = self.enclosing_requests.at_or_above(read)
             && let Some(&delivery) = self.calls.delivery_by_span.get(&request)
         {
-            self.calls.delivery_mut(delivery).has_reads = true;
+            self.calls.delivery_mut(delivery).has_database_reads = true;
         }
     }
 }

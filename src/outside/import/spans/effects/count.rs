@@ -71,7 +71,7 @@ pub(super) fn add_effects(tree: &SpanTree, writes: &[AttributedWrite], delivery:
                 }
             }
             WriteSpan::Statement(kind) if Some(kind) == counted_kind => {
-                delivery.write_count += 1;
+                delivery.database_write_count += 1;
                 // Two spans execute the same job if they have the same service, endpoint and input.
                 let job_id = write.handler.map(|handler| tree.spans[handler].handler_and_input_id());
                 jobs.entry(job_id).or_default().add_write(write);

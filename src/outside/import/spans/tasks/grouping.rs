@@ -26,7 +26,8 @@ const HAR_REPEAT_WINDOW_NS: u64 = 60 * SECOND_NS;
 const UNLIMITED_WINDOW_NS: u64 = u64::MAX;
 
 impl TaskBuilder<'_> {
-    /// Stores each call's task in `level.memberships`. The level `above` must already be grouped.
+    /// Stores each call's task in `level.memberships`, and the top-level task that it serves in `level.top_task_ids`.
+    /// The level `above` must already be grouped.
     pub(super) fn group(&self, level: &mut Level, above: Option<&Level>) {
         let mut calls: Vec<LoggedCall<'_>> = level.nodes.iter().map(|node| self.facts_in_tree(node)).collect();
         match above {
@@ -37,7 +38,7 @@ impl TaskBuilder<'_> {
         }
         level.memberships = history::group_into_tasks(&calls);
 
-        // A duplicate charge also shows as a duplicate order. To report it once, each call needs its top-level task.
+        // The two charges and the two orders are one mistake. Their shared top-level task lets it be reported once.
         let members = level.nodes.iter().zip(&level.memberships);
         level.top_task_ids = members.map(|(node, membership)| top_task_of(node, membership, above)).collect();
     }
@@ -50,9 +51,13 @@ impl TaskBuilder<'_> {
         let trace = Fingerprint::of(&self.tree.spans[node.outermost_span].trace_id);
         // An agent's spans may name their chat, as in `gen_ai.conversation.id`. One chat can cover several traces.
         let conversation = self.surroundings.conversation(node.span);
+        // This is the part of the log in which a failed call's retry is expected.
+        let retry_scope = conversation.unwrap_or(trace);
+        // The grouping route says what was called, such as `POST /charges` inside the tool `pay`.
         let call_facts = node.call.grouping_facts(node.grouping_route);
 
         LoggedCall {
+            // This lets `POST /orders?client_order_id=a1` match a retry that made up a new ID.
             route_without_ids: request.and_then(|request| request.route_without_ids),
             // The host must come from the URL that the client called, so a server's span cannot supply it.
             host: if node.call.is_logged_by_client { request.and_then(|request| request.host) } else { None },
@@ -62,10 +67,8 @@ impl TaskBuilder<'_> {
             operation_id: node.task_field_hash.or_else(|| self.operation_id_from_attributes(node)),
             // `group` sets this afterwards, to link the calls of work that ran twice, such as the two charges.
             rerun_fingerprint: None,
-            // The scope is the part of the log in which a failed call's retry is expected.
-            scope: conversation.unwrap_or(trace),
-            // A repeat after a success joins the same task only if this value is present, and equal for both calls.
-            turn: if is_harmless_tool_call(node) { None } else { Some(self.stretch_between_deletions(node, trace)) },
+            scope: retry_scope,
+            turn: self.repeat_scope(node, trace),
             repeat_window: if span.format == LogFormat::Har { HAR_REPEAT_WINDOW_NS } else { UNLIMITED_WINDOW_NS },
             expected_retry_location: self.retry_location(node, conversation),
             // Once its tool has failed, the agent may retry, even if the request goes on and succeeds.
@@ -75,10 +78,14 @@ impl TaskBuilder<'_> {
         }
     }
 
-    /// Identifies the stretch of a trace within which equal, successful calls are one task. Each deletion by the client
-    /// starts a new stretch, so the orders in "order, cancel, order" are two tasks.
-    fn stretch_between_deletions(&self, node: &CallNode, trace: Fingerprint) -> Fingerprint {
-        Fingerprint::of((trace, self.surroundings.deletions_before(node)))
+    /// The part of the log in which a repeat of this call joins its task, even though the call succeeded. `None` if
+    /// such a repeat is presumed to be intended.
+    fn repeat_scope(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
+        if is_presumably_repeated_on_purpose(node) {
+            return None;
+        }
+        // "Order, order" in one trace is one task. A deletion starts a new scope, so "order, cancel, order" is two.
+        Some(Fingerprint::of((trace, self.surroundings.deletions_before(node))))
     }
 
     fn operation_id_from_attributes(&self, node: &CallNode) -> Option<Fingerprint> {
@@ -88,7 +95,7 @@ impl TaskBuilder<'_> {
             .or_else(|| self.surroundings.operation_id_hash(node.server_span?))
     }
 
-    /// Says whether a retry of this call may appear outside the call's scope: its conversation, or else its trace.
+    /// Says whether a retry of this call may appear outside its retry scope: its conversation, or else its trace.
     fn retry_location(&self, node: &CallNode, conversation: Option<Fingerprint>) -> RetryLocation {
         let span = &self.tree.spans[node.outermost_span];
         // An agent retries within its conversation, and a browser within its HAR file.
@@ -96,7 +103,8 @@ impl TaskBuilder<'_> {
             return RetryLocation::SameScope;
         }
         // The shop retries a charge while it handles the order. A charge in another trace is probably for a new order.
-        if node.enclosing_delivery.is_some() {
+        let is_made_while_handling_request = node.enclosing_delivery.is_some();
+        if is_made_while_handling_request {
             return RetryLocation::SameScope;
         }
         // The log has only the server's span, which does not show what made the call.
@@ -110,19 +118,22 @@ impl TaskBuilder<'_> {
         };
 
         // The parent is the *job* that made the call, such as `nightly-billing`. A failed job is expected to run again,
-        // and to retry the call in a new trace. A server or a queue consumer is not, because its next span may be for
-        // somebody else's request.
+        // and to retry the call in a new trace. But if the parent is a server's or a queue consumer's span, no rerun is
+        // expected, because the next such span may handle somebody else's request.
         let job = &self.tree.spans[parent];
         let is_expected_to_run_again = job.failure.is_some() && !job.kind.is_server_or_consumer();
         RetryLocation::Job { name: job.name_hash, is_expected_to_run_again }
     }
 }
 
-/// Whether the call comes from a tool that is presumed harmless. Agents repeat such tools on purpose.
-fn is_harmless_tool_call(node: &CallNode) -> bool {
-    let creates_something = node.access == Access::Create;
-    let server_may_show_effect = node.server_span.is_some();
-    node.is_tool_or_inside_tool && !creates_something && !server_may_show_effect
+/// Agents repeat many tools on purpose, such as `update_status`.
+fn is_presumably_repeated_on_purpose(node: &CallNode) -> bool {
+    // The server's span can show whether a repeat had a second effect, so nothing needs to be presumed.
+    if node.server_span.is_some() {
+        return false;
+    }
+    // A second call of a tool that creates something, such as `create_order`, is suspicious.
+    node.is_tool_or_inside_tool && node.access != Access::Create
 }
 
 fn top_task_of(node: &CallNode, membership: &TaskMembership, above: Option<&Level>) -> TopTaskId {

@@ -94,7 +94,7 @@ impl Conversation {
         let first_use = &uses[0];
 
         // For a command, `Read` means only that no write was recognised. It may still change something: `gh auth login`
-        // can explain why a failed write later succeeds. So its position in the conversation is kept.
+        // can explain why a failed write later succeeds. So its step (its position in the conversation) is kept.
         let is_unrecognised_command = first_use.access == Access::Read && first_use.is_shell_or_code();
         if is_unrecognised_command {
             self.changes.command_start_steps.push(self.current_step);

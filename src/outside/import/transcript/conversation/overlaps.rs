@@ -15,14 +15,14 @@
 
 use std::collections::HashSet;
 
-use super::{Conversation, ToolCallIndex, WaitingCall, Write, WriteIndices};
+use super::{Conversation, ToolCallIndex, WaitingCall, Write, WriteRange};
 use crate::import::finding::FindingKind;
 use crate::import::task::Task;
 
 impl Conversation {
     /// If a script is running, marks `real_writes` as made by that script, and marks its guesses as superseded.
     /// In the example, this links write 5 to script 4.
-    pub(super) fn link_to_running_script(&mut self, real_writes: WriteIndices) {
+    pub(super) fn link_to_running_script(&mut self, real_writes: WriteRange) {
         let Some(guesses) = self.guesses_of_running_script() else { return };
         let script = self.writes[guesses.start].tool_call_index;
         for write in &mut self.writes[real_writes] {
@@ -33,7 +33,7 @@ impl Conversation {
         }
     }
 
-    fn guesses_of_running_script(&self) -> Option<WriteIndices> {
+    fn guesses_of_running_script(&self) -> Option<WriteRange> {
         let latest_request = self.waiting_calls_by_id.get(&self.events.latest_request_id)?.last()?;
         // A script is running if the model's latest request either started it (`Writes`), or asks for more of its
         // output (`Poll`).
@@ -72,7 +72,8 @@ pub(super) fn emit_distinct(tasks: impl Iterator<Item = (Task, TaskOrigin)>, emi
         let has_finding = FindingKind::of(&task).is_some();
 
         // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and a task for `b`, with the same tool
-        // calls. Keep only the first. But if just one of them has a finding, keep both, so that it is not lost.
+        // calls. Keep only the first, because the user should see one finding for the repeated command. But if just one
+        // of them has a finding, keep both, so that it is not lost.
         let is_first = seen.insert((origin.tool_calls.clone(), has_finding));
         if !is_first {
             continue;

@@ -7,21 +7,21 @@
 use retryscope_core::model::json::unquoted_text;
 use serde_json::{Map, Value};
 
-use super::{Conversation, WriteIndices};
+use super::{Conversation, WriteRange};
 use crate::import::transcript::{EntryOrigin, ToolResult};
 
 /// The arguments with which an agent polls a running command.
 const HANDLE_FIELDS: [&str; 5] = ["session_id", "cell_id", "bash_id", "shell_id", "task_id"];
 
 impl Conversation {
-    pub(super) fn remember_if_still_running(&mut self, writes: WriteIndices, result: &ToolResult) {
+    pub(super) fn remember_if_still_running(&mut self, writes: WriteRange, result: &ToolResult) {
         if let Some(handle) = result.as_command_output().running_handle() {
             self.running_commands.insert(handle.to_owned(), writes);
         }
     }
 
     /// The writes of the running command that a tool's input names.
-    pub(super) fn polled_writes(&self, input: &Map<String, Value>) -> Option<WriteIndices> {
+    pub(super) fn polled_writes(&self, input: &Map<String, Value>) -> Option<WriteRange> {
         // An input with a command starts something new, even if it names a running session.
         if self.running_commands.is_empty() || input.contains_key("command") || input.contains_key("cmd") {
             return None;
@@ -30,7 +30,7 @@ impl Conversation {
     }
 
     /// Applies a poll's result to the command's writes.
-    pub(super) fn end_poll(&mut self, writes: WriteIndices, result: &ToolResult, origin: EntryOrigin) {
+    pub(super) fn end_poll(&mut self, writes: WriteRange, result: &ToolResult, origin: EntryOrigin) {
         let has_exited = result.exit_code.is_some();
         // If the agent has already repeated the command, it did so without knowing this result. The provisional outcome
         // then stays, because that is what the agent acted on.

@@ -1,7 +1,7 @@
 //! Adds a tool's result to a conversation. The result ends the latest call that waits under the same id.
 //!
 //! A result for which no call is waiting is an *orphan*. Its call may be missing from the log, so it is kept for a
-//! warning.
+//! warning. A mere copy of an earlier result is ignored.
 //!
 //! A call normally has an id of its own, such as `call_7`. In some formats, the id is empty or only the name of a tool,
 //! such as `charge`, so several calls share it.
@@ -20,7 +20,7 @@ impl Conversation {
         }
 
         let id = if result.is_for_latest_call { &self.latest_call_id } else { &result.id };
-        // If the call has already ended, this result is a repeated line, and is ignored.
+        // If the call has already ended, this result is a repeated log entry, and is ignored.
         let Some(call) = self.waiting_calls_by_id.get_mut(id).and_then(Vec::pop) else { return };
         match call {
             // A call such as `create_issue`, or a shell line, which may hold several writes.
@@ -46,7 +46,7 @@ impl Conversation {
     fn is_orphan(&self, id: &str) -> bool {
         let Some(waiting) = self.waiting_calls_by_id.get(id) else { return true };
         let is_already_answered = waiting.is_empty();
-        // A second result for `call_7` is only a repeated line. But a second result for a shared id, such as `charge`,
+        // A second result for `call_7` is only a copy. But a second result for a shared id, such as `charge`,
         // belongs to another call, which the log lacks.
         is_already_answered && self.is_empty_or_tool_name(id)
     }
@@ -57,8 +57,8 @@ impl Conversation {
 
     fn add_orphan(&mut self, result: &ToolResult, origin: EntryOrigin) {
         let is_ambiguous = result.outcome().is_ambiguous();
-        // An orphan is expected after a summary, with which an agent replaces its earlier messages when its context is
-        // full. Ignore such an orphan, unless it is ambiguous like a timeout: the agent may then repeat the call.
+        // When its context is full, an agent replaces earlier messages with a summary. That can remove a result's call.
+        // Ignore such an orphan, unless it is ambiguous like a timeout: the agent may then repeat the call.
         if origin.follows_summary && !is_ambiguous {
             return;
         }

@@ -4,7 +4,7 @@
 //! conversation *owns* the call. Three rules keep anything from being reported twice:
 //!
 //! 1. A task is dropped if another conversation owns all its calls.
-//! 2. Only a call's owner counts it in the import's total number of calls.
+//! 2. Only a call's owner counts it in the summary, as in "Read 40 tool calls: 6 may write".
 //! 3. Repeating a shell line with two writes gives two tasks, but is one mistake. [`overlaps`] drops the second task.
 
 use std::collections::HashSet;
@@ -24,7 +24,7 @@ use crate::import::transcript::copies::{CallOwners, ConversationId};
 
 impl Conversation {
     /// Passes each task to `emit`, except for copies of another conversation's tasks. Returns the number of tool calls
-    /// that this conversation owns.
+    /// that this conversation owns, including reads, for the summary's "40 tool calls".
     pub(in crate::import::transcript) fn emit_tasks(
         mut self,
         conversation_id: ConversationId,
@@ -32,8 +32,8 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        // If the agent repeats a call after "something went wrong", the first call now counts as a possible effect.
-        // The exception is a repeat after one of the agent's `changes`, such as a file edit that may be a fix.
+        // So far, an error such as "something went wrong" counts as no effect. If the agent then repeated the call
+        // without fixing anything, the error may have come after the effect, so it now counts as a possible effect.
         repeats::revise_outcomes(&mut writes, &self.changes);
         let mut writes_by_task = group_by_task(writes);
 
@@ -42,6 +42,7 @@ impl Conversation {
         writes_by_task.retain(|writes| !is_copied_task(writes, other_owner));
         mark_calls_counted_elsewhere(&mut writes_by_task, other_owner);
 
+        // A task's origin lists its tool calls. Two tasks from one repeated shell line have the same list (rule 3).
         let tasks = writes_by_task.into_iter().map(|writes| {
             let origin = TaskOrigin::of(&writes);
             (self.build_task(writes, conversation_id), origin)
@@ -55,8 +56,9 @@ impl Conversation {
         let first = &writes[0];
         let last = &writes[writes.len() - 1];
         let mut task = Task {
+            // The name is the session's ID. If the log has none, it is the chat's position in the file, such as `[3]`.
             trace_or_session_id: (!self.session_name.is_empty()).then(|| Arc::clone(&self.session_name)),
-            // A session may have several conversations, such as an agent's and its subagent's. This tells them apart.
+            // An agent and its subagent may log under one session ID. This tells their conversations apart.
             conversation: self.has_session_id.then(|| Fingerprint::of(conversation_id)),
             access: first.access,
             last_message: self.last_messages.get(&last.turn).cloned(),
@@ -67,8 +69,8 @@ impl Conversation {
 
         let reads = self.reads_between(first, last);
 
-        // So far, all times are *steps*: positions in the conversation. A step cannot be compared with a timestamp, so
-        // timestamps replace either all of a task's steps or none.
+        // So far, all times are *steps*: positions in the conversation. Replace them with timestamps, but only if
+        // every write and read has one, because a step cannot be compared with a timestamp.
         task.has_timestamps = has_usable_timestamps(&writes) && reads.iter().all(|read| read.start_timestamp.is_some());
         let time =
             |timestamp: Option<u64>, step: u64| if task.has_timestamps { timestamp.unwrap_or(step) } else { step };
@@ -95,13 +97,12 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
         let mut call = LoggedCall {
             // With `--task-field order_id`, the user declares that the value of that argument names the task.
             operation_id: write.task_field_hash,
-            // A repeat after a success joins the same task only if this value is present, and equal for both calls.
-            turn: if is_usually_repeated_on_purpose(write) { None } else { Some(stretch_of_work(write)) },
+            turn: repeat_scope(write),
             ..facts
         };
 
-        // If `pay()` is rejected with "amount is required", a later `pay(5)` is not its retry. So give the rejected
-        // call empty arguments. `None` would mean that they were not logged, and would match any arguments.
+        // A call such as `pay()` is stored with `arguments: None`, which matches any arguments. But if it is rejected
+        // with "amount is required", a later `pay(5)` is not its retry. Empty arguments prevent that match.
         if call.arguments.is_none() && write.call.outcome() == Some(CallOutcome::ApparentRejection) {
             call.arguments = Some(&empty_arguments);
         }
@@ -113,17 +114,16 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
     split_into_tasks(writes, &memberships, |write| &mut write.call)
 }
 
-/// True for a write that creates nothing new, such as `update_status`. False for one such as `create_order`.
-fn is_usually_repeated_on_purpose(write: &Write) -> bool {
-    write.access != Access::Create
-}
-
-/// Identifies the stretch of the conversation within which equal, successful calls are one task.
-///
-/// A new stretch starts with each turn of the user, who may have asked for the second call. One also starts after an
-/// undo, because the second charge in "charge, refund, charge" is probably intended.
-fn stretch_of_work(write: &Write) -> Fingerprint {
-    Fingerprint::of((write.turn, write.earlier_undo_count))
+/// The part of the conversation in which a repeat of this write joins its task, even though the write succeeded.
+/// `None` if such a repeat is presumed to be intended.
+fn repeat_scope(write: &Write) -> Option<Fingerprint> {
+    // A write that creates nothing, such as `update_status`, is usually repeated on purpose.
+    if write.access != Access::Create {
+        return None;
+    }
+    // Two equal calls of `create_order` are one task. But each turn of the user starts a new scope, because the user
+    // may have asked for a second order. So does an undo, as in "order, cancel, order".
+    Some(Fingerprint::of((write.turn, write.earlier_undo_count)))
 }
 
 /// Whether a single other conversation owns every call of the task, and so reports the task itself.
@@ -133,7 +133,7 @@ fn is_copied_task(writes: &[Write], other_owner: impl Fn(ToolCallIndex) -> Optio
     writes.iter().all(|write| other_owner(write.tool_call_index) == Some(first_owner))
 }
 
-/// Marks the writes that must not add to the total number of calls. Either another conversation owns their tool call,
+/// Marks the writes that must not add to the summary's "6 may write". Either another conversation owns their tool call,
 /// or another write of the same shell line has already been counted.
 fn mark_calls_counted_elsewhere(
     writes_by_task: &mut [Vec<Write>],

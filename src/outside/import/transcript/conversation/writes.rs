@@ -4,10 +4,11 @@
 //! share one result. Each write is a separate request to a service, and is described by a [`Call`] of its own.
 //!
 //! Many logs have no timestamps, so the position in the conversation, the *step*, serves as a write's time.
+//! Timestamps are stored too, and later replace the steps of a task if all its calls have them.
 
 use std::sync::Arc;
 
-use super::{Conversation, Write, WriteIndices};
+use super::{Conversation, Write, WriteRange};
 use crate::import::access::Access;
 use crate::import::failure::ResultConfirmation;
 use crate::import::format::LogFormat;
@@ -23,7 +24,7 @@ impl Conversation {
         parsed_writes: Vec<ToolUse>,
         origin: EntryOrigin,
         format: LogFormat,
-    ) -> WriteIndices {
+    ) -> WriteRange {
         // Forget the agent's last message to the user. It would be shown as the agent's report on these writes,
         // although it came before them.
         self.last_messages.remove(&self.turn);
@@ -75,7 +76,7 @@ impl Conversation {
         });
     }
 
-    pub(super) fn end_writes(&mut self, writes: WriteIndices, result: &ToolResult, origin: EntryOrigin) {
+    pub(super) fn end_writes(&mut self, writes: WriteRange, result: &ToolResult, origin: EntryOrigin) {
         // The user is warned about a result that is nested too deeply to read in full.
         if result.is_too_deep {
             self.limits_reached.push((Limit::ResultDepth, origin.line));
