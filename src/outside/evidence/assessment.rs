@@ -11,7 +11,7 @@ use strum::Display;
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum Source {
-    /// For tasks: requests were matched by a field that the user named, or by their key, caller, route and payload.
+    /// For tasks: requests were matched by the task field, or because key, caller, route and payload were all equal.
     ///
     /// For effects: they were read from a ledger or a count.
     Observed,

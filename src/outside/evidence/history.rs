@@ -136,7 +136,7 @@ pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> 
     };
 
     // The log itself says that these calls belong together.
-    history.link_by_name_or_rerun();
+    history.link_by_operation_id_or_rerun();
     history.link_by_key();
 
     // Of the remaining calls, a retry has the same payload, or is the next compatible call after a failure.
@@ -191,7 +191,7 @@ impl LoggedCall<'_> {
     }
 
     /// A hash of the call's content. It ignores fields that a retry may change, such as `timestamp` and `note`.
-    fn payload_or_id_hash(&self) -> Option<Fingerprint> {
+    fn content_hash(&self) -> Option<Fingerprint> {
         if let Some(payload) = self.payload() {
             return Some(payload.essential);
         }
@@ -209,7 +209,7 @@ impl LoggedCall<'_> {
         if payload.is_none() && self.route_without_ids.is_none() {
             return None;
         }
-        let content = payload.map(|payload| payload.essential).or_else(|| self.payload_or_id_hash());
+        let content = payload.map(|payload| payload.essential).or_else(|| self.content_hash());
         Some(Fingerprint::of((self.route_without_ids.unwrap_or(self.route), content)))
     }
 }
@@ -238,11 +238,11 @@ impl History<'_> {
         self.links[index].is_none() && self.calls[index].operation_id.is_none()
     }
 
-    fn link_by_name_or_rerun(&mut self) {
+    fn link_by_operation_id_or_rerun(&mut self) {
         let mut latest = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let (link, value) = match (call.operation_id, call.rerun_fingerprint) {
-                (Some(name), _) => (LinkReason::SameOperationId, name),
+                (Some(id), _) => (LinkReason::SameOperationId, id),
                 (None, Some(rerun)) => (LinkReason::JobRerun, rerun),
                 (None, None) => continue,
             };
@@ -269,7 +269,7 @@ impl History<'_> {
             for (side, service) in sides.into_iter().filter(|(_, service)| service.is_some()) {
                 let key_use = KeyUse { side, service, route: call.route, operation_id: call.operation_id, key };
                 let key_hash = Fingerprint::of(key_use);
-                let key_and_content_hash = Fingerprint::of((key_hash, call.payload_or_id_hash()));
+                let key_and_content_hash = Fingerprint::of((key_hash, call.content_hash()));
 
                 // Prefer an earlier call that also has the same content.
                 let best_match = latest_by_key_and_content.get(&key_and_content_hash).or(latest_by_key.get(&key_hash));
@@ -289,7 +289,7 @@ impl History<'_> {
     fn link_by_payload_within_scope(&mut self) {
         let mut latest = HashMap::new();
         for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.operation_id.is_none()) {
-            let Some(content) = call.payload_or_id_hash() else { continue };
+            let Some(content) = call.content_hash() else { continue };
             let match_hash = Fingerprint::of((call.route, call.client, call.scope, content));
             if let Some(earlier) = latest.insert(match_hash, index)
                 && self.links[index].is_none()
@@ -304,7 +304,7 @@ impl History<'_> {
     fn link_by_payload_across_scopes(&mut self) {
         let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
-            let Some(content) = call.payload_or_id_hash() else { continue };
+            let Some(content) = call.content_hash() else { continue };
             let match_hash = Fingerprint::of((call.route, call.client, content));
             if let Some(&earlier) = failed.get(&match_hash)
                 && self.can_be_linked_as_retry(index)
@@ -345,7 +345,7 @@ impl History<'_> {
 
 /// Two calls have the same key. If the first ordered a book and succeeded, an order for a pen is still a new task.
 fn reuses_key_for_new_task(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool {
-    earlier.succeeded && known_to_differ(earlier.payload_or_id_hash(), later.payload_or_id_hash())
+    earlier.succeeded && known_to_differ(earlier.content_hash(), later.content_hash())
 }
 
 /// Two calls in one scope have the same content, such as an order for a book. Returns `None` if they are two tasks.

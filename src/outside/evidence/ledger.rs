@@ -113,7 +113,7 @@ pub struct Ledger {
 
     /// The objects, such as order 1, that each task has received.
     returned_objects: HashSet<(TaskId, Fingerprint)>,
-    /// The task that first received each response body with an id.
+    /// For each response body that contains an id, the task that received it first.
     first_recipients: HashMap<Fingerprint, TaskId>,
     /// For each delivered call, whether it may have reached the code that writes. A call that only got a 401 did not.
     reached_handler: HashMap<CallId, bool>,
@@ -130,7 +130,7 @@ pub struct Ledger {
     earlier_run_tasks: HashSet<Fingerprint>,
 
     expectation: Option<Expectation>,
-    /// How the lab itself may have kept a write from taking effect.
+    /// How the lab itself may have kept a write from taking effect, as by refusing one that is too large.
     interference: Interference,
     /// The possible retries that went to a route outside `--match`, and may have taken effect there.
     unmatched_retries: Vec<UnmatchedRetry>,
@@ -190,7 +190,7 @@ impl Ledger {
         let is_new_task = task == self.task_results.len();
         if is_new_task {
             self.task_results.push(TaskResult::default());
-            self.changed_retries.add(task, &self.tasks.all);
+            self.changed_retries.check_new_task(task, &self.tasks.all);
         }
         task
     }

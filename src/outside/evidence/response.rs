@@ -4,21 +4,13 @@
 //! [`estimate`] counts effects from those. For example, the successes `{"id": 1}` and `{"id": 2}` prove two effects,
 //! while status 504 followed by `{"id": 1}` means one or two.
 //!
-//! It is not always clear which id is the object's. Take the body `{"authorId": 7, "commentId": 1, "logId": 5}`:
+//! It is not always clear which id is the object's. Take the body `{"requestId": 9, "authorId": 7, "commentId": 1}`:
 //!
-//! - All three are *candidate ids*.
-//! - The first, `authorId`, is taken for the object's id. It is the *primary id*, and the others are *further ids*.
-//! - `logId` is also a *tracing id*, which probably identifies only the request.
-//!
-//! If a second response changes one of these ids, the comparisons say:
-//!
-//! | Comparison                   | No change    | New `logId`  | New `commentId` | New `authorId` |
-//! |------------------------------|--------------|--------------|-----------------|----------------|
-//! | `same_object`                | `Some(true)` | `Some(true)` | `Some(true)`    | `Some(false)`  |
-//! | `is_surely_same_object`      | Yes          | No           | No              | No             |
-//! | `differs_only_in_further_id` | No           | Yes          | Yes             | No             |
-//! | `suggests_second_object`     | No           | No           | Yes             | No             |
-//! | `is_distinct_from`           | No           | No           | No              | Yes            |
+//! - `requestId` is ignored, because a name like that clearly identifies something else.
+//! - The other two are *candidate ids*.
+//! - The first candidate, `authorId`, is taken for the object's id. It is the *primary id*. If it changes, the response
+//!   is about another object.
+//! - `commentId` is a *further id*. If only that changes, there may be another object, but this is not proven.
 
 use std::collections::HashSet;
 
@@ -86,7 +78,7 @@ pub struct Response {
     primary_id: Option<Fingerprint>,
     location: Option<Fingerprint>,
     body: Option<BodyFingerprints>,
-    /// Set by [`Self::as_execution`], and read only by the lab's ledger.
+    /// Whether this comes from a tool that is assumed to execute every call. Set by [`Self::as_execution`].
     pub(super) each_success_is_effect: bool,
     /// Whether the response seems to say that another request is using its idempotency key, as status 409 does.
     pub(super) claims_key_in_use: bool,
@@ -104,7 +96,8 @@ struct BodyFingerprints {
     /// The primary id together with the further ids.
     candidate_ids: Fingerprint,
     has_several_ids: bool,
-    /// The candidates without tracing ids such as `logId`. `None` unless several remain.
+    /// The candidates without *tracing ids* such as `logId`, which probably identify only the request. `None` if fewer
+    /// than two remain, since there is then no further id to compare.
     non_tracing_ids: Option<Fingerprint>,
     /// How many candidates are `null`, as in `"paymentId": null`.
     null_id_count: usize,
@@ -183,6 +176,8 @@ impl Response {
         self.same_object(other).is_some()
     }
 
+    /// Whether the primary ids are equal, but a further id has changed.
+    ///
     /// True for `{"authorId": 7, "commentId": 1}` and `{"authorId": 7, "commentId": 2}`, which may be two comments.
     /// False if either has only one id, because the same `{"orderId": 7}` may gain a `paymentId` later.
     pub(crate) fn differs_only_in_further_id(&self, other: &Self) -> bool {
@@ -194,12 +189,13 @@ impl Response {
             && body.candidate_ids != other_body.candidate_ids
     }
 
+    /// A stricter `same_object`, for recognising a replay: no further id may have changed either.
     pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
         self.same_object(other) == Some(true) && !self.differs_only_in_further_id(other)
     }
 
-    /// Whether the responses differ only in a further id, and that is not a tracing id such as `logId`.
-    /// `false` does not rule out a second object: at a service that stores logs, a new `logId` may be one.
+    /// A stricter `differs_only_in_further_id`, for suspecting a duplicate despite equal primary ids. A new `commentId`
+    /// counts. A new `logId` does not, because even a replay may have one.
     pub(crate) fn suggests_second_object(&self, other: &Self) -> bool {
         let [ids, other_ids] = [self, other].map(|response| response.body?.non_tracing_ids);
         self.differs_only_in_further_id(other) && ids.zip(other_ids).is_some_and(|(ids, other_ids)| ids != other_ids)
@@ -237,7 +233,8 @@ impl Response {
         self.primary_id.or(self.location).or(self.body.map(|body| body.numbers))
     }
 
-    /// A hash that identifies an object across tasks: by both its id and its body. `None` without an id.
+    /// A hash that identifies an object across tasks: by both its id and its body. The id alone is not enough there,
+    /// because an order and an email may both have the id 1. `None` without an id.
     pub(super) fn id_and_body(&self) -> Option<Fingerprint> {
         self.primary_id.zip(self.body).map(|(id, body)| Fingerprint::of((id, body.numbers, body.wording)))
     }
@@ -246,7 +243,7 @@ impl Response {
         self.body?.field_names
     }
 
-    /// True if the response broke off, never arrived, or reports a timeout.
+    /// Whether the service may still be working on the request: the response broke off, never arrived, or is a timeout.
     pub(super) fn handler_may_be_running(&self) -> bool {
         let never_arrived = *self == Self::ABSENT;
         let by_status =
@@ -269,7 +266,8 @@ fn parse_body(body: &[u8], is_json: bool) -> Option<Value> {
 
 impl BodyFingerprints {
     fn of(value: &Value) -> Self {
-        let ids = candidate_ids(value, |_| false);
+        let ignore_nothing = |_: &str| false;
+        let ids = candidate_ids(value, ignore_nothing);
         let non_tracing_ids = candidate_ids(value, fields::is_for_tracing);
         let mut body = Self {
             numbers: Fingerprint::of(()),
@@ -394,7 +392,8 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
                 // Any success may be an effect.
                 range.max += 1;
 
-                // "Already done" after "Created order 1" proves no further effect.
+                // The first success proves an effect. A later one must clearly describe another object, which "Already
+                // done" after "Created order 1" does not.
                 if first_success.is_some_and(|first| !response.is_distinct_from(first)) {
                     continue;
                 }

@@ -12,7 +12,7 @@
 //! A call joins an earlier task of the same caller by the first rule that applies:
 //!
 //! 1. Both have the same endpoint and the same operation ID, such as an order number. The ID is *explicit* if the user
-//!    has chosen the field that holds it.
+//!    has chosen the field that holds it. Otherwise, the lab's mock payment API uses the customer as the ID.
 //! 2. The idempotency key is the same, and so is the stable payload.
 //! 3. The exact payload is the same, whatever the key.
 //! 4. The client has had no success yet. The key is the same, and so is the essential payload.
@@ -43,8 +43,8 @@ pub(super) struct Task {
     successes: u32,
     /// A later success does not clear this.
     latest_failure: Option<Failure>,
-    /// The index of the run's next call after `latest_failure`. No earlier call can be a reaction to that failure.
-    pub next_call_after_failure: Option<usize>,
+    /// How many calls the run had at `latest_failure`. Only calls from this index on can be a reaction to that failure.
+    pub call_count_at_failure: Option<usize>,
     /// Whether a fault touched any of its calls.
     pub was_faulted: bool,
     /// Whether the client sent it again after a success, with no key or operation ID to show that it is a repeat.
@@ -52,7 +52,7 @@ pub(super) struct Task {
     /// Whether it began while another task had failed, and had not yet succeeded through a retry.
     pub began_while_other_task_awaited_retry: bool,
     /// Whether it began with a key (or else an operation ID) that was last used by a call that failed.
-    pub reuses_key_of_failed_call: bool,
+    pub previous_call_with_key_failed: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,13 +100,6 @@ pub(super) struct GroupedCall {
     /// Whether the client had received a success for the task before it sent this call.
     pub follows_success: bool,
     has_ended: bool,
-}
-
-impl GroupedCall {
-    /// Whether the call has an idempotency key that is not just a copy of its own `operation_id`.
-    pub(super) fn has_key_other_than(&self, operation_id: Fingerprint) -> bool {
-        self.key_or_operation_id != Some(operation_id)
-    }
 }
 
 #[derive(Debug, Default)]
@@ -179,11 +172,11 @@ impl Tasks {
             last_call: self.calls.len(),
             successes: 0,
             latest_failure: None,
-            next_call_after_failure: None,
+            call_count_at_failure: None,
             was_faulted: false,
             is_repeated_after_success: false,
             began_while_other_task_awaited_retry: self.awaiting_retry_count > 0,
-            reuses_key_of_failed_call: earlier_key_use.is_some_and(|key| key.has_last_call_failed),
+            previous_call_with_key_failed: earlier_key_use.is_some_and(|key| key.has_last_call_failed),
         });
         self.all.len() - 1
     }
@@ -277,7 +270,7 @@ impl Tasks {
     }
 
     fn end(&mut self, call: usize, ending: CallEnding) {
-        let next_call = self.calls.len();
+        let call_count = self.calls.len();
         let Some(call) = self.calls.get_mut(call).filter(|call| !call.has_ended) else { return };
         call.has_ended = true;
         if let Some(usage) = call.key_or_operation_id.and_then(|key| self.key_uses.get_mut(&key)) {
@@ -293,7 +286,7 @@ impl Tasks {
             CallEnding::Success => task.successes += 1,
             CallEnding::Failure(failure) => {
                 task.latest_failure = Some(failure);
-                task.next_call_after_failure = Some(next_call);
+                task.call_count_at_failure = Some(call_count);
             }
         }
         if task.awaits_retry() {
@@ -303,7 +296,7 @@ impl Tasks {
 
     /// Whether a call has another route or essential payload than its task's first call, although the client had no
     /// failure to retry. For example, calls are grouped by account, and a successful charge of 20 is followed by a
-    /// charge of 35. If the calls overlap, it is enough that the task has two successes.
+    /// charge of 35. If the calls overlap, neither follows the other's success, so two successes count as well.
     pub(super) fn changes_payload_despite_success(&self, call: &GroupedCall) -> bool {
         let has_several_successes = self.all[call.task].successes > 1;
         call.has_essential_change && (call.follows_success || has_several_successes)

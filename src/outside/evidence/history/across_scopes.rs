@@ -63,8 +63,8 @@ impl History<'_> {
     fn note_if_limit_may_hide_retry(&mut self, index: usize, beyond_limit: &[usize]) {
         let Some(&first_skipped) = beyond_limit.first() else { return };
         let call = &self.calls[index];
-        // An earlier step has looked for retries with an equal payload or `order.id`, however many calls lay between.
-        let was_searched_by_hash = call.payload_or_id_hash().is_some();
+        // An earlier step has looked for retries by the hash of their content, however many calls lay between.
+        let was_searched_by_hash = call.content_hash().is_some();
         if !was_searched_by_hash && is_in_retry_window(call, &self.calls[first_skipped]) {
             self.is_search_incomplete[index] = true;
         }

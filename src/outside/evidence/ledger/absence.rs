@@ -9,16 +9,11 @@
 //! | An order gets 500, and a different order then takes effect | `Unknown` |
 //!
 //! If a retry has a new access token or new wording, the lab lists the original and the retry as two tasks. Only one
-//! of the two needs an effect, so this file looks for the other. An original is a task whose client received no
-//! success, and its retry is a later task. A [`LinkRule`] says what the two must have in common:
+//! of the two needs an effect, so this file looks for the other. An *original* is a task whose client received no
+//! success. A [`LinkRule`] names what it must have in common with its retry. In those names:
 //!
-//! | Rule | The retry keeps | The retry may change |
-//! |---|---|---|
-//! | `SimilarRequestWithSameKey` | Its idempotency key, route and payload | Its token, and free text such as a `note` |
-//! | `SimilarRequestFromSameCaller` | Its token, route and payload | Its key, and free text |
-//! | `SameCallerAndKey` | Its token and key | Its whole payload |
-//! | `SameRouteAndPayload` | Its route and payload | Its token and key |
-//! | `SameOperationId` | An ID such as `order_id` | Everything else |
+//! - The *caller* is the access token, and the *key* is the idempotency key.
+//! - *Similar requests* have the same route and payload, apart from free text such as a `note`.
 
 mod success;
 
@@ -67,9 +62,8 @@ impl Judge<'_> {
 
     /// This task may be a retry. The original took effect, and the service then recognised the idempotency key.
     fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<AbsenceReason> {
-        // The key is the same, and the payload differs at most in free text, such as a `note`.
         if self.retry_links.original_took_effect(retry, LinkRule::SimilarRequestWithSameKey) {
-            return Some(self.explain_match_by_key(retry));
+            return Some(self.explain_similar_request_with_same_key(retry));
         }
         // The key is the same, but the payload is not. After "a book", this task may be the retry "one book", or a new
         // order for "a lamp".
@@ -79,25 +73,28 @@ impl Judge<'_> {
         None
     }
 
-    /// This task may be an original that was delayed. The client timed out, and its retry took effect first. When the
-    /// original arrived at last, the service only replayed the retry's success.
+    /// The reverse case: this task may be an original that was delayed. The client timed out, and its retry took effect
+    /// first. When the original arrived at last, the service only replayed the retry's success.
     fn explain_as_overtaken_original(&self, original: usize) -> Option<AbsenceReason> {
         if !self.ledger.failed_for_client(original) {
             return None;
         }
         if self.retry_links.retry_took_effect(original, LinkRule::SimilarRequestWithSameKey) {
-            return Some(self.explain_match_by_key(original));
+            return Some(self.explain_similar_request_with_same_key(original));
         }
+        // The key is the same, but the payload is not. The later task may be a reworded retry, or a new order.
         if self.retry_links.retry_took_effect(original, LinkRule::SameCallerAndKey) {
             return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
         None
     }
 
-    /// Another task took effect with this task's key and a similar payload, but perhaps with another access token.
-    fn explain_match_by_key(&self, task: usize) -> AbsenceReason {
-        // If both tasks also have the same operation ID, such as `order_id` 7, they are one operation.
-        if self.ledger.task_identity(task).has_explicit_operation_id() {
+    /// Another task took effect with a similar request and the same key, but perhaps with another access token.
+    fn explain_similar_request_with_same_key(&self, task: usize) -> AbsenceReason {
+        // An operation ID is *explicit* if it comes from the task field, such as `order_id`. The link rule also
+        // requires equal IDs, so if this task is for order 7, the other task is too.
+        let both_have_same_id = self.ledger.task_identity(task).has_explicit_operation_id();
+        if both_have_same_id {
             return AbsenceReason::SameOperationAsTaskWithEffect;
         }
         // The client may have refreshed its access token for a retry. Or two customers may have picked the same key.
@@ -110,9 +107,10 @@ impl Judge<'_> {
             return AbsenceReason::SameOperationAsTaskWithEffect;
         }
         if self.retry_links.retry_took_effect(task, LinkRule::SimilarRequestWithSameKey) {
-            return self.explain_match_by_key(task);
+            return self.explain_similar_request_with_same_key(task);
         }
 
+        // The count does not cover an endpoint such as `POST /login`, so no effect is expected there.
         if self.has_uncounted_endpoint(task) {
             return AbsenceReason::LikelyRead;
         }
@@ -122,7 +120,8 @@ impl Judge<'_> {
         if self.retry_links.any_possible_retry_took_effect(task) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
-        // This task may itself be the retry of an order that took effect under the same `order_id`.
+        // This task may itself be the retry of an order that took effect under the same `order_id`. But here the
+        // requests need not be similar, so it may also be another operation on that order, such as a refund.
         if self.retry_links.original_took_effect(task, LinkRule::SameOperationId) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
@@ -133,7 +132,8 @@ impl Judge<'_> {
         AbsenceReason::Missing
     }
 
-    /// Whether a later request supplied the credentials or the input that the service asked for, and took effect.
+    /// Whether the service asked for something, and the request took effect when it was sent again. A 401 asks for
+    /// credentials. An MCP tool can ask for input, such as the user's confirmation of a payment.
     fn was_resent_with_credentials_or_input(&self, task: usize) -> bool {
         if !self.was_asked_for_credentials_or_input(task) {
             return false;
@@ -142,8 +142,8 @@ impl Judge<'_> {
             // After a 401, the client may resend with a new token, and so look like another caller.
             LinkRule::SameRouteAndPayload
         } else {
-            // The 401 was lost on its way, or the service only asked for more input. Either way, the client had no
-            // reason to change its token, so another token means another customer.
+            // The client was only asked for input, or the 401 never reached it. It had no reason to change its token,
+            // so the retry must come from the same caller.
             LinkRule::SimilarRequestFromSameCaller
         };
         self.retry_links.retry_took_effect(task, rule)

@@ -4,7 +4,7 @@ use super::Ledger;
 use crate::evidence::Fingerprint;
 use crate::evidence::tasks::Task;
 
-/// Whether two calls have the same operation ID: the value of a field that the user has chosen, such as `order_id`.
+/// Whether two calls have the same operation ID: the value of the task field, such as `order_id`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OperationIdComparison {
     Same,
@@ -25,8 +25,8 @@ impl Ledger {
     /// Whether the client seems to have kept the idempotency key of a completed operation for its next operation. The
     /// lab asks this to explain a missing effect.
     pub(crate) fn has_reused_completed_key(&self) -> bool {
-        // Two identical orders under one key look like one task with two successes. This sign counts only if every task
-        // succeeded, because a failure could explain the missing effect as well.
+        // Two identical orders under one key look like one task with two successes. Blame the key for the missing
+        // effect only if every task succeeded. Otherwise, a failed task may be the cause.
         if self.has_success_for_every_task() && self.tasks.has_repeated_success_under_idempotency_key() {
             return true;
         }
@@ -48,7 +48,9 @@ impl Ledger {
 
     /// Whether the client has sent a call's task again.
     pub(crate) fn was_resent(&self, call: usize) -> bool {
-        self.tasks.all[self.tasks.calls[call].task].last_call > call
+        let task = self.tasks.calls[call].task;
+        // Calls are numbered in order of arrival.
+        self.tasks.all[task].last_call > call
     }
 
     /// Whether the service reported success for a call's task, and the count did not change.
@@ -67,21 +69,28 @@ impl Ledger {
     /// recognised the repeat by its ID.
     ///
     /// Returns `None` if either call has no ID. Also returns `None` if the client sent an idempotency key, because
-    /// the service is then expected to go by that key.
+    /// the service is then expected to recognise the repeat by that key instead.
     pub(crate) fn compare_operation_ids(&self, [first, second]: [usize; 2]) -> Option<OperationIdComparison> {
         let is_same = self.operation_id_if_keyless(first)? == self.operation_id_if_keyless(second)?;
         Some(if is_same { OperationIdComparison::Same } else { OperationIdComparison::Different })
     }
 
+    /// A call's operation ID, unless that call or the first call of its task has an idempotency key.
     fn operation_id_if_keyless(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
+        // A task's identity holds the ID and the key of its first call. Later calls have that ID too.
         let first_call = self.task_identity(call.task);
-        // All calls of a task have the same operation ID.
         let operation_id = first_call.explicit_operation_id()?;
-        // A retry may add a key that the first call lacked.
-        if first_call.key.is_some() || call.has_key_other_than(operation_id) { None } else { Some(operation_id) }
+        if first_call.key.is_some() {
+            return None;
+        }
+
+        // A retry may add a key. Each call stores only one value: its key if it has one, and otherwise its ID.
+        let has_added_key = call.key_or_operation_id != Some(operation_id);
+        if has_added_key { None } else { Some(operation_id) }
     }
 
+    /// Whether two calls come from the same caller, judging by their credentials.
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {
         let [first, second] = calls.map(|call| self.tasks.all[self.tasks.calls[call].task].identity.caller);
         first == second

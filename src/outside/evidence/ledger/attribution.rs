@@ -80,7 +80,7 @@ impl Ledger {
         }
     }
 
-    pub(super) fn join_batch(&mut self, id: DeliveryId) {
+    pub(super) fn note_task_in_batch(&mut self, id: DeliveryId) {
         self.attribution.batch_has_several_tasks |=
             self.deliveries[self.attribution.batch_start].task != self.deliveries[id].task;
     }
@@ -176,7 +176,7 @@ impl Ledger {
     }
 
     /// A credit is certain if the count rose during the delivery's batch, and no other task can have written. Any other
-    /// credit is a guess, which is reviewed after the run.
+    /// credit is a guess, which the module `misattribution` reviews after the run.
     fn record_certainty_or_guess(&mut self, id: DeliveryId) {
         let Delivery { task, response, .. } = self.deliveries[id];
         let is_in_current_batch = id >= self.attribution.batch_start;

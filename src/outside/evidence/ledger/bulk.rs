@@ -1,15 +1,10 @@
 //! Decides whether a task's second effect may be harmless, rather than a duplicate.
 //!
 //! A *bulk request* such as `{"items": ["book", "lamp"]}` may have one effect for each item. If a second effect may be
-//! such an item, the lab does not mark it as a duplicate. What happens then depends on `--expect N`, by which the user
-//! states the intended number of effects:
+//! such an item, the lab does not mark it as a duplicate.
 //!
-//! - Without the option, the lab asks for it. Even an unlikely explanation is reason enough to ask.
-//! - With the option, the run can pass if its total is right. So only likely explanations count.
-//!
-//! Deliveries that overlap in time form a *batch*. The service's count does not show which delivery of a batch raised
-//! it, so the lab credits their effects by guess. A task's second effect may therefore be an item of another task. The
-//! lab does not record which task that was, and assumes that a client with one bulk request sends others too.
+//! The item may even belong to another task. Deliveries that overlap in time form a *batch*. The service's count does
+//! not show which delivery of a batch raised it, so the lab has to guess, and may credit an item to the wrong task.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::Outcome;
@@ -25,19 +20,19 @@ impl Ledger {
         let Some(first_write) = self.task_results[task].first_delivery_with_effect else { return false };
         let first_write = &self.deliveries[first_write];
 
-        // The service handles a delivery only once, so two effects of one delivery are two items.
+        // This delivery already has an effect. The service handles it only once, so a further effect is a further item.
         if delivery.effects > 0 {
             return true;
         }
 
-        // From here on, the delivery is a repeat of `first_write`.
+        // From here on, the delivery is a repeat: another delivery of its task, `first_write`, has taken effect.
         if delivery.returned_object == ReturnedObject::DiffersFromEarlier {
             return self.may_be_item_of_other_task_despite_new_id(task);
         }
         if self.task_results[task].was_credited_by_guess && self.guessed_effect_may_be_item_of_other_task(task) {
             return true;
         }
-        let is_same_batch = first_write.batch_start == delivery.batch_start;
+        let is_same_batch = first_write.batch_id == delivery.batch_id;
         if is_same_batch {
             return self.one_copy_may_have_both_effects(first_write, delivery);
         }
@@ -48,31 +43,42 @@ impl Ledger {
     }
 
     /// The first response named order 1, and the repeat's response names order 2. That is almost always a duplicate.
-    /// The unlikely explanation is that the service gives even a replay a new id, and another task caused the effect.
+    /// But there is a small chance that the service gives even a replay a new id, and that the effect is an item of
+    /// another task in the batch.
     fn may_be_item_of_other_task_despite_new_id(&self, task: TaskId) -> bool {
-        let client_sends_bulk_requests = self.is_bulk_request(task);
-        self.accepts_unlikely_explanations() && self.attribution.batch_has_several_tasks && client_sends_bulk_requests
+        self.is_small_chance_enough() && self.attribution.batch_has_several_tasks && self.other_tasks_may_be_bulk(task)
+    }
+
+    /// Whether even a small chance that an effect is an item keeps the lab from marking it as a duplicate.
+    ///
+    /// Without `--expect N`, that is safe, because the lab then asks the user for N, the intended number of effects.
+    /// With the option, the run can pass on its total, so a wrong excuse could let a duplicate pass.
+    const fn is_small_chance_enough(&self) -> bool {
+        !self.has_expect_option()
+    }
+
+    /// The lab does not record which other task may have caused an effect. So it judges by this task: a client that
+    /// sends one bulk request probably sends others too.
+    fn other_tasks_may_be_bulk(&self, this_task: TaskId) -> bool {
+        self.is_bulk_request(this_task)
     }
 
     /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
-    /// each. But if this client sends bulk requests, both effects may be items of the other task.
+    /// each. But if the other task is a bulk request, both effects may be its items.
     fn guessed_effect_may_be_item_of_other_task(&self, task: TaskId) -> bool {
-        let client_sends_bulk_requests = self.is_bulk_request(task) || self.any_request_had_several_effects();
-        if client_sends_bulk_requests {
+        if self.other_tasks_may_be_bulk(task) || self.any_request_had_several_effects() {
             return true;
         }
-        // A service that writes after it responds may still be adding the items of an earlier bulk request.
+        // If the service writes after it responds, there is a small chance that it is still adding the items of an
+        // earlier bulk request.
         let may_be_late_item = self.attribution.service_writes_late && self.any_bulk_request_took_effect;
-        may_be_late_item && self.accepts_unlikely_explanations()
-    }
-
-    const fn accepts_unlikely_explanations(&self) -> bool {
-        !self.has_expect_option()
+        may_be_late_item && self.is_small_chance_enough()
     }
 
     /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the
     /// book and the lamp, while the service deduplicated the other copy?
     fn one_copy_may_have_both_effects(&self, first: &Delivery, second: &Delivery) -> bool {
+        // Under `--expect 2`, a second effect is intended if the run has had only one so far.
         let user_expects_more_effects = self.expect_option().is_some_and(|intended| self.total_effects < intended);
         // If both responses name order 1, one of them is probably a replay.
         let got_same_object = second.response.same_object(&first.response) == Some(true);

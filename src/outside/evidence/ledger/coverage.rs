@@ -6,7 +6,7 @@
 //! |---|---|---|
 //! | `POST /login` | Nothing, because it shows no sign of being a write | Not affected |
 //! | `POST /emails`, which got "201 Created" twice | The email may be a duplicate | Unknown |
-//! | `POST /backup/orders`, with an order's fields | It looks like an order, so it may be a lost order | Unknown |
+//! | `POST /backup/orders`, with an order's fields | It may be an order that was accepted but never stored | Unknown |
 //!
 //! An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
 
@@ -120,7 +120,7 @@ fn features(ledger: &Ledger, task: usize) -> impl Iterator<Item = TaskFeature> {
     [route, request_fields, response_fields].into_iter().flatten()
 }
 
-/// Whether the response says "201 Created" or "202 Accepted", or has another id than its task received before.
+/// Whether the response says "201 Created" or "202 Accepted", or its id differs from the task's earlier ids.
 pub(super) fn creates_object(delivery: &Delivery) -> bool {
     let has_new_id =
         delivery.returned_object == ReturnedObject::DiffersFromEarlier && delivery.response.id_and_body().is_some();

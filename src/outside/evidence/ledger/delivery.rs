@@ -17,7 +17,7 @@ pub(super) struct Delivery {
     pub effects: u32,
     /// The first delivery of its *batch*. Deliveries that overlap in time form a batch, because the lab can only count
     /// their effects together. The batch ends when the lab takes a count while no delivery is in flight.
-    pub batch_start: DeliveryId,
+    pub batch_id: DeliveryId,
     /// Whether the batch also has a delivery of another task.
     pub overlaps_other_task: bool,
 }
@@ -59,11 +59,11 @@ impl Ledger {
             response: Response::ABSENT,
             returned_object: ReturnedObject::Unknown,
             effects: 0,
-            batch_start: self.attribution.batch_start,
+            batch_id: self.attribution.batch_start,
             overlaps_other_task: false,
         });
         self.task_results[task].deliveries.push(id);
-        self.join_batch(id);
+        self.note_task_in_batch(id);
         self.in_flight += 1;
         id
     }
@@ -103,7 +103,7 @@ impl Ledger {
     ///
     /// If the count rises by one while two tasks are in flight, the lab must guess which task took effect. That guess
     /// can make the verdict unknown. But if the chosen task then gets a success or a replay, the guess was probably
-    /// right. Status 202 confirms nothing, because it only shows that the work was queued.
+    /// right. A replayed 202 confirms nothing, because it only shows that the work was queued.
     fn confirm_effect_if_done(&mut self, id: DeliveryId) {
         let Delivery { task, response, .. } = self.deliveries[id];
         let task_result = &mut self.task_results[task];
@@ -139,6 +139,7 @@ impl Ledger {
     /// that stream breaks, the client may reconnect and *resume* it.
     pub(crate) fn resume_call(&mut self, call: CallId, response: Response) -> Vec<Effect> {
         if response.outcome.looks_successful() {
+            // The client has now seen a success.
             self.tasks.acknowledge(call);
         }
 

@@ -1,7 +1,7 @@
 //! Revises a verdict by comparing the run's *total* of effects with the number that the client *intended*.
 //!
-//! That number comes from `--expect`, or from a run without a fault. With `--expect 2`, three effects are a duplicate,
-//! and one effect means that a task is missing. Two effects pass, unless a duplicate has made up for a lost task.
+//! That number comes from `--expect`, or from a run without a fault. With `--expect 2`, three counted effects are a
+//! duplicate, and one means that a task is missing. Two pass, unless a duplicate has made up for a lost task.
 //!
 //! The [`Assessment`] arrives with a verdict that was inferred from the requests alone. A verdict of `None` is unknown,
 //! and each [`Doubt`] gives a reason. For example, `Doubt::Uncounted` says that the lab had to infer the total from the
@@ -9,6 +9,8 @@
 
 mod doubts;
 mod duplicate;
+
+use std::cmp::Ordering;
 
 use retryscope_core::trace::Verdict;
 
@@ -42,35 +44,41 @@ impl Judge<'_> {
         assessment.missing = 0;
         assessment.verdict = None;
 
+        // One operation took effect twice, or the lab can prove that there are more effects than intended.
         if self.has_unintended_duplicate(intended) {
             assessment.verdict = Some(Verdict::Duplicate);
             return;
         }
 
-        // Too many counted effects were reported as a duplicate above. A surplus that gets here was only inferred from
-        // the responses, so ask for a count.
-        if total > intended {
-            assessment.doubts.insert(Doubt::Uncounted);
+        match total.cmp(&intended) {
+            // The responses suggest too many effects, but do not prove them. Ask for a count.
+            Ordering::Greater => {
+                assessment.doubts.insert(Doubt::Uncounted);
+            }
+            Ordering::Less => {
+                if assessment.doubts.is_empty() {
+                    assessment.missing = intended - total;
+                    assessment.verdict = Some(Verdict::Missing);
+                }
+            }
+            Ordering::Equal => self.judge_right_total(assessment),
         }
-        // The total is right, but one task has two effects. Under `--expect 2`, those may be two identical orders, both
-        // intended. If the client reported a failure, though, it may have duplicated its first order and never sent its
-        // second. The lab cannot tell which.
-        if total == intended && self.ledger.has_duplicated_task() && self.ledger.has_client_failed {
+    }
+
+    /// Lets a run with the intended total pass, unless it has a doubt or a lost task.
+    fn judge_right_total(&self, assessment: &mut Assessment) {
+        // Under `--expect 2`, a task with two effects is normally taken for two identical orders, both intended. But a
+        // client that reported a failure may have duplicated its first order, and never sent its second.
+        if self.ledger.has_duplicated_task() && self.ledger.has_client_failed {
             assessment.doubts.insert(Doubt::IdenticalTasks);
         }
         if !assessment.doubts.is_empty() {
             return;
         }
 
-        if total < intended {
-            assessment.missing = intended - total;
-            assessment.verdict = Some(Verdict::Missing);
-            return;
-        }
-
-        // The total is right, since one that is too high has raised a doubt above.
         match self.check_total_for_lost_task() {
             TotalCheck::Trusted => assessment.verdict = Some(Verdict::ExactlyOnce),
+            // The client intended a book and a lamp, but got two books.
             TotalCheck::HidesLostTask => {
                 assessment.missing = 1;
                 assessment.remarks.insert(Remark::OffsettingEffects);
@@ -93,11 +101,13 @@ impl Judge<'_> {
         self.ledger.infers_effects_from_responses() && !are_all_writes
     }
 
-    /// A total that may include reads is too weak for a verdict of its own. It can only make the verdict unknown.
+    /// A total that may include reads is too weak for a verdict of its own. So the inferred verdict stays, unless the
+    /// intended number calls it into question. In that case, the verdict becomes unknown.
     fn keep_verdict_or_ask_for_count(&self, intended: usize, assessment: &mut Assessment) {
         let total = self.ledger.total_effects;
         let is_stated_by_user = self.ledger.has_expect_option();
         let needs_count = match assessment.verdict {
+            // The verdict is already unknown, and this total is too weak to decide it.
             None => true,
             Some(Verdict::ExactlyOnce) => total != intended,
             Some(Verdict::Duplicate) => {
@@ -115,8 +125,10 @@ impl Judge<'_> {
         };
 
         if needs_count {
+            // Withdraw any claim that a task was lost.
             assessment.missing = 0;
             assessment.remarks.remove(&Remark::ForeignReplay);
+            // Each doubt is printed with its remedy. A count is needed first, so ask only for that.
             assessment.doubts = [Doubt::Uncounted].into();
             assessment.verdict = None;
         } else if is_stated_by_user {

@@ -13,9 +13,9 @@ use super::{CallId, Delivery, TaskId};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    /// The caller sets `may_have_duplicate` if two of the effects may belong to one operation. For example, "a book"
-    /// timed out, and both it and its rewording "one book" took effect.
-    pub(super) fn doubt_about_hidden_loss(&self, may_have_duplicate: bool) -> Option<Doubt> {
+    /// `has_suspected_duplicate` says whether the lab has already found two effects that may belong to one operation.
+    /// For example, "a book" timed out, and both it and its rewording "one book" took effect.
+    pub(super) fn doubt_about_hidden_loss(&self, has_suspected_duplicate: bool) -> Option<Doubt> {
         // A duplicate takes two effects.
         if self.ledger.total_effects < 2 {
             return None;
@@ -23,7 +23,7 @@ impl Judge<'_> {
         if self.late_effect_may_hide_loss() {
             return Some(Doubt::HiddenLoss);
         }
-        if self.retry_may_hide_loss(may_have_duplicate) {
+        if self.retry_may_hide_loss(has_suspected_duplicate) {
             // The two doubts differ in their advice. `IdenticalTasks` asks the user for a field with an operation ID,
             // such as `order_id`, which would not help if the tasks have such IDs already.
             return Some(if self.run_has_explicit_operation_ids { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
@@ -41,6 +41,7 @@ impl Judge<'_> {
             return false;
         }
 
+        // Look for the lamp: a task that succeeded without raising the count, and was later credited by a guess.
         let mut succeeded_before_effect =
             self.ledger.task_results.iter().filter(|task| task.had_success_without_effect);
         let has_late_effect = succeeded_before_effect.any(|task| task.was_credited_by_guess);
@@ -61,14 +62,15 @@ impl Judge<'_> {
     /// "A book" takes effect but times out. The client then sends "one book" and "a lamp", and only one of them takes
     /// effect. The lab does not understand the words, so it sees three tasks, of which one has no effect. If that task
     /// is the retry, all is well. If it is the lamp, the retry has ordered a second book.
-    fn retry_may_hide_loss(&self, may_have_duplicate: bool) -> bool {
-        // If an effect may have been credited to the wrong task, the lab cannot rule out any suspected loss.
+    fn retry_may_hide_loss(&self, has_suspected_duplicate: bool) -> bool {
+        // A second book may have gone unnoticed, because its effect was credited to another task. Any suspected loss
+        // may then be real.
         if self.may_have_credited_repeat_to_other_task() {
             return self.suspected_losses().next().is_some();
         }
 
-        // Every effect is credited to the right task. A loss can then hide only behind a duplicate.
-        if !may_have_duplicate {
+        // Every effect is credited to the right task. So if there were a second book, the lab would suspect it already.
+        if !has_suspected_duplicate {
             return false;
         }
         let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
@@ -82,14 +84,13 @@ impl Judge<'_> {
             return true;
         }
 
-        let Some(first_possible_retry) = self.ledger.tasks.all[task].next_call_after_failure else {
-            // No call of this task has failed.
+        // Otherwise, the task is lost if the client saw it fail and never succeed, and no later call took effect.
+        if !self.ledger.failed_for_client(task) {
             return false;
-        };
-        // Any call after the failure may be a retry. The task stayed undone if there was no such call, or if none of
-        // them took effect.
-        let no_effect_after_failure = last_call_with_effect.is_some_and(|last| last < first_possible_retry);
-        self.ledger.failed_for_client(task) && no_effect_after_failure
+        }
+        let Some(call_count_at_failure) = self.ledger.tasks.all[task].call_count_at_failure else { return false };
+        // If the run had three calls when the task failed, calls 0 to 2 came too early to be its retry.
+        last_call_with_effect.is_some_and(|last| last < call_count_at_failure)
     }
 
     /// The tasks that have no effect, and are not clearly retries.
@@ -110,12 +111,12 @@ impl Judge<'_> {
         // Start from the tasks that have no effect and may have needed one, unlike a login.
         self.possibly_lost_writes().filter(move |&task| {
             let identity = &tasks[task].identity;
-            // A task is a retry if another task took effect under its idempotency key or its operation ID. But a key
-            // under which several tasks took effect proves nothing, because the client may use it for everything.
-            let key_took_effect = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
+            // A key shows a retry only if exactly one task took effect under it. If several did, the client may be
+            // using that key for everything.
+            let key_took_effect_once = identity.key.is_some_and(|key| tasks_with_effect_per_key.get(&key) == Some(&1));
             let id_took_effect = ids_with_effect.contains(&identity.operation_id);
             let is_replayed = self.has_outcome(task, Outcome::Replay) || self.got_response_of_other_task(task);
-            let is_clearly_retry = key_took_effect || id_took_effect || is_replayed;
+            let is_clearly_retry = key_took_effect_once || id_took_effect || is_replayed;
             !is_clearly_retry
         })
     }
@@ -152,7 +153,8 @@ mod tests {
         let [book, lamp, reworded_book] = [0, 1, 2];
         let mut ledger = ledger_expecting_two_orders();
 
-        // The book's request arrives twice, and both copies take effect. The lamp is rejected.
+        // The book's request arrives twice, and both copies take effect. The lamp is rejected. `book_copy` is still
+        // running at the end of this step.
         ledger.add_call(&order("book"));
         ledger.add_call(&order("lamp"));
         let [book_delivery, book_copy, lamp_delivery] = [book, book, lamp].map(|call| ledger.start_delivery(call));
@@ -162,7 +164,7 @@ mod tests {
         ledger.reject_call(lamp);
 
         // The service replays its response to the retry, without saying that it is a replay. The retry overlaps with
-        // the copy, so the ledger wrongly credits the retry with one effect.
+        // `book_copy`, so the ledger has to guess, and wrongly credits the retry with one effect.
         ledger.add_call(&order("one book"));
         let retry = ledger.start_delivery(reworded_book);
         for delivery in [book_copy, retry] {
@@ -176,19 +178,21 @@ mod tests {
 
     /// The book and the lamp run side by side, and each takes effect once. The book gets a 500, and the lamp succeeds.
     /// The book's reworded retry is rejected, so it looks like a third order that was lost.
-    fn assess_rejected_retry([book_name, lamp_name]: [Option<&str>; 2]) -> Assessment {
+    ///
+    /// The arguments are the operation IDs, which `with_name` puts on the requests.
+    fn assess_rejected_retry([book_id, lamp_id]: [Option<&str>; 2]) -> Assessment {
         let [book, lamp, reworded_book] = [0, 1, 2];
         let mut ledger = ledger_expecting_two_orders();
 
-        ledger.add_call(&order("book").with_name(book_name));
-        ledger.add_call(&order("lamp").with_name(lamp_name));
+        ledger.add_call(&order("book").with_name(book_id));
+        ledger.add_call(&order("lamp").with_name(lamp_id));
         let [book_delivery, lamp_delivery] = [book, lamp].map(|call| ledger.start_delivery(call));
         ledger.finish_delivery(book_delivery, Response::new(Outcome::Ambiguous), TWO_ORDERS_COUNTED);
         ledger.end_call(book, FAILED);
         ledger.finish_delivery(lamp_delivery, Response::new(Outcome::Success), TWO_ORDERS_COUNTED);
         ledger.end_call(lamp, SUCCEEDED);
 
-        ledger.add_call(&order("one book").with_name(book_name));
+        ledger.add_call(&order("one book").with_name(book_id));
         let retry = ledger.start_delivery(reworded_book);
         ledger.finish_delivery(retry, Response::new(Outcome::Rejected), TWO_ORDERS_COUNTED);
         ledger.reject_call(reworded_book);
@@ -196,11 +200,11 @@ mod tests {
     }
 
     #[test]
-    fn the_retry_of_a_concurrent_task_is_in_doubt_until_tasks_are_named() {
+    fn the_retry_of_a_concurrent_task_is_in_doubt_without_operation_ids() {
         let assessment = assess_rejected_retry([None, None]);
         assert_eq!((assessment.verdict, assessment.doubts), (None, [Doubt::IdenticalTasks].into()));
 
-        // Naming each task with an operation ID removes the doubt.
+        // Giving each task an operation ID removes the doubt.
         assert_eq!(assess_rejected_retry([Some("1"), Some("2")]).verdict, Some(Verdict::ExactlyOnce));
     }
 

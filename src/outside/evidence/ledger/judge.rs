@@ -27,8 +27,8 @@ pub(super) struct Judge<'a> {
     pub run_has_non_replay_success: bool,
     /// Whether any request had an operation ID in a field that the user has chosen, as with `--key order_id`.
     pub run_has_explicit_operation_ids: bool,
-    /// If an order runs beside a faulted login, its effect may be credited to the login. These are the tasks like that
-    /// order: they have neither a fault nor a credited effect, but may have written.
+    /// The tasks that have neither a fault nor a credited effect, but may have written. For example, an order runs
+    /// beside a faulted login, and its effect is credited to the login.
     pub unfaulted_possible_writers: HashSet<TaskId>,
 }
 
@@ -92,6 +92,7 @@ impl<'a> Judge<'a> {
 
     /// Whether two tasks with equal requests both took effect. The requests may differ in their keys and times.
     pub(super) fn equal_requests_took_effect(&self) -> bool {
+        // Equal requests share a fingerprint, so there are then fewer fingerprints than tasks.
         self.rerun_fingerprints_with_effect.len() < self.tasks_with_effect().count()
     }
 

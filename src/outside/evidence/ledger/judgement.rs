@@ -135,7 +135,8 @@ impl Judge<'_> {
 
         let is_listed_as_untested = match reason {
             AbsenceReason::SameOperationAsTaskWithEffect => false,
-            // A read is listed only if no fault hit it, and it may be a write whose effect went to another task.
+            // A read is listed as untested only if no fault hit it, and it may be a write whose effect went to
+            // another task.
             AbsenceReason::LikelyRead => self.unfaulted_possible_writers.contains(&task),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
                 self.is_untested(task)

@@ -14,34 +14,29 @@ use crate::evidence::{Fingerprint, Identity};
 
 /// Which parts of two requests must be equal for their tasks to be linked. Each rule catches another kind of retry.
 ///
-/// The *caller* is known by its access token. An operation ID is a value such as an order number. *Similar* payloads
-/// differ at most in free text, such as a `note`. No rule compares fields such as `timestamp`.
-///
-/// | Rule                          | Caller | Route         | Key  | Operation ID | Payload                   |
-/// |-------------------------------|--------|---------------|------|--------------|---------------------------|
-/// | `AnyTask`                     |        |               |      |              |                           |
-/// | `AnyTaskWithoutOperationId`   |        |               |      | Not in retry |                           |
-/// | `SameOperationId`             |        |               |      | Same         |                           |
-/// | `SimilarRequest`              |        | Same          |      |              | Similar                   |
-/// | `SameRouteAndPayload`         |        | Same          |      |              | Same                      |
-/// | `SimilarRequestFromSameCaller`| Same   | Same          |      |              | Similar                   |
-/// | `SameExceptUuids`             | Same   | Same          |      |              | Same but for UUIDs, times |
-/// | `SimilarRequestWithSameKey`   |        | Same          | Same | Same, if any | Similar                   |
-/// | `SameKeyAndPayloadOnAnyRoute` | Same   |               | Same |              | Same                      |
-/// | `SameCallerAndKey`            | Same   | Same endpoint | Same | Same, if any |                           |
-///
-/// An *endpoint* is a route without its ids, so `PUT /orders/1` and `PUT /orders/2` have the same endpoint.
+/// The *caller* is known by its access token. *Similar requests* have the same route and payload, apart from free text
+/// such as a `note`. No rule compares fields such as `timestamp`.
 #[derive(Clone, Copy, Hash)]
 pub(super) enum LinkRule {
+    /// Catches a retry that has changed beyond recognition. Nothing has to be equal.
     AnyTask,
+    /// Like `AnyTask`, but the retry must have no operation ID, since another ID would suggest another operation.
     AnyTaskWithoutOperationId,
+    /// Catches a retry that keeps only its `order_id`.
     SameOperationId,
+    /// Catches a retry with a new token, a new key and a reworded `note`.
     SimilarRequest,
+    /// Catches an unchanged request that is resent with a new token after a 401.
     SameRouteAndPayload,
+    /// Catches a retry with a new key and a reworded `note`, but not another customer's equal order.
     SimilarRequestFromSameCaller,
+    /// Catches a retry from the same caller that has drawn a new UUID for a field, or has a new time in it.
     SameExceptUuids,
+    /// Catches a retry that has a refreshed token, but has kept its key.
     SimilarRequestWithSameKey,
+    /// Catches a retry that the same caller sends to a backup URL.
     SameKeyAndPayloadOnAnyRoute,
+    /// Catches a retry that keeps its key, but rewords its payload from "a book" to "one book".
     SameCallerAndKey,
 }
 
@@ -66,27 +61,30 @@ impl LinkRule {
             // These two compare nothing. `fingerprint_as_retry` checks that the retry has no ID.
             Self::AnyTask | Self::AnyTaskWithoutOperationId => Fingerprint::of(()),
             Self::SameOperationId => Fingerprint::of(operation_id?),
-            // Similar payloads have the same *essential* payload.
+            // The *essential* payload is the payload without its free text.
             Self::SimilarRequest => identity.route_and_essential_payload(),
+            // `stable` leaves out fields such as `timestamp`.
             Self::SameRouteAndPayload => Fingerprint::of((route, payload.stable)),
             Self::SimilarRequestFromSameCaller => Fingerprint::of((caller, identity.route_and_essential_payload())),
             // `without_uuids` is a hash of both the route and the payload.
             Self::SameExceptUuids => Fingerprint::of((caller, outline.without_uuids)),
-
-            // In the next two rules, an operation ID from the user stands in for a missing key.
             Self::SimilarRequestWithSameKey => {
-                // Orders 1 and 2 are two operations even under one key, so the ID is always compared.
-                Fingerprint::of((identity.key_or_operation_id()?, operation_id, identity.route_and_essential_payload()))
+                // If a request has no key, the service may deduplicate it by its operation ID.
+                let deduplication_key = identity.key_or_operation_id()?;
+                // If it has both, both must be equal: orders 1 and 2 are two operations even under one key.
+                Fingerprint::of((deduplication_key, operation_id, identity.route_and_essential_payload()))
             }
+            // This rule also accepts an operation ID if there is no key.
             Self::SameKeyAndPayloadOnAnyRoute => identity.caller_key_and_payload()?,
-
+            // An equal key does not link an order with an email, or order 1 with order 2. So the operation ID and the
+            // *endpoint* must be equal too. That is the route without its ids, such as `PUT /orders/ID`.
             Self::SameCallerAndKey => Fingerprint::of((caller, endpoint, operation_id, key?)),
         };
         // The fingerprints of all rules share one index, so the rule is part of the hash.
         Some(Fingerprint::of((self, shared)))
     }
 
-    /// `None` if this rule does not accept the request as a retry.
+    /// Like `fingerprint`, for the later of two tasks. Only `AnyTaskWithoutOperationId` treats that task differently.
     fn fingerprint_as_retry(self, retry: &Identity) -> Option<Fingerprint> {
         match self {
             Self::AnyTaskWithoutOperationId if retry.operation_id.is_some() => None,
@@ -100,14 +98,11 @@ impl LinkRule {
 }
 
 /// An index of the failed tasks, by their fingerprints under every rule.
-///
-/// For example, tasks 0, 1 and 2 share a fingerprint. Tasks 0 and 2 failed, and only task 1 took effect, so
-/// `last_retry_with_effect` holds 1. Task 1 may be the retry of task 0, but not of task 2, which started after it.
 pub(super) struct RetryLinks<'a> {
     ledger: &'a Ledger,
     /// The fingerprints of all failed tasks.
     failed: HashSet<Fingerprint>,
-    /// Maps a failed task's fingerprint to its last possible retry: a later task with that fingerprint and an effect.
+    /// For a fingerprint in `failed`, the last task that shares it with an earlier failed task, and took effect.
     last_retry_with_effect: HashMap<Fingerprint, usize>,
     /// The fingerprints of the failed tasks that took effect.
     failed_with_effect: HashSet<Fingerprint>,
@@ -169,11 +164,13 @@ impl<'a> RetryLinks<'a> {
     /// Whether a later task that is linked to this failed task took effect.
     pub(super) fn retry_took_effect(&self, failed_task: usize, rule: LinkRule) -> bool {
         let Some(fingerprint) = self.fingerprint(failed_task, rule) else { return false };
+        // Tasks are numbered in order of arrival. If any linked task came after this one, then the last one did.
         self.last_retry_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
     }
 
-    /// Takes `task` for a retry, and returns whether its original took effect. Any linked task that failed counts as
-    /// the original, whichever of the two started first.
+    /// Whether a task that is linked to this one took effect although it failed, so that this task may be its retry.
+    ///
+    /// The order of the two is not checked. If they are one operation, it has its effect whichever came first.
     pub(super) fn original_took_effect(&self, task: usize, rule: LinkRule) -> bool {
         self.fingerprint(task, rule).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
@@ -195,10 +192,10 @@ impl<'a> RetryLinks<'a> {
         let rules = [
             LinkRule::SameOperationId,
             LinkRule::AnyTaskWithoutOperationId,
-            // But a faulty client draws a random `order_id` for each attempt. If it sends that in a header, the payload
-            // stays the same.
+            // But a faulty client draws a random `order_id` for each attempt. If that ID is in a header, the requests
+            // are still similar.
             LinkRule::SimilarRequestFromSameCaller,
-            // If it sends that in the payload, the payloads differ only in a UUID.
+            // If that ID is in the payload, the payloads differ only in a UUID.
             LinkRule::SameExceptUuids,
         ];
         rules.into_iter().any(|rule| self.retry_took_effect(task, rule))

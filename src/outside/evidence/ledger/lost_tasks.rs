@@ -83,7 +83,7 @@ impl Judge<'_> {
             return false;
         }
         let mut always_rejected = ledger.task_indices().filter(|task| self.count_unrejected_deliveries(*task) == 0);
-        // The rejected task counts as lost only if the run has no similar request, which could be its retry.
+        // A similar request could be the rejected task's retry, and then the task is not lost.
         always_rejected.any(|task| ledger.task_results[task].was_credited_by_guess && !self.has_similar_request(task))
     }
 
@@ -113,6 +113,7 @@ impl Judge<'_> {
 
         // Look for Ann's order, which failed before a similar request took effect. If that request has Ann's token or
         // key, it is her retry, and nothing is lost. Otherwise it may be Bob's.
+        // A key identifies her retry only if every order has its own key.
         let each_effect_has_own_key = self.each_effect_has_own_key();
         let mut failed_tasks = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_tasks.any(|failed_task| {

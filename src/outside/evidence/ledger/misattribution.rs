@@ -25,7 +25,7 @@ impl Judge<'_> {
         // Signs that the credited task did not write.
         self.has_unconfirmed_guess()
             || self.has_guess_on_unproven_endpoint()
-            || self.has_effect_credited_to_read_during_replay()
+            || self.was_read_only_request_credited_during_replay()
     }
 
     /// The repeats that may have written again. These are the deliveries that were credited with no effect, in a task
@@ -121,18 +121,16 @@ impl Judge<'_> {
     /// For example, a search (`POST /search`) overlaps with the book's repeat, and the count rises. The repeat got a
     /// replay, so the lab credits the search. But a search writes nothing, so a defective service may have ordered the
     /// book again as it replayed.
-    fn has_effect_credited_to_read_during_replay(&self) -> bool {
+    fn was_read_only_request_credited_during_replay(&self) -> bool {
         let ledger = self.ledger;
         let replays = ledger.deliveries.iter().filter(|delivery| {
             delivery.response.outcome == Outcome::Replay || delivery.returned_object == ReturnedObject::SameAsEarlier
         });
-        // Deliveries that overlap in time form a *batch*, and have the same `batch_start`.
+        // Deliveries that overlap in time form a *batch*, and have the same `batch_id`.
         let batches_with_replay: HashSet<_> =
-            replays.filter(|replay| replay.overlaps_other_task).map(|replay| replay.batch_start).collect();
+            replays.filter(|replay| replay.overlaps_other_task).map(|replay| replay.batch_id).collect();
         ledger.deliveries.iter().any(|delivery| {
-            delivery.effects > 0
-                && batches_with_replay.contains(&delivery.batch_start)
-                && self.may_be_read_only(delivery)
+            delivery.effects > 0 && batches_with_replay.contains(&delivery.batch_id) && self.may_be_read_only(delivery)
         })
     }
 

@@ -1,5 +1,5 @@
-//! Infers effects from the service's responses. Without `--count`, the lab has no other evidence. With a count, it
-//! infers only an effect of an earlier run, which a replay reveals.
+//! Infers effects from the service's responses. Without `--count`, the lab has no other evidence. With a count, this
+//! file infers only an effect of an earlier run, which a replay reveals.
 //!
 //! | A request gets | Its retry gets | Effects credited without a count |
 //! |---|---|---|
@@ -96,8 +96,8 @@ impl Ledger {
         if response.status == Some(202) {
             return false;
         }
-        // A replay can overtake the original's response, which will credit the effect when it arrives. The ledger does
-        // not record which responses are pending, so any of them may be the original's.
+        // A replay can overtake the original's response, which will credit the effect when it arrives. The ledger
+        // records only how many responses are pending, so any of them may be the original's.
         let task_has_other_delivery = self.task_results[task].deliveries.len() > 1;
         let any_response_is_pending = !self.is_idle();
         let original_may_still_respond = task_has_other_delivery && any_response_is_pending;

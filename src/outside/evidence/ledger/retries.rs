@@ -25,7 +25,7 @@ pub(super) struct ChangedRetries {
 
 impl ChangedRetries {
     /// Pairs a task that has just begun with the earlier task that it probably retries, if there is one.
-    pub(super) fn add(&mut self, task_index: TaskId, tasks: &[Task]) {
+    pub(super) fn check_new_task(&mut self, task_index: TaskId, tasks: &[Task]) {
         let identity = &tasks[task_index].identity;
         // Each `insert` makes this task the latest, and returns the task that was the latest until now.
         let with_same_key = identity.key_or_operation_id().and_then(|key| self.latest_by_key.insert(key, task_index));

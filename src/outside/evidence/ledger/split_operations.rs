@@ -6,8 +6,8 @@
 //!
 //! Two tasks are suspected of being one operation in two cases:
 //!
-//! - `PossibleRetry`: a task like "a book" took effect, but *failed* for its client, which saw no clear success.
-//!   The client had a reason to retry, and another task may be that retry.
+//! - `PossibleRetry`: a task like "a book" took effect, but *failed*: as far as the lab can tell, its client never
+//!   received a success. The client had a reason to retry, and another task may be that retry.
 //! - `PossibleRepeat`: two tasks look like the same order from a job that was started twice. Neither need have failed.
 
 mod failover;
@@ -34,8 +34,9 @@ impl Judge<'_> {
 
     /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
     fn may_have_other_attempt(&self, task_index: usize) -> bool {
-        // The lab may have mistaken a success for an error. The client then had no reason to retry, so a later task is
-        // suspected only if it has nearly the same request, or the same key.
+        // The lab can be wrong that the task failed. For example, a 201 returns a new support ticket that mentions a
+        // timeout, and the lab reads that as an error. The client saw a success, and had no reason to retry. So a later
+        // task is suspected only if it has nearly the same request, or the same key.
         if self.only_looked_like_error(task_index) {
             return self.retry_links.retry_took_effect(task_index, LinkRule::SimilarRequest)
                 || self.retry_links.retry_took_effect(task_index, LinkRule::SameCallerAndKey);
@@ -52,30 +53,27 @@ impl Judge<'_> {
         // 2. This task, "one book", times out too.
         // 3. "A book" is resent, and succeeds.
         //
-        // Only tasks without any success come to this function, so this pair must be found from the retry's side.
+        // After step 3, "a book" no longer counts as failed, so it is never checked. Only "one book" can reveal the
+        // pair, because it began while "a book" was still waiting for a retry.
         let task = &self.ledger.tasks.all[task_index];
         // A retry with an operation ID, such as an `order_id`, would have joined its original's task.
         let can_be_separate_retry = task.identity.operation_id.is_none();
         can_be_separate_retry && task.began_while_other_task_awaited_retry
     }
 
-    /// Whether a task's only response was probably a success, although its body read like an error. For example,
-    /// a 201 returns a new support ticket that mentions a timeout, and the service's count of effects rises by one.
+    /// Whether a task's only response was probably a success, although the lab read its body as an error.
     fn only_looked_like_error(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let [only_delivery] = ledger.task_results[task].deliveries[..] else { return false };
         let delivery = &ledger.deliveries[only_delivery];
         let status = delivery.response.status;
 
-        let is_ambiguous_2xx = delivery.response.outcome == Outcome::Ambiguous && matches!(status, Some(200..=299));
-        if !is_ambiguous_2xx {
+        let is_2xx_with_error_body =
+            matches!(status, Some(200..=299)) && delivery.response.outcome == Outcome::Ambiguous;
+        if !is_2xx_with_error_body {
             return false;
         }
-        // "201 Created" is believed whatever its body says. But `200 {"error": "timeout"}` is probably a real error if
-        // the endpoint's successes are known to look different, like `200 {"id": 1}`.
-        let says_created = status == Some(201);
-        let endpoint_has_clear_successes = self.endpoints_with_success.contains(&ledger.endpoint(task));
-        if !says_created && endpoint_has_clear_successes {
+        if self.body_is_probably_real_error(task, status) {
             return false;
         }
 
@@ -84,6 +82,12 @@ impl Judge<'_> {
         // The count confirms the success if it rose by one, and no other task was running that could have raised it.
         let count_confirms_it = delivery.effects == 1 && !delivery.overlaps_other_task;
         client_accepted_it && count_confirms_it
+    }
+
+    /// `200 {"error": "timeout"}` is probably a real error if the same endpoint has also returned a clear success, such
+    /// as `200 {"id": 1}`. But "201 Created" is believed whatever its body says.
+    fn body_is_probably_real_error(&self, task: usize, status: Option<u16>) -> bool {
+        self.endpoints_with_success.contains(&self.ledger.endpoint(task)) && status != Some(201)
     }
 
     /// Whether two requests took effect that are equal apart from their keys, times and run IDs. For example, a billing

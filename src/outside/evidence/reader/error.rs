@@ -1,9 +1,11 @@
 //! Classifies a text that is known to report an error. The result is a [`Reason`], such as `Timeout` or `RateLimit`.
 //!
-//! An error is *ambiguous* if the call may have succeeded unseen, as after a timeout, a broken connection or a 5xx
-//! status. It is *ordinary* if the call has clearly failed, as with "invalid amount", although an earlier step of the
-//! tool may have had an effect. A text often fits several reasons, so this module sets their order: the first that fits
-//! decides.
+//! - An error is *ambiguous* if the whole call may have succeeded unseen, as after a timeout or a 5xx status.
+//! - It is *ordinary* if the tool itself reports that it did not finish, as with "invalid address".
+//!
+//! A tool with several steps can have an effect before an ordinary error: "Refund issued, but the address is invalid".
+//!
+//! A text often fits several reasons. This module tries them in order, and the first that fits decides.
 //!
 //! Words that merely quote the call's arguments, such as a ticket's title "Login timed out", are ignored. That is why
 //! several steps receive `context.arguments`.
@@ -31,7 +33,8 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
     }
 
     // An SDK has replaced the real error with "Error executing tool NAME". A name such as `set_timeout` could be
-    // mistaken for the cause, so only the text before those words is read.
+    // mistaken for the cause, so only the text before those words is read. The hidden error may be a timeout, so
+    // `ErrorWithoutCause` counts as ambiguous.
     if let Some(before) = hidden_cause::text_before_generic_error(text) {
         let reason = classify_cause(before, context);
         return if reason.is_ambiguous() { reason } else { Reason::ErrorWithoutCause };
@@ -47,9 +50,9 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
 }
 
 fn classify_cause(text: &str, context: Context<'_>) -> Reason {
-    // An SDK has refused the arguments before the tool ran: "Invalid arguments for tool pay". This counts only in a
-    // log, which also holds the SDK's own messages. In a live response, a tool that did run may be passing on the
-    // error of another tool.
+    // An SDK has refused the arguments before the tool ran: "Invalid arguments for tool pay". This is believed only
+    // in an imported log, which holds the SDK's own messages. If the text comes straight from a tool, that tool did
+    // run, and may be passing on the error of another tool.
     let is_from_log = context.origin == TextOrigin::Log;
     if is_from_log && rpc::is_input_error(text.strip_prefix("Error: ").unwrap_or(text), context.tool) {
         return Reason::InvalidRequest;
@@ -77,7 +80,8 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
     }
 
     // The harness did not run the call, which Claude Code logs as `<tool_use_error>`. It puts the same tag around the
-    // exception of a tool that did run, but then adds "Error calling tool".
+    // exception of a tool that did run, but then adds "Error calling tool". An explicit failure, such as a 404, also
+    // suggests that the tool ran.
     let says_not_run = first_line_phrases.has(PhraseList::NotRun) && !first_line.contains("Error calling tool");
     if is_from_log && says_not_run && explicit.is_none() {
         return Reason::NotRunByHarness;
@@ -102,11 +106,13 @@ fn classify_ordinary_error(message: &ErrorMessage<'_>, explicit: Option<Reason>,
     }
 
     if let Some(reason) = explicit {
-        // An explicit failure is normally the result. The exception is a failure of a later step. If the tool `pay`
-        // says "could not send the receipt: connection refused", `reason` claims that nothing was sent, although the
-        // payment may have been. A general refusal makes no such claim.
-        let is_later_step = earlier_steps::blames_later_step(phrases, tool);
-        return if is_later_step { Reason::LooksLikeRefusal } else { reason };
+        // "Connection refused" normally means that the call had no effect. But if the tool `pay` says "could not send
+        // the receipt: connection refused", it may already have made the payment.
+        if earlier_steps::blames_later_step(phrases, tool) {
+            // This reason only says how the error looks. It leaves open whether there was an effect.
+            return Reason::LooksLikeRefusal;
+        }
+        return reason;
     }
 
     if phrases.has(PhraseList::NotStarted) {

@@ -40,8 +40,8 @@ pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     }
 }
 
-/// `object_depth` counts the objects around `value`. `Context::descend` runs its closure one level deeper, and guards
-/// against JSON that is nested too deeply to read.
+/// `object_depth` counts the objects around `value`. `Context::descend` runs its closure one level deeper, and has a
+/// separate counter that guards against JSON that is nested too deeply to read.
 fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Classification {
     if object_depth > OBJECT_DEPTH_MAX {
         return Reason::NoSignOfError.into();

@@ -9,7 +9,8 @@
 //! | "Created ticket: Login timed out" | `Confirmation` | A success |
 //! | "Still processing" | `Neutral` | The work is still running |
 //!
-//! Both [`Reason`] and [`Classification`] sort from success to ambiguous, so `max` picks the worse.
+//! A [`Classification`] holds a [`Reason`], such as `Timeout`, and says whether that is a guess.
+//! Both types sort from success to ambiguous, so `max` picks the worse.
 
 use super::context::Context;
 use super::lines::{BYTES_KEPT_PER_END, FirstAndLastLine, QuotesToRemove, only_closes_brackets, without_quotes};

@@ -17,11 +17,11 @@ use crate::evidence::{Assessment, Doubt, Outcome, Remark};
 
 impl Judge<'_> {
     pub(super) fn revise_doubts_and_remarks(&self, intended: usize, assessment: &mut Assessment) {
+        // `Attribution` means that the lab is unsure which task caused an effect.
         let was_attribution_in_doubt = assessment.doubts.contains(&Doubt::Attribution);
         assessment.doubts.retain(|doubt| self.doubt_remains(*doubt, intended));
 
-        // With `--expect`, the right total can pass even if the lab is unsure which task caused each effect. The two
-        // effects of a book and a lamp could then be two books, so tell the user that only the total was checked.
+        // With `--expect`, the right total can pass despite that doubt. Tell the user that only the total was checked.
         let is_total_right = self.ledger.total_effects == intended;
         if was_attribution_in_doubt && is_total_right && self.ledger.has_expect_option() {
             assessment.remarks.insert(Remark::OnlyTotalChecked);
@@ -33,7 +33,7 @@ impl Judge<'_> {
         if let Some(doubt) = self.doubt_about_low_total(intended) {
             assessment.doubts.insert(doubt);
         } else if self.ledger.has_count() || self.ledger.is_service_mock() {
-            // The service has reported its effects, so they can be compared with the ids in its responses.
+            // A count or the mock service has reported the effects, so they can be compared with the responses' ids.
             self.report_surplus_ids(intended, assessment);
         }
     }
@@ -45,7 +45,7 @@ impl Judge<'_> {
         match doubt {
             // The client may have meant one order or two. The intended number settles that.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
-            // The responses suggest more writes than were counted. `report_surplus_ids` judges that afresh.
+            // The responses suggest more writes than were counted. The second step checks for that again.
             Doubt::CountIncomplete => false,
             // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,
@@ -55,9 +55,12 @@ impl Judge<'_> {
             // too large. A run without a fault would leave it out as well. Only with `--expect` does the user confirm
             // that the remaining effects are all that matters.
             Doubt::UncountedWrite | Doubt::Refused => !is_stated_by_user,
-            // The service has queued work. That work may still supply a missing effect. It may also add a duplicate,
-            // unless the lab has waited for `--settle`, which is the longest time that the work can take.
-            Doubt::Unsettled => !is_total_reached || !self.ledger.is_settled,
+            // The service has queued work, which may still supply a missing effect or add a duplicate. The run is
+            // *settled* once the lab has waited for that work, for the time that the user gave with `--settle`.
+            Doubt::Unsettled => {
+                let is_work_done = is_total_reached && self.ledger.is_settled;
+                !is_work_done
+            }
             // A replay from an earlier run can only explain a total that is too low.
             Doubt::StaleKey => !is_total_reached,
             // The total itself is uncertain: the lab had no count, or the count went down during the run.
@@ -71,8 +74,8 @@ impl Judge<'_> {
 
     /// Whether the service queued a retry as a second job, and the lab credited no effect to that job.
     ///
-    /// Suppose that a client orders a book and a lamp. The book gets "202 Accepted" as job 1, and its retry as job 2.
-    /// The lab counts two effects, and credits them to job 1 and the lamp. But they may be the books of jobs 1 and 2.
+    /// For example, an order gets "202 Accepted" as job 1, and its retry as job 2. The second job is positive evidence
+    /// of a duplicate, whose effect may have been credited to another task. So a right total is not enough here.
     fn queued_retry_may_hide_in_total(&self) -> bool {
         self.ledger.deliveries.iter().any(|delivery| {
             let is_second_job = delivery.response.outcome == Outcome::Accepted
@@ -109,25 +112,30 @@ impl Judge<'_> {
 
     /// Surplus ids may mean that the count has missed a duplicate, or only that every response gets a new id.
     fn report_surplus_ids(&self, intended: usize, assessment: &mut Assessment) {
-        // A task with surplus ids gives the doubt `Unsettled` if they name queued jobs, and otherwise
-        // `CountIncomplete`.
-        let id_doubts = || self.tasks_with_effect().filter_map(|task| self.doubt_about_surplus_ids(task));
-
-        // The ids make the verdict unknown only if the count is unreliable.
-        if !self.is_count_reliable() {
-            assessment.doubts.extend(id_doubts().next());
+        // If the count is unreliable, surplus ids make the verdict unknown.
+        if !self.is_count_reliable()
+            && let Some(doubt) = self.tasks_with_effect().find_map(|task| self.doubt_about_surplus_ids(task))
+        {
+            assessment.doubts.insert(doubt);
         }
 
-        // Even with a reliable count, the user should hear of the ids if the run may pass.
+        // A run with the right total may pass, so mention the ids beside its verdict.
         let is_total_right = self.ledger.total_effects == intended;
-        if is_total_right && id_doubts().any(|doubt| doubt == Doubt::CountIncomplete) {
+        if is_total_right && self.has_surplus_ids_of_finished_writes() {
             assessment.remarks.insert(Remark::SurplusIds);
         }
+    }
+
+    /// The ids of queued jobs are left out, because a service may well deduplicate two jobs into one effect.
+    fn has_surplus_ids_of_finished_writes(&self) -> bool {
+        // For queued jobs, the doubt would be `Unsettled`.
+        self.tasks_with_effect().any(|task| self.doubt_about_surplus_ids(task) == Some(Doubt::CountIncomplete))
     }
 
     /// Whether the count is up to date, and the lab never had to guess which task had raised it.
     fn is_count_reliable(&self) -> bool {
         let ledger = self.ledger;
+        // If the service responds first and writes later, the count may lag until the run is settled.
         let may_lag = ledger.attribution.service_writes_late && !ledger.is_settled;
         !may_lag && !ledger.task_results.iter().any(|task_result| task_result.was_credited_by_guess)
     }

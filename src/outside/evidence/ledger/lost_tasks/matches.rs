@@ -1,5 +1,4 @@
-//! A lab run has the intended number of effects, but one task has none. That task is not lost if it matches another
-//! task that did take effect.
+//! Decides whether a task without an effect was lost. It is not lost if it matches another task that did take effect.
 //!
 //! For example, an order takes effect but *fails for its client*, which sees no success. The client resends it with a
 //! refreshed token, and the service deduplicates it. Another token looks like another caller, so the lab lists the
@@ -16,11 +15,12 @@ use crate::evidence::ledger::links::LinkRule;
 impl Judge<'_> {
     /// The tasks that should have written, but have neither an effect nor a match.
     pub(super) fn unmatched_writes_without_effect(&self) -> Vec<usize> {
-        // This is computed once, because it reads every delivery.
+        // This is the same for all tasks, and reads every delivery, so it is computed once.
         let no_tasks_share_an_id = self.no_tasks_share_an_id();
         let is_accounted_for = |task| {
             self.effect_may_be_credited_elsewhere(task)
-                // A job ran again, and sent the same request with a new key and the new time.
+                // A job ran twice, and its two requests differ only in their keys and times. They are one operation,
+                // so it is enough that the other request took effect.
                 || self.is_rerun_of_task_with_effect(task)
                 || self.its_retry_took_effect(task)
                 || self.its_original_took_effect(task, no_tasks_share_an_id)
@@ -33,8 +33,8 @@ impl Judge<'_> {
         self.deliveries(task).any(|delivery| {
             // The count does not show who raised it if two tasks ran at once, or if the work was done later.
             let was_queued = delivery.response.outcome == Outcome::Accepted;
-            let may_have_written = delivery.may_have_uncredited_effect();
-            may_have_written && (delivery.overlaps_other_task || was_queued)
+            let is_writer_unclear = delivery.overlaps_other_task || was_queued;
+            is_writer_unclear && delivery.may_have_uncredited_effect()
         })
     }
 
@@ -54,17 +54,20 @@ impl Judge<'_> {
             return true;
         }
 
-        // A deduplicated retry gets the id of the original's order. A task that got an id of its own is a second order.
-        let got_id_of_its_own = no_tasks_share_an_id && self.succeeded_with_id(task);
-        if got_id_of_its_own {
+        // A deduplicated retry gets the same id in its response as the original did. So if this task got an id, and no
+        // id in the run was returned to two tasks, this task is a second order.
+        let is_second_order = no_tasks_share_an_id && self.succeeded_with_id(task);
+        if is_second_order {
             return false;
         }
         // Otherwise, a similar request from the same caller is taken for a retry.
         self.retry_links.original_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
     }
 
-    /// Whether no object, such as order 1, was returned to two tasks. Only the later of two such responses is marked
-    /// `OfOtherTask`. A delayed original can get its response after its retry, so every delivery is checked.
+    /// Whether each id in the responses, such as `{"id": 1}`, was returned to only one task.
+    ///
+    /// If two tasks get the same id, the later response is marked `OfOtherTask`. Looking for that mark on the retry
+    /// alone would not be enough: if the original was delayed, its response is the later one, and has the mark.
     fn no_tasks_share_an_id(&self) -> bool {
         self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask)
     }

@@ -7,8 +7,9 @@
 //! 2. The retry "one book" has no effect, because the service deduplicates it.
 //! 3. "A lamp" takes effect.
 //!
-//! Task 2 has no effect, and yet nothing is lost. The lab guesses that from signs such as the task's idempotency key,
-//! or its position right after a failure. A [`LinkRule`] says what a task must have in common with its other attempt.
+//! "One book" has no effect, and yet nothing is lost, so the lab *excuses* that task. It goes by signs such as the
+//! task's idempotency key, or its position right after a failure. A [`LinkRule`] says what a task must have in common
+//! with its other attempt.
 
 use std::collections::HashSet;
 
@@ -18,24 +19,28 @@ use crate::evidence::ledger::links::LinkRule;
 impl Judge<'_> {
     /// Takes tasks without an effect, and returns those that still seem lost.
     pub(super) fn without_rewordings(&self, mut tasks: Vec<usize>) -> Vec<usize> {
-        // In a bad run, "a book" takes effect twice, and "a lamp" has no effect. With such a clear duplicate, no task
-        // is excused as a rewording.
+        // If "a book" clearly took effect twice, both of the two counted effects are books. Some other order must then
+        // be lost, so no task is excused.
         if self.same_words_took_effect_twice() {
             return tasks;
         }
 
-        // If two orders took effect that differ only in a `note` or a UUID, a duplicate is still likely. A task is then
-        // excused only if it also reuses an earlier task's key.
-        let requires_reused_key = self.nearly_same_words_took_effect_twice();
-        let has_constant_key = self.has_constant_key();
+        let is_duplicate_likely = self.nearly_same_words_took_effect_twice();
+        let uses_one_key_for_everything = self.uses_one_key_for_everything();
         tasks.retain(|&task| {
-            let lacks_required_key = requires_reused_key && !self.ledger.tasks.earlier_task_has_same_key(task);
-            lacks_required_key || !self.may_be_rewording(task, has_constant_key)
+            let is_excused = if is_duplicate_likely {
+                // A loss is then likely too, so the task needs a reused key as further evidence of a retry.
+                self.ledger.tasks.earlier_task_has_same_key(task)
+                    && self.may_be_rewording(task, uses_one_key_for_everything)
+            } else {
+                self.may_be_rewording(task, uses_one_key_for_everything)
+            };
+            !is_excused
         });
         tasks
     }
 
-    fn may_be_rewording(&self, task: usize, has_constant_key: bool) -> bool {
+    fn may_be_rewording(&self, task: usize, uses_one_key_for_everything: bool) -> bool {
         let ledger = self.ledger;
         // The task may be the first wording: "a lamp" fails without an effect, and "one lamp" then takes effect.
         if ledger.failed_for_client(task) && self.retry_links.any_possible_retry_took_effect(task) {
@@ -43,12 +48,13 @@ impl Judge<'_> {
         }
 
         // In the remaining cases, the task is the retry "one book". Any one sign of that is enough.
-        if self.key_points_to_failed_original(task, has_constant_key) {
+        // The strongest sign is that "one book" has the key of the failed "a book".
+        if self.key_points_to_failed_original(task, uses_one_key_for_everything) {
             return true;
         }
 
-        // Requests with an operation ID, such as an order number, are grouped by that ID whatever their words. So a
-        // separate task with an ID is a separate operation.
+        // The weaker signs below do not apply to a task with an operation ID, such as an order number. Requests are
+        // grouped by that ID whatever their words, so a rewording would not have become a separate task.
         if ledger.task_identity(task).operation_id.is_some() {
             return false;
         }
@@ -60,22 +66,21 @@ impl Judge<'_> {
         if self.got_response_of_other_task(task) {
             return true;
         }
-        // "One book" succeeds with a key that an earlier task used, as a deduplicated retry does. A known limit is that
-        // this also excuses a lamp that the service mistook for a repeat.
-        ledger.tasks.earlier_task_has_same_key(task) && !ledger.failed_for_client(task)
+        // "One book" succeeds with a key that any earlier task used, as a deduplicated retry does. A known limit is
+        // that this also excuses a new order that the service mistook for a repeat.
+        ledger.tasks.all[task].client_saw_success() && ledger.tasks.earlier_task_has_same_key(task)
     }
 
-    /// Whether the key alone shows that the task retries "a book", even if the service rejected that retry.
-    fn key_points_to_failed_original(&self, task: usize, has_constant_key: bool) -> bool {
-        if !self.retry_links.original_took_effect(task, LinkRule::SameCallerAndKey) {
-            return false;
+    /// Whether the task has the key of a failed task that took effect. This sign excuses even a rejected task.
+    fn key_points_to_failed_original(&self, task: usize, uses_one_key_for_everything: bool) -> bool {
+        let has_key_of_original = self.retry_links.original_took_effect(task, LinkRule::SameCallerAndKey);
+        if uses_one_key_for_everything {
+            // Every task has that key, so the previous call with the key must also have failed. If "a book" fails,
+            // "a pen" succeeds, and "a lamp" is rejected, the key does not excuse the lamp.
+            has_key_of_original && self.ledger.tasks.all[task].previous_call_with_key_failed
+        } else {
+            has_key_of_original
         }
-        if !has_constant_key {
-            return true;
-        }
-        // This client uses one key for everything, so only the key's latest use counts. If "a book" fails, "a pen"
-        // succeeds, and "a lamp" has no effect, the lamp follows a success, and is not taken for a retry.
-        self.ledger.tasks.all[task].reuses_key_of_failed_call
     }
 
     fn same_words_took_effect_twice(&self) -> bool {
@@ -91,7 +96,7 @@ impl Judge<'_> {
     }
 
     /// Whether a client seems to use one key for everything: several of its tasks took effect under the same key.
-    fn has_constant_key(&self) -> bool {
+    fn uses_one_key_for_everything(&self) -> bool {
         let identities = self.tasks_with_effect().map(|task| self.ledger.task_identity(task));
         let mut seen = HashSet::new();
         identities.filter_map(|identity| LinkRule::SameCallerAndKey.fingerprint(identity)).any(|key| !seen.insert(key))
@@ -115,6 +120,7 @@ impl Judge<'_> {
         self.tasks_with_effect_despite_failure().any(|task| {
             let Some(next) = tasks.all.get(task + 1) else { return false };
             let Some(original) = tasks.all[task].identity.caller_key_and_payload() else { return false };
+            // The routes need no comparison. With the same route as well, the two requests would be one task.
             let has_same_key_and_payload = next.identity.caller_key_and_payload() == Some(original);
             // A request that was sent before the client had seen any failure is not a retry.
             has_same_key_and_payload && next.began_while_other_task_awaited_retry && self.ledger.has_effect(task + 1)

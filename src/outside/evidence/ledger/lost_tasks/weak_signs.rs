@@ -1,12 +1,17 @@
 //! The lab is about to report a task as lost, because it has no effect. Could the task be a harmless retry instead?
 //!
-//! 1. A client orders "book". The order takes effect, but the client sees a failure. Such a task is an *original*.
+//! 1. A client orders "book". The order takes effect, but the client never sees a success for it. Such a task is an
+//!    *original*.
 //! 2. The client orders "lamp", which takes effect.
 //! 3. The client retries its first order in other words, as "one book". The retry has no effect.
 //!
 //! The lab lists the three wordings as three tasks. It would take "one book" for a retry if that task came right after
 //! the failure, but "lamp" is in between. This file looks for weaker signs of a retry, which make the verdict unknown:
-//! the key of a failed request, a client that runs operations concurrently, a rejection under a used key, or a replay.
+//!
+//! - The task has the idempotency key of a failed request.
+//! - The client runs several operations at the same time.
+//! - The service rejected the task, whose key had been used before.
+//! - The service answered the task with a replay.
 
 use std::collections::HashSet;
 
@@ -18,7 +23,7 @@ impl Judge<'_> {
     pub(super) fn all_have_weak_sign_of_retry(&self, seemingly_lost: &[usize]) -> bool {
         let each_effect_has_own_key = self.each_effect_has_own_key();
         // A retry must come after some original. Tasks are numbered in order of arrival, so it is enough to compare
-        // with the first.
+        // a task's number with that of the earliest original.
         let first_original = self.tasks_with_effect_despite_failure().next();
         let first_concurrent_original = self
             .tasks_with_effect_despite_failure()
@@ -36,8 +41,8 @@ impl Judge<'_> {
                 return false;
             }
 
-            // If the client runs several operations at the same time, "lamp" can come between an original and its
-            // retry. Any later task may then be the retry.
+            // A sequential client normally retries before it moves on. But if an original ran beside another task, the
+            // client is concurrent, and any later task may be the retry.
             if first_concurrent_original.is_some_and(|original| original < task) {
                 return true;
             }
@@ -52,12 +57,16 @@ impl Judge<'_> {
 
     /// Whether the task reuses the key of a request for which the client saw a failure.
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        // "book" times out for good, and "one book" has its key.
-        let has_key_of_original = self.retry_links.original_took_effect(task, LinkRule::SameCallerAndKey);
-        // If the client later resends "book" with success, "book" no longer counts as an original. It is then enough
-        // that the key's latest call had failed when "one book" was sent.
-        let previous_call_had_failed = self.ledger.tasks.all[task].reuses_key_of_failed_call;
-        has_key_of_original || previous_call_had_failed
+        // "book" is an original, and "one book" has its key.
+        if self.retry_links.original_took_effect(task, LinkRule::SameCallerAndKey) {
+            return true;
+        }
+        // The failed request may also succeed in the end, and is then not an original:
+        //
+        // 1. "book" times out.
+        // 2. This task, "one book", is sent with the same key.
+        // 3. "book" is resent, and succeeds.
+        self.ledger.tasks.all[task].previous_call_with_key_failed
     }
 
     /// Whether the task was rejected, and an earlier task had used its key.
@@ -73,8 +82,8 @@ impl Judge<'_> {
         tasks.all[task].client_saw_rejection() && tasks.earlier_task_has_same_key(task)
     }
 
-    /// If two tasks share a key, a replay may only mean that the service confused them. Without a shared key, a replay
-    /// suggests that the service recognised the request's content.
+    /// Whether the task got a replay, although no other task has its key. The service has then probably recognised the
+    /// retry by its content. Under a shared key, it might only have mistaken a new order for a repeat.
     fn got_replay_without_shared_key(&self, task: usize) -> bool {
         self.has_outcome(task, Outcome::Replay) && !self.ledger.tasks.any_other_task_has_same_key(task)
     }
@@ -86,6 +95,7 @@ impl Judge<'_> {
         if keys.len() < 2 {
             return false;
         }
+        // The set is smaller than the list if a key is repeated, or if a task has none.
         let distinct_keys: HashSet<_> = keys.iter().flatten().collect();
         distinct_keys.len() == keys.len()
     }

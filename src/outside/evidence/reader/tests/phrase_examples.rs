@@ -11,7 +11,8 @@
 //! Each reason belongs to a broader [`ResponseKind`]. "Timed out" is an `AmbiguousError`: the call may have succeeded.
 //! "Invalid amount" is an `OrdinaryError`: the call has failed, although an earlier step of it may have had an effect.
 //!
-//! Most examples are read as a result of the tool `pay`. A *flagged* result has `"isError": true`.
+//! Most examples are read as a result that comes straight from the tool `pay`. That is done twice: *flagged* with
+//! `"isError": true`, and *unflagged*. `read_logged` instead reads an example as an entry in an agent's log.
 
 use super::super::phrases::{self, PhraseList};
 use super::*;
@@ -65,7 +66,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // "[Gave up waiting] for the lock" and "statement [timeout]".
         PhraseList::GaveUpWaiting | PhraseList::TimeoutWord => flagged == Reason::Timeout,
         PhraseList::Aborted => flagged == Reason::Aborted,
-        // "EOF", or a channel ("socket") together with a break ("reset").
+        // "[EOF]" is enough alone. The other two lists count only together, as in "[socket] was [reset]".
         PhraseList::Network | PhraseList::Channel | PhraseList::Break => flagged == Reason::Disconnect,
         // "The bank gave a [502]".
         PhraseList::StatusNumber => matches!(flagged, Reason::ServerError(_)),
@@ -77,23 +78,25 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::GenericError => flagged == Reason::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         PhraseList::HttpBodyPrefix => flagged == Reason::ErrorWithoutCause,
-        // "[Invalid] amount" is an `OrdinaryError`. It sounds like a refusal, but words cannot rule out an effect.
+        // "[Invalid] amount" is an `OrdinaryError`. `LooksLikeRefusal` leaves open whether there was an effect.
         PhraseList::Refusal => flagged == Reason::LooksLikeRefusal,
-        // "The user doesn't want to proceed". In a log, the harness wrote that. In a live result, the tool did.
+        // "The user doesn't want to proceed". In a log, these are the harness's words, and prove that the call never
+        // ran. Straight from a tool, the same words are only an ordinary error.
         PhraseList::NotRun => {
             read_logged(example, Flagged) == Reason::NotRunByHarness && flagged.kind() == ResponseKind::OrdinaryError
         }
 
         // --- Was the payment sent before a connection failed? ---
-        // If the failed connection was for the payment itself, the payment was not sent: "[Connection refused]", or
-        // "Could not [reach] the bank: connection refused".
-        PhraseList::ConnectTimeout | PhraseList::NotConnected | PhraseList::MainRequestVerb => {
-            flagged == Reason::ToolReportsNotSent
-        }
-        // If the connection was for a later step, the reader must not say "not sent". It reports a general refusal, as
-        // for "Invalid amount". Examples are "[Could not] send the receipt: connection refused", and "Connection
-        // refused [after charging] the card".
-        PhraseList::FailedTo | PhraseList::AfterEarlierStep => flagged == Reason::LooksLikeRefusal,
+        // No: "[Connection refused]", or a timeout while connecting.
+        PhraseList::NotConnected | PhraseList::ConnectTimeout => flagged == Reason::ToolReportsNotSent,
+        // No: in "Could not [reach] the bank: connection refused", the connection was for the payment itself.
+        PhraseList::MainRequestVerb => flagged == Reason::ToolReportsNotSent,
+        // Perhaps: in "[Could not] send the receipt: connection refused", the connection was for a later step. So the
+        // reader picks `LooksLikeRefusal`, which leaves an effect possible.
+        PhraseList::FailedTo => flagged == Reason::LooksLikeRefusal,
+        // Perhaps: "Connection refused [after charging] the card" is read in the same way. To be sure that a step has
+        // finished, the reader needs a clause of its own that confirms it, such as "Order placed, ...".
+        PhraseList::AfterEarlierStep => flagged == Reason::LooksLikeRefusal,
 
         // --- Phrases that cancel another match ---
         // "[No error] found" and "[timeout set] to 30" are not failures.
@@ -103,8 +106,8 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // "Order placed, the address is wrong" reports a finished step before the error, which is a `PartialFailure`.
         // "Order [not] placed, the address is wrong" reports no finished step.
         PhraseList::Negation => flagged != Reason::PartialFailure && !flagged.is_ambiguous(),
-        // "Invalid" normally marks a refusal, but "[invalid response]" does not. The phrase only cancels the refusal,
-        // which leaves an error of no particular sort.
+        // "Invalid" normally marks a refusal, but "invalid [response]" does not, because a response comes after the
+        // work. That leaves an error of no particular sort.
         PhraseList::LateFailure => flagged == Reason::OtherError,
 
         // --- Success and progress ---
@@ -116,7 +119,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::InProgress => says_in_progress(example),
         // "Already processed or in progress" contains "in progress", but must not count as saying so.
         PhraseList::EitherState => !says_in_progress(example),
-        // "The key exists, but has yet to finish".
+        // "The key exists, but has yet to finish" suggests that the first request is still using the idempotency key.
         PhraseList::MaybeInProgress => read_http(409, example) == Reason::KeyInUse && !reports_completion(example),
         PhraseList::Completed => reports_completion(example),
         // "Order already exists" is a final conflict, and not a request that is still running.
