@@ -153,7 +153,8 @@ pub(super) fn run(args: &ExploreArgs) -> Result<u8, Failure> {
     if args.table {
         return print_table(args.format);
     }
-    let has_nothing_to_inject = args.requested_bounds().names().is_empty();
+    let fault_names = args.requested_bounds().names();
+    let has_nothing_to_inject = fault_names.is_empty();
     if has_nothing_to_inject {
         return Err("--no-copies leaves out every kind in --outcomes; add another kind".to_owned().into());
     }

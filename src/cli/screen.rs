@@ -139,7 +139,7 @@ fn print_without_terminal(
     }
     // Each cell of the summary varies this run: a default one, the file's, or the one that the options select.
     let base = match (selected_spec, file) {
-        (None, _) => summary::default_base(&args.summary_axes, None),
+        (None, _) => summary::default_template(&args.summary_axes, None),
         (Some(spec), Some(_)) => spec,
         // The screen replaces the older strategy `pinned-intent-key` with `pinned-key`, and `selected_spec` was made
         // for the screen. The printed summary must use the strategy that the user typed, so build the spec again.

@@ -166,7 +166,7 @@ impl Command {
             Self::Summary { selected, file, contract, scenario, format } => {
                 let base = match file.or(scenario) {
                     Some(file) => input::read_spec(&file)?,
-                    None => summary::default_base(&selected, contract),
+                    None => summary::default_template(&selected, contract),
                 };
                 printed(summary::render(&selected, &base, format)?)
             }

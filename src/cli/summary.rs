@@ -1,22 +1,14 @@
 //! `retryscope summary` prints a table of runs, with a column for each strategy and a row for each fault.
 //!
-//! Every cell is a copy of one *base* run, with another strategy and fault. For example, `summary mine.json` takes that
-//! file as the base, so all cells have its task, its contract and its circumstances. If the file's own strategy or
-//! fault is not among the selected ones, it gets an extra column or row.
-//!
-//! A base is a *bare scenario* if it uses only the features of earlier releases. A circumstance is a newer feature,
-//! and so are the keys of `hashed-key` and `pinned-key`. This matters to one column, that of `pinned-intent-key`:
-//!
-//! | The base | `pinned-intent-key` runs | Reason |
-//! |---|---|---|
-//! | Is a bare scenario | Without a record | The summary must stay as earlier releases printed it. |
-//! | Uses a newer feature | With a record, like `pinned-key` | A feature such as a rewording needs the record. |
+//! Every cell is a copy of one run, the *template*, with another strategy and fault. For example, `summary mine.json`
+//! takes that file as the template, so all cells have its task, its contract and its circumstances. If the file's own
+//! strategy or fault is not among the selected ones, it gets an extra column or row.
 
 use std::fmt::Display;
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::{Contract, Text};
+use retryscope_core::model::{Contract, Strategy, Text};
 use retryscope_core::sim::key_reuse_under;
 use retryscope_core::trace::Trace;
 use retryscope_outside::internal::summary_json;
@@ -28,8 +20,8 @@ use crate::report;
 /// The longest summary in JSON. A summary of all presets under all faults is below 1 MiB.
 const SUMMARY_BYTES_MAX: usize = 64 << 20;
 
-pub(super) fn render(selected: &SetOptions, base: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
-    let runs = simulate_cells(selected, base)?;
+pub(super) fn render(selected: &SetOptions, template: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
+    let runs = simulate_cells(selected, template)?;
     for run in &runs {
         // Warn if the simulation ended before a delayed request arrived that could change the result.
         if let Some(late) = caveat::late_request(run) {
@@ -38,7 +30,7 @@ pub(super) fn render(selected: &SetOptions, base: &RunSpec, format: SummaryForma
     }
 
     // The summary also says what the service does if a key is reused with another amount.
-    let key_reuse = key_reuse_under(&base.settings().contract);
+    let key_reuse = key_reuse_under(&template.settings().contract);
     Ok(match format {
         SummaryFormat::Text => report::summary::text(&runs, &key_reuse),
         SummaryFormat::Json => summary_json(&runs, &key_reuse, SUMMARY_BYTES_MAX).ok_or_else(|| {
@@ -53,11 +45,11 @@ pub(super) fn render(selected: &SetOptions, base: &RunSpec, format: SummaryForma
 }
 
 /// The runs of a summary, row by row. Each fault has a row, and each strategy a column.
-fn simulate_cells(selected: &SetOptions, base: &RunSpec) -> Result<Vec<Trace>, String> {
-    let columns = column_specs(selected, base);
+fn simulate_cells(selected: &SetOptions, template: &RunSpec) -> Result<Vec<Trace>, String> {
+    let columns = column_specs(selected, template);
     let mut faults = selected.faults();
-    if !faults.contains(&base.base_scenario().fault) {
-        faults.push(base.base_scenario().fault.clone());
+    if !faults.contains(&template.base_scenario().fault) {
+        faults.push(template.base_scenario().fault.clone());
     }
 
     let mut runs = Vec::new();
@@ -77,39 +69,49 @@ fn simulate_cells(selected: &SetOptions, base: &RunSpec) -> Result<Vec<Trace>, S
     Ok(runs)
 }
 
-/// One run for each column of a summary: `base` with each selected strategy, and then with its own strategy if that
-/// was not selected.
-fn column_specs(selected: &SetOptions, base: &RunSpec) -> Vec<RunSpec> {
+/// One run for each column: the template with each selected strategy. If the template's own strategy was not selected,
+/// the template itself is the last column.
+fn column_specs(selected: &SetOptions, template: &RunSpec) -> Vec<RunSpec> {
     // The file's name, description and expectations only apply to its own run.
-    let base = base.edited(|parts| {
+    let template = template.edited(|parts| {
         parts.base_scenario.name = Text::new("");
         parts.base_scenario.about = None;
         parts.base_scenario.expect = None;
     });
 
-    let strategies = selected.strategies();
-    let mut columns: Vec<RunSpec> = if base.is_bare_scenario() {
-        // Every strategy runs as it is defined.
-        strategies.iter().map(|strategy| base.with_strategy_and_its_key(strategy)).collect()
-    } else {
-        // `pinned-intent-key` gets a record. Every other strategy runs as it is defined.
-        strategies.iter().map(|strategy| base.with_strategy_adding_record(strategy)).collect()
-    };
-
-    let base_has_column = columns.iter().any(|column| column.policy() == base.policy());
-    if !base_has_column {
-        columns.push(base);
+    let mut columns: Vec<RunSpec> =
+        selected.strategies().iter().map(|strategy| column_spec(&template, strategy)).collect();
+    let template_has_column = columns.iter().any(|column| column.policy() == template.policy());
+    if !template_has_column {
+        columns.push(template);
     }
     columns
 }
 
-/// The base if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
+fn column_spec(template: &RunSpec, strategy: &Strategy) -> RunSpec {
+    // Both methods replace the strategy. They differ only for `pinned-intent-key`, which the first gives a record.
+    if upgrades_pinned_intent_key(template) {
+        template.with_strategy_adding_record(strategy)
+    } else {
+        template.with_strategy_and_its_key(strategy)
+    }
+}
+
+/// Whether the column `pinned-intent-key` gets a record, and so runs as `pinned-key` does.
 ///
-/// A bare scenario is preferred, so that `pinned-intent-key` always runs without a record. For example, with
-/// `--strategies hashed-key,pinned-intent-key`, the first cell uses a newer feature, so the second cell is the base.
-pub(super) fn default_base(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
+/// It does if the template uses a feature that earlier releases lacked: a circumstance, or the key of `hashed-key` or
+/// `pinned-key`. Any other template is a *bare scenario*, and its summary must stay as those releases printed it.
+const fn upgrades_pinned_intent_key(template: &RunSpec) -> bool {
+    !template.is_bare_scenario()
+}
+
+/// The template if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
+pub(super) fn default_template(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
     let first_cell = RunSpec::from_command_line(selected.first_scenario(contract));
     let mut first_row =
         selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_and_its_key(&strategy));
-    first_row.find(RunSpec::is_bare_scenario).unwrap_or(first_cell)
+
+    // With `--strategies hashed-key,pinned-intent-key`, taking the first cell as the template would upgrade the second
+    // column, only because of the order of the list. So prefer a cell that causes no upgrade.
+    first_row.find(|cell| !upgrades_pinned_intent_key(cell)).unwrap_or(first_cell)
 }

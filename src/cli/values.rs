@@ -1,7 +1,7 @@
 //! Options shared by several commands.
 //!
 //! [`Which`] selects one run, from a file or from presets. [`SetOptions`] selects the strategies and faults of a
-//! summary, and [`LookOptions`] the theme.
+//! summary, and [`LookOptions`] the theme. These names are released.
 
 use std::path::{Path, PathBuf};
 
@@ -94,6 +94,7 @@ impl Which {
         if let Some(file) = self.open.as_deref() {
             return Some((file, Kind::Record));
         }
+        // The positional FILE does not say what it holds, so its kind has to be detected.
         let file = self.file.as_deref()?;
         Some((file, input::kind(file)))
     }
@@ -107,14 +108,15 @@ impl Which {
         }
     }
 
-    /// Like `run`, except that `--strategy pinned-intent-key` pins its key in a record, as `pinned-key` does. The run
-    /// then matches its cell on the summary screen, where both strategies have a record.
+    /// Like `run`, but treats `--strategy pinned-intent-key` as `pinned-key`, because the screens do so too.
     pub(super) fn run_for_screen(&self) -> Result<Trace, String> {
         if self.file().is_some() {
             return self.run();
         }
         let mut spec = self.spec_from_presets()?;
-        if Policy::is_pinned_key_preset(&spec.base_scenario().strategy) {
+        let is_pinned_intent_key_or_pinned_key = Policy::is_pinned_key_preset(&spec.base_scenario().strategy);
+        if is_pinned_intent_key_or_pinned_key {
+            // For `pinned-key`, this changes nothing.
             spec = spec.edited(SpecParts::pin_key);
         }
         spec.simulate().map_err(|error| error.to_string())
@@ -128,9 +130,6 @@ impl Which {
 
 impl SetOptions {
     /// The selected strategies without duplicates, or the main four.
-    ///
-    /// A `Strategy` has no field to say that its key is hashed or pinned. When a run is built, `Policy::restored_from`
-    /// gets the kind of key by looking the strategy up among the presets.
     pub fn strategies(&self) -> Vec<Strategy> {
         if self.strategies.is_empty() {
             let main_four = Strategy::presets();
@@ -139,12 +138,18 @@ impl SetOptions {
         // For compatibility, `all` means every preset except the newer `pinned-key` and `hashed-key`.
         let names_selected_by_all = Strategy::names();
         let policies: Vec<Policy> = distinct_presets(&self.strategies, &names_selected_by_all);
+        // This drops the kind of each key. When a run is built, `Policy::restored_from` recovers it from the preset.
         policies.into_iter().map(|policy| policy.strategy).collect()
     }
 
     /// The selected faults without duplicates, or the main four.
     pub fn faults(&self) -> Vec<Fault> {
-        if self.faults.is_empty() { Fault::presets().to_vec() } else { distinct_presets(&self.faults, &Fault::names()) }
+        if self.faults.is_empty() {
+            let main_four = Fault::presets();
+            return main_four.to_vec();
+        }
+        let names_selected_by_all = Fault::names();
+        distinct_presets(&self.faults, &names_selected_by_all)
     }
 
     /// The scenario around which a summary is built. Each cell copies it, and replaces the strategy and the fault.
@@ -157,6 +162,7 @@ impl SetOptions {
 
     /// The first selected strategy under the first selected fault.
     pub(super) fn first_scenario(&self, contract: Option<Contract>) -> Scenario {
+        // Neither list is empty, because both default to the main four.
         let strategy = self.strategies().swap_remove(0);
         let fault = self.faults().swap_remove(0);
         Scenario { contract: contract.unwrap_or_default(), ..Scenario::new(strategy, fault) }

@@ -5,9 +5,11 @@
 //!
 //! `docs/reference/lessons.md` has an example, and every field.
 //!
-//! [`Talk::from_json`] validates a file. [`Lesson`] is released and cannot gain fields, so a [`Talk`] wraps it, and
-//! adds the [`Staging`] of each page. [`warnings`] gives style advice, such as text that exceeds the [`limits`], which
-//! never stops a lesson from opening. [`full_text`] retells the built-in lesson for a given task.
+//! - [`Talk::from_json`] validates a file. [`Lesson`] is released and cannot gain fields, so a [`Talk`] wraps it, and
+//!   adds the [`Staging`] of each page.
+//! - [`warnings`] gives style advice, such as text that exceeds the [`limits`]. Advice never stops a lesson from
+//!   opening.
+//! - [`full_text`] retells the built-in lesson for a given task, such as sending an e-mail instead of a charge.
 
 pub(crate) mod check;
 mod earlier;
@@ -27,6 +29,7 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 
 use crate::model::by_name::present;
+// Here, a `Finding` is a problem in a lesson file.
 pub use crate::model::json::Error as Finding;
 use crate::model::{Scenario, Text, Time};
 

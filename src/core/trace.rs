@@ -137,7 +137,7 @@ impl Trace {
 
     /// The scenario of this run.
     ///
-    /// Simulating it again can give a different run, because a [`Scenario`] cannot hold circumstances (a file's
+    /// Simulating this scenario alone may not reproduce the trace. A [`Scenario`] cannot hold circumstances (a file's
     /// `whatIf`) or the keys `pinned` and `hashed`. It holds only the settings that they imply, such as a crash time.
     pub fn scenario(&self) -> &Scenario {
         self.spec.settings()

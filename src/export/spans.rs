@@ -45,7 +45,7 @@ pub enum Actor {
 pub struct Span {
     pub actor: Actor,
     pub name: String,
-    /// The HTTP method and path of a client or server span.
+    /// The HTTP method and path of a client or server span. The field's name is released.
     pub asks: Option<(&'static str, String)>,
     /// The HTTP status of the response.
     pub status: Option<u16>,
@@ -80,7 +80,7 @@ fn task_spans(trace: &Trace) -> Vec<Span> {
         let is_report_unknown = agent.report.is_none() && trace.misses_report();
         let report = if is_report_unknown { "not known".to_owned() } else { agent.report_text() };
         let outcome = match agent.kind {
-            Some(kind) => kind.name().to_owned(),
+            Some(outcome_kind) => outcome_kind.name().to_owned(),
             None => trace.incomplete_outcome().unwrap_or_default(),
         };
         spans.push(Span {

@@ -34,7 +34,7 @@ pub fn open_workshop(room: &Room, phones: Phones, app: &mut App) -> io::Result<(
     let store_still = move |id, json: String| {
         room.update_workshop(|workshop| _ = workshop.stills.insert(id, json.into()));
     };
-    // The thread's result is ignored, because drawing fails only for a lesson that the app could not have opened.
+    // The thread is never joined, because drawing fails only for a lesson that the app could not have opened.
     thread::Builder::new().name("stills".to_owned()).spawn(move || page::stills(&lesson, store_still))?;
 
     app.open_room(phones);
@@ -123,8 +123,9 @@ struct RoomHandle {
 impl WorkshopServer for RoomHandle {
     fn publish(&mut self, broadcast: Broadcast) {
         let mut state = self.room.state.lock();
-        // During a quiz, phones cannot download the lesson, and they number the questions.
+        // During a quiz, phones cannot download the lesson.
         state.handout.is_withheld = broadcast.withholds_lesson;
+        // Phones need the quiz's rounds to number its questions.
         state.quiz_numbering.rounds.clone_from(&broadcast.quiz_rounds);
         state.workshop.get_or_insert_default().broadcast = broadcast;
     }

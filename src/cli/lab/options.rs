@@ -5,9 +5,6 @@
 //!
 //! The *client command* follows `--`, as in `retryscope lab -- node pay.js`. The lab runs that command, and the verdict
 //! sets the exit status. With `--mcp-stdio`, the words after `--` start an MCP server instead of a client.
-//!
-//! By default, the mock has the contract `keyed`, so it deduplicates by idempotency keys. Typing `--contract keyed`
-//! does one thing more: with `--any-path --key order`, the mock then also deduplicates by the ordinary field `order`.
 
 mod fault_list;
 
@@ -145,6 +142,16 @@ pub struct LabOptions {
     #[arg(long, value_name = "FILE", requires = "upstream", help_heading = SERVICE)]
     ca_cert: Option<PathBuf>,
 
+    // This option always tells tasks apart. With `--any-path`, it can also choose what the mock deduplicates by. The
+    // lab decides that from the name: it has lists of words for business records (`order`) and for a caller's
+    // credentials.
+    //
+    // | Options | The mock deduplicates by |
+    // |---|---|
+    // | `--key request_id` | `request_id` |
+    // | `--key order` | A usual key, such as the header `Idempotency-Key` |
+    // | `--key order --contract keyed` | A usual key, or `order` if the request has none |
+    // | `--key order` with a vendor's contract | The header or field in which that vendor expects its key |
     /// Header or field that identifies a task
     ///
     /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order,
@@ -325,7 +332,7 @@ impl LabOptions {
             Scenario { contract, ..Scenario::new(unused_strategy, fault) }
         };
 
-        // Only a scenario file can ask for latency. It is ignored if the requests already cross a real network.
+        // Simulate latency only if a scenario file gives it. With `--upstream`, the real network has its own latency.
         let simulates_latency = self.scenario.is_some() && self.upstream.is_none();
         if !simulates_latency {
             scenario.network.latency = SimDuration::ZERO;
@@ -334,7 +341,8 @@ impl LabOptions {
         if self.is_proxy() {
             scenario.contract = Contract { name: Text::new("upstream"), ..Contract::default() };
         }
-        // Reports use a general noun for the effects of an unknown API, which could create orders or send e-mails.
+        // The default wording describes a payment, but an unknown API has other arguments. `upstream::effect` describes
+        // each effect by its tool and its request body or arguments, and calls it by the given noun.
         let is_unknown_api = self.is_proxy() || self.any_path.is_some();
         if is_unknown_api {
             let effect_noun = if self.mcp_stdio { "execution" } else { "charge" };
@@ -369,6 +377,7 @@ impl LabOptions {
         options.ca_cert.clone_from(&self.ca_cert);
         options.strict = self.strict;
         options.mcp = self.mcp.settings();
+        // If a fault is still delaying a request when the run ends, wait for the full delay.
         options.real_time = true;
         options.keep_host = self.keep_host;
         if let Some(body) = &self.any_path {
@@ -394,8 +403,8 @@ impl LabOptions {
             return ContractChoice::Omitted;
         }
 
-        // If the user typed `--contract keyed`, the mock may deduplicate by an order's ID. That must not be the
-        // default: every retry repeats the ID, so even a client that sends no idempotency key would pass.
+        // `keyed` is also the default contract, but only typing it lets the mock deduplicate by `--key order`. Every
+        // retry repeats its order, so with that as the default, even a client without idempotency keys would pass.
         let is_explicitly_keyed = self.contract.as_ref().is_some_and(|contract| contract.name.as_str() == "keyed");
         if is_explicitly_keyed { ContractChoice::Keyed } else { ContractChoice::Other }
     }
@@ -411,7 +420,7 @@ impl LabOptions {
             }
             None => None,
         };
-        // Faults strike only the writes. Other requests pass through.
+        // `struck` lists the requests into which faults are injected. Other requests pass through.
         Ok(Some(Upstream { address, struck: write_patterns, count, key: self.key.clone() }))
     }
 

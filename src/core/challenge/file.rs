@@ -36,8 +36,10 @@ struct ChallengeFile {
     faults: WholeNumber<1, 3>,
     #[serde(default)]
     hints: Vec<Text>,
+    // Facts about the agent and the service, which are shown beside the code.
     #[serde(default)]
     notes: Vec<Text>,
+    // One sentence that is shown after a win.
     #[serde(default, deserialize_with = "present")]
     moral: Option<Text>,
     #[serde(default, deserialize_with = "present")]
@@ -95,8 +97,8 @@ impl ChallengeFile {
         let circumstances_to_find = spec.circumstances().iter().filter(|in_scenario| rules.offers(in_scenario)).count();
         challenge.check_solution_if_read_challenge(circumstances_to_find)?;
 
-        // If the player may add a rewording, `pinned-intent-key` gets its record now. Adding the record in the middle
-        // of a game would change events that the player has already seen.
+        // `pinned-intent-key` has no record, but a rewording needs one. If the player may add a rewording, add the
+        // record now. Adding it in the middle of a game would change events that the player has already seen.
         let spec = spec.with_record_if_needed_by(&rules.offered_circumstances);
         Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::new(challenge, spec, rules) })
     }

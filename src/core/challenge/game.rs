@@ -37,7 +37,8 @@ pub struct Game {
     challenge: Arc<ChallengeSpec>,
     /// The run without any move.
     start: RunSpec,
-    /// The player's decision about each message so far. For example, `Response(1)` is `Lost`.
+    /// The player's decision about each message so far. A *slot* names a message by its call. For example,
+    /// `Response(1)` is the response to call 1, and its fate may be `Lost`.
     fates: BTreeMap<PlanSlot, MessageFate>,
     /// The held messages.
     hands: [Option<PlanSlot>; HANDS],
@@ -86,7 +87,8 @@ pub enum Move {
 pub struct PlayedMove {
     pub at: Time,
     pub player_move: Move,
-    /// The message, such as `Request(2)`. A [`MessageId`] would go stale, because a copy renumbers the later messages.
+    /// The message, such as `Request(2)`. A [`MessageId`] would go stale, because redelivering a request renumbers the
+    /// later messages.
     slot: Option<PlanSlot>,
 }
 

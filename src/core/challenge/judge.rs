@@ -33,8 +33,8 @@ use crate::trace::{OutcomeKind, Snapshot, Trace};
 pub struct Score {
     /// In a `mend` challenge, the number of tested runs in which the fix asks a person. Otherwise 0.
     pub escalations: u64,
-    /// In a `mend` challenge, the most calls that the fix makes in a run without an added circumstance. Otherwise the
-    /// number of faults injected.
+    /// In a `mend` challenge, the most calls that the fix makes in a run without an added circumstance. In other
+    /// challenges, the number of faults injected.
     pub cost: u32,
 }
 
@@ -53,7 +53,7 @@ pub struct Grade {
     pub at_par: bool,
     /// The feedback for the player.
     pub told: String,
-    /// The faults of the run that broke the fix, if the challenge's moves did break it.
+    /// The faults of the run that broke the fix. Set only if the moves that the challenge offers broke it.
     pub counterexample: Option<FaultPlan>,
 }
 

@@ -3,6 +3,9 @@
 //! Resolving a beat means simulating its run, which it may inherit from the beat before,
 //! and turning a position such as `{"event": "committed"}` into a time. Errors are collected, so that all are reported.
 //! Every `path` is the place in the file that an error names, such as `chapters[0].beats[2]`.
+//!
+//! The result is a [`Talk`]. It wraps the released type [`Lesson`], which cannot gain fields, and adds the staging of
+//! each beat. A beat appears as one *page*. A page of text, code or a diagram is a *slide*.
 
 mod code;
 mod marks;
@@ -29,8 +32,7 @@ const CHAPTERS_MAX: usize = 100;
 const BEATS_MAX: usize = 500;
 const SENTENCES_MAX: usize = 2;
 
-/// Parses and validates a lesson. Use [`Talk::from_json`] to get what a [`Lesson`] cannot hold: `whatIf`, pinned
-/// and hashed idempotency keys, and the presentation of each page.
+/// Parses and validates a lesson. Use [`Talk::from_json`] to get the staging of its beats too.
 ///
 /// # Errors
 ///
@@ -42,13 +44,14 @@ pub fn from_str(text: &str) -> Result<Lesson, json::Errors> {
 pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
     let text = template::fill_if_template(text)?;
     let document = json::Document::parse(&text)?;
+    // The outline only counts the beats. `resolve` reads them one by one, so a bad beat does not hide the others.
     let outline: Outline = document.read()?;
-    let Resolver { beats, mut staging, errors, .. } = resolve(&outline, &document);
+    let Resolver { beats, mut stagings, errors, .. } = resolve(&outline, &document);
     if !errors.is_empty() {
         return Err(document.placed(errors.into()));
     }
-    // Old lessons imitated a pinned key with the key `per-intent` and captions. Give those runs a real pinned key.
-    earlier::upgrade_imitated_pins(&mut staging);
+    // Lessons for earlier releases could only imitate a pinned key. Give their runs a real one.
+    earlier::upgrade_imitated_pins(&mut stagings);
 
     let Outline { title, about, chapters, .. } = outline;
     // An `advanced` chapter is optional, and goes last. An `extra` one keeps its place, but `--short` skips it.
@@ -57,7 +60,7 @@ pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
         .into_iter()
         .map(|ChapterOutline { title, extra, beat_count, .. }| Chapter { title, extra, beats: beat_count })
         .collect();
-    Ok(Talk::with_advanced_chapters_last(Lesson { title, about, chapters, beats }, staging, &is_advanced))
+    Ok(Talk::with_advanced_chapters_last(Lesson { title, about, chapters, beats }, stagings, &is_advanced))
 }
 
 /// Style advice for a lesson file, in file order. Empty if the file cannot be parsed; [`from_str`] reports that.
@@ -120,7 +123,7 @@ struct Resolver {
     inherited_run: InheritedRun,
     beats: Vec<ResolvedBeat>,
     /// How each of `beats` is presented: its headline, code, hidden columns and the like.
-    staging: Vec<BeatStaging>,
+    stagings: Vec<BeatStaging>,
     errors: Vec<Finding>,
     warnings: Vec<Finding>,
     ineffective_marks: Vec<Finding>,
@@ -179,20 +182,22 @@ impl Resolver {
         let at = self.resolve_time(format!("{path}.at"), beat.at, run);
         let has_question = beat.question.is_some();
         let question = beat.question.and_then(|question| self.resolve_question(path, question, run, at, &mut staging));
-        let has_invalid_question = has_question && question.is_none();
 
         let Some(at) = at else { return };
         // A page that plays its run can pause on the way, at its `stop`.
         if let Some(stop) = &beat.stop {
-            let page = PlayingPage { screen: beat.screen, staging: &staging.page, run, end: at };
-            staging.page.stop = self.resolve_stop(path, stop, page);
+            let playing = PlayingPage { screen: beat.screen, staging: &staging.page, run, end: at };
+            staging.page.stop = self.resolve_stop(path, stop, playing);
         }
+
+        // An invalid question drops the beat only now, so that the stop's errors are reported too.
+        let has_invalid_question = has_question && question.is_none();
         if has_invalid_question {
             return;
         }
 
         staging.run = Some(self.runs[run].spec.clone());
-        self.staging.push(staging);
+        self.stagings.push(staging);
         self.beats.push(ResolvedBeat {
             chapter: chapter_index,
             title: chapter.title.clone(),
@@ -232,6 +237,8 @@ impl Resolver {
     }
 
     fn add_stated_run(&mut self, path: &str, file: &SpecFile) -> RunIndex {
+        // This gives a spec even if the file has errors. The spec itself may then be valid, because a misplaced field,
+        // such as `keyLifetime` without a pinned key, is left out of it.
         let (spec, validation) = file.resolve(&self.task);
         if let Err(errors) = validation {
             self.report_run_errors(path, &spec, errors);
@@ -254,11 +261,9 @@ impl Resolver {
 
     /// Reports the errors of a run, unless an earlier beat had the same invalid run.
     fn report_run_errors(&mut self, path: &str, spec: &RunSpec, errors: json::Errors) {
-        let is_new_run = self.runs.iter().all(|run| run.spec != *spec);
-        // If the spec itself is valid, the errors are in this beat's JSON, such as `keyLifetime` without a pinned key.
-        // Always report such errors, because an earlier beat may have written the same spec correctly.
-        let are_errors_only_in_json = || spec.check().is_ok();
-        if is_new_run || are_errors_only_in_json() {
+        let is_known_run = self.runs.iter().any(|run| run.spec == *spec);
+        let is_known_invalid_run = is_known_run && spec.check().is_err();
+        if !is_known_invalid_run {
             self.errors.extend(errors.under(&format!("{path}.run")));
         }
     }
@@ -282,7 +287,7 @@ impl Resolver {
         moment.time_in(trace).map_err(|message| self.error(path, message)).ok()
     }
 
-    fn check_beat_narration(&mut self, path: &str, beat: &Beat, page: &Staging) {
+    fn check_beat_narration(&mut self, path: &str, beat: &Beat, page_staging: &Staging) {
         // On a text slide, `say` holds whole paragraphs, which `check_text_page` checks.
         if beat.screen == ScreenName::Text {
             return;
@@ -290,7 +295,7 @@ impl Resolver {
 
         let is_optional = beat.screen.is_slide() || beat.headline.is_some() || beat.question.is_some();
         if let Some(say) = &beat.say {
-            let is_question_without_picture = beat.question.is_some() && hides_picture(page);
+            let is_question_without_picture = beat.question.is_some() && hides_picture(page_staging);
             let limit = if is_question_without_picture { limits::SAY_WITHOUT_PICTURE } else { limits::SAY };
             self.check_sentences(path, say, limit);
         } else if !is_optional {

@@ -1,7 +1,9 @@
 //! The service's idempotency guarantees, as data.
 //!
 //! For example, `{"retention": "20s", "mismatch": "answer"}` is a service that keeps a key for 20 s, and replays its
-//! response even if the arguments differ. A field that has its default value (`is_default`) is not written to files.
+//! response even if the arguments differ.
+//!
+//! A field that has its default value (`is_default`) is not written to files.
 //! `schemars(!skip_serializing_if)` makes the JSON Schema state that default all the same.
 
 use std::sync::LazyLock;
@@ -291,9 +293,9 @@ impl Retention {
         }
     }
 
-    /// Whether an entry is still valid at age `after`. It expires exactly at the limit.
-    pub fn holds(self, after: SimDuration) -> bool {
-        self.limit().is_none_or(|kept| after < kept)
+    /// Whether an entry is still valid at this age. It expires exactly at the limit.
+    pub fn holds(self, age: SimDuration) -> bool {
+        self.limit().is_none_or(|kept| age < kept)
     }
 }
 

@@ -119,7 +119,7 @@ pub struct Strategy {
 
 impl Strategy {
     /// The summary's four strategies: naive-retry, verify-then-retry, new-key-per-attempt and pinned-intent-key.
-    /// The last is the older form of `pinned-key`. The summary screen gives it a record.
+    /// The last is the older form of `pinned-key`, and the summary screen runs it as `pinned-key`.
     pub fn presets() -> [Self; 4] {
         Self::known().first_chunk().expect("at least four presets").clone()
     }

@@ -164,7 +164,7 @@ impl<R: Recorder> Run<'_, R> {
         let (reaction, trigger) = match response {
             Response::Success { .. } => {
                 if self.rules.is_some() {
-                    self.store_response(response);
+                    self.store_response_in_record(response);
                 }
                 return self.succeed();
             }
@@ -189,7 +189,7 @@ impl<R: Recorder> Run<'_, R> {
         }
 
         // With a pinned key, another agent may have completed the operation meanwhile.
-        if self.rules.is_some() && self.store_response(response) == Some(RecordState::Completed) {
+        if self.rules.is_some() && self.store_response_in_record(response) == Some(RecordState::Completed) {
             return self.succeed();
         }
         self.react(reaction, refusal);
@@ -199,7 +199,7 @@ impl<R: Recorder> Run<'_, R> {
         self.log_event(self.agent_id, EventKind::TimedOut { attempt: self.agent.attempt });
 
         // With a pinned key, another agent may have completed the operation meanwhile.
-        if self.rules.is_some() && self.store_timeout() == Some(RecordState::Completed) {
+        if self.rules.is_some() && self.store_timeout_in_record() == Some(RecordState::Completed) {
             return self.succeed();
         }
         self.react(self.agent_spec.strategy.on_timeout, None);
@@ -258,6 +258,7 @@ impl<R: Recorder> Run<'_, R> {
     fn verify_or_retry(&mut self) {
         let Agent { attempt, args, key, first_attempt_at, .. } = self.agent;
         // A look-alike is a charge with, for example, the same customer and amount.
+        // `args_classes` gives the same `look_alike` number to all arguments that a lookup cannot tell apart.
         let look_alike_query =
             |since| Some(LookupQuery::LookAlike { look_alike_id: self.args_classes.of(args).look_alike, since });
         let query = match self.agent_spec.strategy.verify {

@@ -238,7 +238,7 @@ impl Live {
         live
     }
 
-    /// Copies the scenario's sets of arguments from the trace to the interner, so that both number them alike.
+    /// A new trace already holds the scenario's arguments. This copies them to the interner, so both number them alike.
     fn register_scenario_args(&mut self) {
         let argument_set_count = self.journal.trace.args_known();
         for n in 0..argument_set_count {

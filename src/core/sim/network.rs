@@ -192,6 +192,7 @@ impl<R: Recorder> Run<'_, R> {
                 let what = ScheduledAction::LeaseEnds { call, deliveries_left: deliveries.get() - 1 };
                 self.state.queue.push(ScheduledEvent { at: on_time + lease, agent, message: original, what });
             }
+            // As above, `Once` means a reset connection.
             RequestDelivery::Once(_) => self.send_connection_error(agent, original, call, ConnectionError::Reset),
             RequestDelivery::Refused => self.send_connection_error(agent, original, call, ConnectionError::Refused),
         }

@@ -14,6 +14,11 @@
 //! to `commit`, `store_result` and `send_response`.
 //!
 //! The lab also uses this service, as the mock that real clients talk to.
+//!
+//! The service never reads a request's arguments. It compares two numbers, which it gets from the table `args_classes`:
+//!
+//! - `fingerprint` is the same for requests with the same tool and arguments.
+//! - `look_alike` is the same for requests that a lookup cannot tell apart, such as two charges of $49.00 to `acme`.
 
 use super::Run;
 use super::queue::{LookupQuery, LookupResult, ScheduledAction, ScheduledEvent, SentCall};
@@ -40,8 +45,10 @@ impl<R: Recorder> Run<'_, R> {
     ///
     /// `request` is one message. If the network copies it, the copies share a `call` number, a key and arguments.
     ///
-    /// A request can come here more than once. If it was *held* behind an earlier request with its key, it is checked
-    /// again. If it has finished its processing time, it has passed the checks, and only the commit is left.
+    /// A request that has to wait comes here again afterwards:
+    ///
+    /// - After waiting behind an earlier request with its key, it goes through `admit` again.
+    /// - After waiting for its own processing time, `has_finished_processing` is true, and it skips `admit`.
     #[inline]
     pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, has_finished_processing: bool) {
         let sent = self.sent_call(call);
@@ -70,13 +77,12 @@ impl<R: Recorder> Run<'_, R> {
         if self.reject_if_unavailable(agent, request, sent, outcome) {
             return Admission::EndedWithoutCharge;
         }
-        // `rules` holds the run's circumstances, if it has any.
-        if self.rules.is_some_and(|rules| rules.rejects_requests) {
+        let is_rejected_by_circumstance = self.rules.is_some_and(|rules| rules.rejects_requests);
+        if is_rejected_by_circumstance {
             self.refuse(agent, request, call, PAYMENT_REQUIRED);
             return Admission::EndedWithoutCharge;
         }
 
-        // Requests have the same fingerprint if they have the same tool and arguments.
         let fingerprint = self.args_classes.of(sent.args).fingerprint;
         match self.state.store.decide(&self.scenario.contract, self.now, sent.key, fingerprint) {
             StoreDecision::Process if self.scenario.contract.processing == SimDuration::ZERO => {
@@ -112,25 +118,23 @@ impl<R: Recorder> Run<'_, R> {
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, sent: SentCall) -> ChargeId {
-        // In the lab, a real client's PUT may repeat the content of an earlier PUT. Such a request adds no effect, and
-        // `repeated_effect` holds the effect of the earlier PUT.
+        // A PUT that repeats the content of an earlier PUT adds no charge. Just before the lab hands such a request to
+        // the service, it puts the earlier charge in `repeated_effect`. For any other request, that field is `None`.
         if let Some(charge) = self.state.repeated_effect.take() {
             return charge;
         }
 
-        // Charges that a lookup cannot tell apart share this number, such as two charges of $49.00 to `acme`.
         let look_alike_id = self.args_classes.of(sent.args).look_alike;
         let task = self.participants.spec(agent).task;
         let key = self.key_to_store(sent);
         let row = LedgerRow { look_alike_id: Some(look_alike_id), committed_at: Some(self.now), key };
         let charge = self.state.store.commit(row);
 
-        // Note the effect for a simulated person who may check the ledger later. Only a run with a circumstance, or
-        // with a pinned or hashed key, needs the list `operations`.
+        // If this run tracks the state of its operations, note the operation's first effect.
         if let Some(operation) = self.state.rules_state.operations.get_mut(task.index()) {
             operation.first_effect.get_or_insert(charge);
         }
-        // `nth` and `earlier` apply only to runs of real systems.
+        // A simulated run does not use `nth` and `earlier`. The lab fills them in when it records the event.
         self.log_event(agent, EventKind::Committed { charge, request, key: sent.key, task, nth: None, earlier: false });
         charge
     }
@@ -190,6 +194,8 @@ impl<R: Recorder> Run<'_, R> {
     // ── Lookups ──────────────────────────────────────────────────────────────────────────────────
 
     /// Reads the ledger for a lookup, and responds with the first matching charge.
+    ///
+    /// `number` counts the run's lookups from 1.
     pub(super) fn serve_lookup(&mut self, agent: AgentId, lookup: MessageId, number: u32) {
         let query = self.state.lookups[number as usize - 1];
         self.log_event(agent, EventKind::Arrived(lookup));
@@ -208,6 +214,7 @@ impl<R: Recorder> Run<'_, R> {
             return self.send_lookup_result(agent, lookup, number, LookupResult::Failed);
         }
 
+        // The lookup sees only the first `visible_count` charges, because the read lag hides the newest ones.
         let visible_count = self.state.store.visible_count(self.now, lag);
         let found = self.state.store.matching_charges(self.args_classes, visible_count, query).next();
         self.log_event(agent, EventKind::Read { lookup, found, lag });

@@ -83,7 +83,7 @@ impl Trace {
         }
     }
 
-    /// Describes the outcome if the ledger or the report is unknown. `None` if both are known.
+    /// Describes the outcome if the verdict or the report is unknown. `None` if both are known.
     pub fn incomplete_outcome(&self) -> Option<String> {
         if let Some(reason) = self.unknown_verdict_reason() {
             return Some(format!("not known, {reason}"));

@@ -217,5 +217,6 @@ pub fn run_title(trace: &Trace) -> String {
 
 /// The verb that takes an effect as its object: a retry `makes` a charge, and `sends` an e-mail.
 pub fn verb_for_effect(effect: &Effect) -> &str {
+    // This avoids "charges a charge".
     if effect.is_charge() { "makes" } else { &effect.verb }
 }

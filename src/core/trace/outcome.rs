@@ -3,8 +3,14 @@
 //! A [`Tally`] counts a run's events. Two charges for one task give the [`Verdict`] `Duplicate`. Together with a report
 //! of "completed", that gives the [`OutcomeKind`] `QuietDuplicate`.
 //!
-//! A simulated run has at most one task per agent, and its scenario lists them all. An *observed* run, of a real
-//! client, can have thousands of tasks that its scenario does not list.
+//! A simulated run has at most one task per agent, so a tally counts each task separately. An *observed* run, of a real
+//! client, can have thousands of tasks. Its tally keeps only the total, and the highest count of any task. For three
+//! tasks with 1, 2 and 1 charges:
+//!
+//! | Run | `charges` | `by_task` starts with | `verdict()` |
+//! |---|---|---|---|
+//! | Simulated | 4 | 1, 2, 1 | `ExactlyOnce`, for the first task |
+//! | Observed | 4 | 2, 0, 0 | `Duplicate`, for the task with the most charges |
 
 use serde::Serialize;
 use strum::IntoStaticStr;
@@ -41,15 +47,14 @@ pub struct Tally {
     pub replays: u32,
     /// The number of responses that arrived after the agent had stopped waiting.
     pub answers_to_nobody: u32,
-    /// Each agent's reported status.
+    /// Each agent's reported status, or `None` if it has not reported.
     pub reports: [Option<Report>; Scenario::AGENTS_MAX],
     /// When the first agent reported. The other agents' times are left out, because they would double the size of a
     /// tally, and searches copy millions of tallies.
     reported_at: Time,
     /// The number of charges of each task, indexed by [`TaskId`].
     ///
-    /// The tasks of an observed run may not fit, so entry 0 stands for its worst task. For example, if three tasks have
-    /// 1, 2 and 1 charges, entry 0 is 2.
+    /// An observed run uses only entry 0, which holds the highest count of any task.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 
@@ -102,7 +107,7 @@ impl Tally {
         self.reports[0].map(|report| (self.reported_at, report))
     }
 
-    /// The verdict for the first agent's task.
+    /// The verdict for the first task of a simulated run, or for the task with the most charges in an observed run.
     pub fn verdict(&self) -> Verdict {
         self.verdict_of(TaskId::default())
     }
@@ -114,7 +119,8 @@ impl Tally {
 
     /// The number of charges for each task that the scenario lists.
     ///
-    /// If it lists only one task, that task gets all charges, including those of an observed run's unlisted tasks.
+    /// If the scenario lists only one task, the result is the run's total. This also holds if a real client performed
+    /// more tasks than that: with 1, 2 and 1 charges, the result is `[4]`.
     pub fn charged_each(&self, scenario: &Scenario) -> Vec<u32> {
         match scenario.tasks().len() {
             1 => vec![self.charges],
@@ -127,17 +133,17 @@ impl Tally {
         self.reports.iter().take(1 + scenario.others.len()).copied().collect()
     }
 
-    /// The outcome for an agent that works on `task`.
+    /// The [`OutcomeKind`] of an agent that works on `task`.
     pub fn kind_of(&self, agent: AgentId, task: TaskId) -> OutcomeKind {
         OutcomeKind::of(self.verdict_of(task), self.reports[agent.index()])
     }
 
-    /// Each agent's outcome, in scenario order.
+    /// Each agent's [`OutcomeKind`], in scenario order.
     pub fn kinds(&self, participants: &Participants<'_>) -> impl Iterator<Item = OutcomeKind> {
         participants.agents().zip(0..).map(|(agent, index)| self.kind_of(AgentId(index), agent.task))
     }
 
-    /// The worst outcome of any agent.
+    /// The worst outcome of any agent. Outcomes are ordered from best to worst.
     pub fn worst(&self, participants: &Participants<'_>) -> OutcomeKind {
         self.kinds(participants).max().unwrap_or(OutcomeKind::HonestUnknown)
     }

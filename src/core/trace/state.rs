@@ -330,9 +330,9 @@ impl TraceState {
         let AgentState { latest_attempt, task, belief, .. } = self.agents[agent.index()];
         let charges = self.charges_by_task[task.index()];
         match (belief, charges) {
-            // An agent cannot be wrong before its first attempt, except through a cached success.
+            // An agent that is still waiting to make its first attempt cannot be wrong.
             (Belief::Waiting, _) if latest_attempt.is_none() => Gap::None,
-            // `Several` can be right with one charge, because a lookup also finds charges from outside the task.
+            // `Several` can be right with one charge, because a lookup may also find a similar one from before the run.
             (Belief::Waiting | Belief::Unknown | Belief::Refused, 0) | (Belief::Done, 1) | (Belief::Several, 1..) => {
                 Gap::None
             }

@@ -31,7 +31,7 @@ pub struct HarnessStep {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum StepKind {
-    /// The model writes a call with these arguments.
+    /// The model writes a tool call with these arguments.
     Called(ArgsId),
     /// The harness saves a new key with the arguments of that call (S2).
     Saves(Key),
@@ -52,7 +52,7 @@ pub enum StepKind {
     Stores(Option<Response>, RecordState),
     /// A lookup has found the effect, which completes the record (R2).
     Confirms,
-    /// The process restarts, which ends its call. The record survives.
+    /// The process restarts, which ends its tool call. The record survives.
     Restarts,
     /// Later work for the same prompt has failed, so the agent forgets its call and starts over. The record survives.
     RepeatsTurn,
@@ -102,7 +102,8 @@ pub fn at(trace: &Trace, agent: AgentId, instant: Time) -> impl DoubleEndedItera
     steps_until(trace, instant)[first..].iter().filter(move |step| step.agent == agent)
 }
 
-/// The step at this instant with which a harness ended its call without sending it.
+/// The step at this instant with which a harness ended its tool call without sending it, as when it returned a stored
+/// result.
 pub fn call_ended_unsent(trace: &Trace, agent: AgentId, instant: Time) -> Option<&HarnessStep> {
     at(trace, agent, instant).rfind(|step| {
         matches!(step.kind, StepKind::BlocksChangedCall(_) | StepKind::ReturnsStoredResult(_) | StepKind::BlocksRepeat)

@@ -58,7 +58,7 @@ pub struct Action {
     pub at: Time,
     /// The attempt, lookup or event.
     pub done: ActionSubject,
-    /// The number of major actions up to and including this one. Backoff and routine processing are minor.
+    /// The number of *major* actions up to and including this one. All are major, except backoff and routine work.
     pub told: usize,
     /// The number of actions up to and including this one that need an extra line for a key or charge.
     pub with_more: usize,
@@ -249,7 +249,8 @@ impl Timeline {
             | EventKind::Unheard { .. }
             | EventKind::ReadFailed { .. }
             | EventKind::Held { until: None, .. } => self.add_service_action(at, this_event, Prominence::Major),
-            // A request that is held behind another with its key is routine, unless it waits forever.
+            // A request that is held behind another with its key is routine. One that is held forever
+            // (`until: None`) has matched the arm above.
             EventKind::Held { .. } | EventKind::Began { .. } | EventKind::Read { .. } => {
                 self.add_service_action(at, this_event, Prominence::Minor);
             }

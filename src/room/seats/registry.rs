@@ -191,7 +191,7 @@ impl Registry {
         seated.chain(expected).collect()
     }
 
-    /// The seat's current standing. An expected player's new seat already has the saved one.
+    /// The seat's current standing. After a resume, a returning player starts with their saved standing.
     pub(super) fn standing_of(&self, ticket: &TurnTicket) -> Standing {
         self.seats.get(&ticket.device).map(|seat| seat.standing.clone()).unwrap_or_default()
     }

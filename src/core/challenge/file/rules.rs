@@ -82,7 +82,8 @@ impl RulesFile {
             key_lifetimes,
             ..ChallengeRules::default()
         };
-        rules.move_limit = move_limit(moves.map(WholeNumber::get), challenge.faults.get(), &rules)?;
+        let fault_limit = challenge.faults.get();
+        rules.move_limit = move_limit(moves.map(WholeNumber::get), fault_limit, &rules)?;
         Ok(rules)
     }
 

@@ -26,8 +26,8 @@ impl Game {
     pub fn legal_moves(&self) -> Vec<Move> {
         let mut moves = match self.stop_reason {
             StopReason::End => return Vec::new(),
-            // Before the run, the player can switch circumstances on or off.
-            StopReason::Opening => return [Move::Proceed].into_iter().chain(self.switches()).collect(),
+            // Before the run, the player can toggle circumstances.
+            StopReason::Opening => return [Move::Proceed].into_iter().chain(self.toggles()).collect(),
             StopReason::BeforeSecondCall(_) => return vec![Move::Proceed, Move::Trick(Trick::Reword)],
             // Nothing else happens until a held message is released, so the player cannot just proceed.
             StopReason::Idle => Vec::new(),
@@ -53,7 +53,7 @@ impl Game {
         }
         game.update_trace()?;
 
-        // After a switch, the game stays at the opening, so that the player can switch other circumstances too.
+        // After a toggle, the game stays at the opening, so that the player can toggle other circumstances too.
         if !matches!(player_move, Move::ToggleCircumstance(_)) {
             game.advance_to_next_choice()?;
         }
@@ -75,7 +75,7 @@ impl Game {
     }
 
     /// The moves that turn a circumstance on or off before the run. Once no trick is left, they can only turn one off.
-    fn switches(&self) -> impl Iterator<Item = Move> {
+    fn toggles(&self) -> impl Iterator<Item = Move> {
         let rules = self.challenge.rules();
         let can_turn_on = self.trick_count() < rules.move_limit as usize;
         (0..rules.offered_circumstances.len())

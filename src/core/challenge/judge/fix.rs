@@ -1,7 +1,10 @@
 //! Grades a *fix*: the retry policy that a player submits in a `mend` challenge.
 //!
-//! A fix solves the challenge if it is correct under all the challenge's moves (faults and circumstances), survives an
-//! agent crash, and asks a person after its last attempt. For the *best mark*, it must also:
+//! A challenge's `rules` list the *moves* that can be made against a fix. A move injects a fault, or adds an optional
+//! circumstance. A challenge can also have *permanent* circumstances, which apply to every run.
+//!
+//! A fix solves the challenge if it is correct under all moves, survives an agent crash, and asks a person after its
+//! last attempt. For the *best mark*, it must also:
 //!
 //! - Stop resending a safe margin before its key expires. If keys are kept for 24 h, it may resend for 23 h.
 //! - Survive the *ordinary events*: everyday faults such as a reset connection, a 503 or a 429.
@@ -43,7 +46,7 @@ enum Shortfall {
 
 impl ChallengeSpec {
     pub(super) fn judge_fix(&self, submitted: &RunSpec) -> GradedSubmission {
-        // Replace the submission's circumstances by those that are a permanent part of the challenge.
+        // Start from the permanent circumstances only. The search adds the optional ones as moves.
         let spec = &submitted.edited(|parts| parts.circumstances = self.initial_run().circumstances().to_vec());
         if !self.keeps_given_crash(spec) {
             return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
@@ -57,6 +60,7 @@ impl ChallengeSpec {
             let grade = Grade { counterexample: Some(moves.plan.clone()), ..Grade::unsolved(feedback) };
             return GradedSubmission { grade, failing_moves: Some(moves), failure_outside_moves: None };
         }
+        // A skipped run might have failed.
         if skipped_runs > 0 {
             return Grade::inconclusive(skipped_runs).into();
         }
@@ -65,19 +69,14 @@ impl ChallengeSpec {
             return Grade::unsolved(problem.to_owned()).into();
         }
 
-        // Beyond the challenge's moves, try a crash of the agent, and *exhaustion*, in which every attempt fails.
+        // The extra runs go beyond the moves. They try an agent crash, and *exhaustion*, in which every attempt fails.
         let extra_runs = self.crash_and_exhaustion_runs(spec);
-        let exhaustion_failure = match find_failure(&extra_runs) {
-            // A crash is a single fault, so the fix has to survive it.
-            Some(crash) if is_crash(&crash) => {
-                let outcome = harm(crash.counterexample.kind);
-                let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
-                return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(crash) };
-            }
-            // Exhaustion can take more faults than the challenge allows, so its failure is only mentioned as feedback.
-            Some(exhaustion) => Some(exhaustion),
-            None => None,
-        };
+        let mut extra_failure = find_failure(&extra_runs);
+        if let Some(crash) = extra_failure.take_if(|failure| is_crash(failure)) {
+            let outcome = harm(crash.counterexample.kind);
+            let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
+            return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(crash) };
+        }
 
         // The fix must ask a person after the last timeout, because "failed" or "completed" would be a guess.
         if !ends_by_asking_person(&spec.settings().strategy) {
@@ -87,7 +86,10 @@ impl ChallengeSpec {
         if has_skipped_long_runs {
             return Grade::unsolved("Unknown: some runs had too many events. Allow fewer attempts.".to_owned()).into();
         }
-        self.grade_correct_fix(spec, run_count, exhaustion_failure)
+
+        // Even a fix that asks a person can make a duplicate on its way to exhaustion. That can take more faults than
+        // the challenge allows, so the fix still counts as correct, and the feedback only mentions the failure.
+        self.grade_correct_fix(spec, run_count, extra_failure)
     }
 
     /// If the challenge has a crash, the player must not pass by removing it, or by moving it to a harmless moment.
@@ -157,8 +159,8 @@ impl ChallengeSpec {
         }
     }
 
-    /// Whether a pinned key is resent too close to its expiry, although the player could have chosen a safe *lifetime*,
-    /// which is how long the harness may resend.
+    /// Whether the player chose an unsafe *key lifetime*, although the challenge offers a safe one. The lifetime is how
+    /// long the harness may resend a pinned key.
     ///
     /// For example, keys are kept for 24 h, and the player chooses 24 h instead of 23 h. A slow resend could then
     /// arrive after the expiry. The simulated runs miss that duplicate if the challenge forbids late requests.
@@ -186,7 +188,7 @@ impl ChallengeSpec {
         spec.run_ordinary_events(&bounds)
     }
 
-    /// The best score among the standard policy variants. `None` if none of them is correct.
+    /// The score of the reference fix. `None` if no standard policy is correct.
     pub fn best_fix_score(&self) -> Option<Score> {
         self.reference_fix().map(|best| best.score)
     }
@@ -201,7 +203,8 @@ impl ChallengeSpec {
         // The full search is slow, so it starts with the best policy and stops at the first correct one.
         for (fix, spec) in rated {
             let extra_runs = self.crash_and_exhaustion_runs(&spec);
-            if extra_runs.is_partial() {
+            let has_skipped_long_runs = extra_runs.is_partial();
+            if has_skipped_long_runs {
                 continue;
             }
             let fails_after_crash = find_failure(&extra_runs).as_ref().is_some_and(is_crash);
@@ -215,6 +218,7 @@ impl ChallengeSpec {
     /// Rates a standard policy. `None` if a quick check shows that it cannot be the reference fix.
     fn rate(&self, spec: &RunSpec) -> Option<RatedFix> {
         let strategy = &spec.base_scenario().strategy;
+        // A lookup by arguments can find another task's charge, so a challenge may bar it from the reference fix.
         let looks_up_by_arguments = strategy.verify.looks_alike();
         let has_excluded_lookup = self.rules.reference_fix_avoids_lookup_by_arguments && looks_up_by_arguments;
         if has_excluded_lookup || !ends_by_asking_person(strategy) {
@@ -238,13 +242,16 @@ impl ChallengeSpec {
         format!("{asks}, and makes at most {}", counted(most_calls, "call"))
     }
 
-    /// The hazards that the grading of a fix leaves out, as a list in a sentence.
+    /// What the grading of a fix has not tested, such as "more faults, other crashes, reworded retries".
     pub fn describe_untested(&self, fix: &RunSpec) -> String {
         let mut hazards: Vec<String> =
             self.rules.forbidden_faults.iter().map(|excluded| excluded.name_in_untested_list().to_owned()).collect();
         let bounds = self.search_bounds();
-        let under_every_move = self.in_circumstances(fix, &self.rules.offered_circumstances);
-        hazards.push(coverage::untested_in_brief(&under_every_move, &bounds, &ExtraRuns::for_challenge(fix, &bounds)));
+
+        // The moves have tested the optional circumstances, and the extra runs have tested the fix without adding them.
+        let tested_by_moves = self.in_circumstances(fix, &self.rules.offered_circumstances);
+        let extra_runs = ExtraRuns::for_challenge(fix, &bounds);
+        hazards.push(coverage::untested_in_brief(&tested_by_moves, &bounds, &extra_runs));
         hazards.join(", ")
     }
 }

@@ -14,12 +14,12 @@ use crate::search::bounds::{Bounds, Delays};
 use crate::search::fix::{SweepUntil, candidates};
 
 impl ChallengeSpec {
-    /// Simulates the spec's policy under every allowed combination of circumstances and faults. Counts the runs in
+    /// Simulates the candidate under every allowed combination of circumstances and faults. Counts the runs in
     /// which it asks a person (`escalations`). `cost` is the most calls in a run without an added circumstance.
-    pub(in crate::challenge) fn score(&self, spec: &RunSpec) -> Score {
+    pub(in crate::challenge) fn score(&self, candidate: &RunSpec) -> Score {
         let mut score = Score { escalations: 0, cost: 0 };
         for added in self.circumstance_sets() {
-            let run = self.in_circumstances(spec, &added);
+            let run = self.in_circumstances(candidate, &added);
             let bounds =
                 Bounds { delays: self.scoring_delays(), ..self.bounds_for(&run, &added, self.rules.move_limit) };
             let result = self.simulate_plans(&run, &bounds, SweepUntil::LastPlan);
@@ -51,8 +51,9 @@ impl ChallengeSpec {
     /// key is also listed once for each key lifetime that the player can choose.
     pub(in crate::challenge) fn standard_policies(&self) -> Vec<RunSpec> {
         let initial_run = self.initial_run();
-        // Earlier releases could not pin a key, so a legacy challenge is compared with unpinned variants. Its run must
-        // be a bare scenario too: a circumstance such as a rewording can make a pinned key necessary.
+        // Earlier releases could not pin a key, so a legacy challenge is compared with unpinned variants. Besides
+        // legacy rules, it must have a *bare scenario*, with no circumstance and no pinned or hashed key. A
+        // circumstance such as a rewording can make a pinned key necessary.
         let is_legacy_challenge = self.has_legacy_rules() && initial_run.is_bare_scenario();
 
         let mut specs = Vec::new();

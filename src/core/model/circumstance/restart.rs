@@ -18,23 +18,26 @@ use crate::model::{Scenario, SimDuration, Strategy};
 /// Restarts the first agent. With `all_agents`, also restarts each agent that has started by then, unless the file
 /// gives that agent its own strategy.
 ///
-/// `in_file` is the scenario before any circumstance was applied. It shows which strategies come from the file.
+/// `in_file` is the scenario as the file wrote it, before any circumstance was applied.
 pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart: &Crash, all_agents: bool) {
     for (index, other) in scenario.others.iter_mut().enumerate() {
+        // If the file gives another agent its own strategy, that strategy alone says when the agent crashes.
         let has_strategy_in_file = in_file.others.get(index).is_some_and(|agent| agent.strategy.is_some());
         if has_strategy_in_file {
             continue;
         }
 
-        let restarts_too = all_agents && other.starts_at <= restart.at;
-        if let Some(copied_strategy) = &mut other.strategy {
-            // A circumstance such as `second-worker` added this agent, with a crash-free copy of the first strategy.
-            if restarts_too {
-                add_restart(copied_strategy, restart);
-            }
-        } else if !restarts_too {
-            // This agent would inherit the restart. To prevent that, give it a copy of the strategy as it is now.
+        let should_restart = all_agents && other.starts_at <= restart.at;
+        let inherits_strategy = other.strategy.is_none();
+        if inherits_strategy && !should_restart {
+            // The first agent's strategy gets the restart below. To spare this agent, give it a copy from before that.
             other.strategy = Some(scenario.strategy.clone());
+        }
+
+        // An agent that a circumstance has added, such as a second worker, can have a separate strategy. It then
+        // inherits nothing, so it needs the restart in that strategy.
+        if should_restart && let Some(separate_strategy) = &mut other.strategy {
+            add_restart(separate_strategy, restart);
         }
     }
 
@@ -56,20 +59,18 @@ fn add_restart(strategy: &mut Strategy, restart: &Crash) {
 }
 
 impl Circumstance {
-    /// The restart that the simulator must schedule for `agent`, because its strategy has a crash at another time.
+    /// The additional restart that the simulator must schedule for `agent`, if any. One is needed if the agent uses the
+    /// first agent's strategy, and that strategy already has a crash at another time.
     ///
     /// Agent 0 is the first agent, and agent 1 is `others[0]`. `settings` is the scenario after [`apply_restart`].
     pub(crate) fn additional_restart_of(&self, agent: usize, settings: &Scenario) -> Option<&Crash> {
         let Self::Restart { crash: restart, all_agents } = self else { return None };
 
-        // Only the first agent, and those that inherit its strategy, can need an additional restart. `apply_restart`
-        // has given a strategy of its own to each agent that starts after the restart.
         let is_first_agent = agent == 0;
-        if !is_first_agent {
-            let inherits_restart = *all_agents && settings.others[agent - 1].strategy.is_none();
-            if !inherits_restart {
-                return None;
-            }
+        let inherits_strategy = || settings.others[agent - 1].strategy.is_none();
+        let restarts_with_first_strategy = is_first_agent || (*all_agents && inherits_strategy());
+        if !restarts_with_first_strategy {
+            return None;
         }
 
         let strategy_crash = settings.strategy.crash.as_ref()?;
@@ -89,13 +90,14 @@ impl Crash {
         self.at <= other.restarts_at() && other.at <= self.restarts_at()
     }
 
-    /// Two overlapping crashes as one. The key and the progress are lost if either crash loses them.
+    /// Two overlapping crashes as one. The agent keeps its key only if both crashes let it, and likewise its progress.
     fn merged(&self, other: &Self) -> Self {
         let at = self.at.min(other.at);
         let restarts_at = self.restarts_at().max(other.restarts_at());
         let downtime = SimDuration::ms(restarts_at.as_ms() - at.as_ms());
         Self {
             at,
+            // `MAX` is 366 days, the longest duration that a scenario allows.
             resume_after: downtime.min(SimDuration::MAX),
             key: survival_of_both(self.key, other.key),
             progress: survival_of_both(self.progress, other.progress),

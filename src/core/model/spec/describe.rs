@@ -1,4 +1,8 @@
-//! Describes a run's keys, service, strategies and circumstances. A `Habit` is one sentence about a strategy.
+//! Describes a run's keys, service, strategies and circumstances in words.
+//!
+//! A strategy is described as a list of *habits*, such as how it makes its key or when it gives up. Each `Habit`
+//! becomes a sentence. A `Strategy` cannot say that its key is pinned or hashed, so this file corrects those sentences
+//! from the [`KeySource`], which is the kind of key that the agent really sends.
 
 use serde::Serialize;
 
@@ -15,7 +19,7 @@ use crate::model::{AgentId, Contract, Scenario, Strategy, Text};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Setup {
-    /// The first agent's key, and each key that differs from it: `pinned key, agent 2: hashed key`.
+    /// The first agent's key, followed by each agent that has a different one: `pinned key, agent 2: hashed key`.
     pub key: String,
     /// What the service does with a key, as a clause.
     pub service: String,
@@ -45,13 +49,13 @@ impl RunSpec {
             .map(|agent| format!(", {agent}: {}", self.key_source_of(agent).phrase_with_lifetime()))
             .collect();
 
-        let unsimulated = self.unsimulated_circumstances();
-        let simulated = self.circumstances().iter().filter(|circumstance| !unsimulated.contains(circumstance));
+        let left_out = self.unsimulated_circumstances();
+        let simulated = self.circumstances().iter().filter(|circumstance| !left_out.contains(circumstance));
         Setup {
             key: self.key_source().phrase_with_lifetime() + &other_keys.concat(),
             service: describe_service(&settings.contract),
             circumstances: simulated.map(|circumstance| circumstance.describe_in(settings)).collect(),
-            left_out: unsimulated.iter().copied().map(describe_unsimulated).collect(),
+            left_out: left_out.iter().copied().map(describe_left_out).collect(),
         }
     }
 
@@ -71,34 +75,43 @@ impl RunSpec {
     }
 
     fn describe_habits(&self, agent: AgentId, habits_of: fn(&Strategy) -> Vec<Habit>) -> String {
-        let (_, strategy, _) = self.settings().agent_settings(agent.index());
-        let mut strategy = strategy.clone();
+        let (_task, strategy, _starts_at) = self.settings().agent_settings(agent.index());
         let key = self.key_source_of(agent);
+        let strategy = with_drift_corrected_for_key(strategy, key);
 
-        // The sentence about a drift says whether the key changes with the arguments, which it reads from
-        // `key_follows`. Make that field agree with the agent's real key.
-        if let Some(drift) = &mut strategy.drift {
-            match key {
-                KeySource::Hashed => drift.key_follows = true,
-                KeySource::Pinned(_) => drift.key_follows = false,
-                // Any other key is derived from the strategy, so the field is right already. In particular,
-                // `HashedWithId` means a `PerIntent` key together with a drift that sets `key_follows`.
-                _ => {}
-            }
-        }
-
-        let sentence = |habit: Habit| match habit {
-            // The strategy's own `key` field cannot say that the key is pinned or hashed.
-            Habit::Key(_) => key.describe(),
-            // With a record, the harness reports "failed" only if no attempt can have taken effect.
-            _ if key.pin_options().is_some() => habit.sentence_with_record(),
-            _ => habit.sentence(),
-        };
-        habits_of(&strategy).into_iter().map(sentence).collect::<Vec<_>>().join(" ")
+        let sentences: Vec<String> = habits_of(&strategy).into_iter().map(|habit| describe_habit(habit, key)).collect();
+        sentences.join(" ")
     }
 }
 
-fn describe_unsimulated(circumstance: &Circumstance) -> String {
+/// A copy of `strategy` whose drift says correctly whether `key` changes with the arguments.
+///
+/// A drift is described as "The arguments change from attempt 2 on". Its field `key_follows` chooses how that sentence
+/// ends: "the key changes with them" or "the key stays the same".
+fn with_drift_corrected_for_key(strategy: &Strategy, key: &KeySource) -> Strategy {
+    let mut strategy = strategy.clone();
+    if let Some(drift) = &mut strategy.drift {
+        match key {
+            KeySource::Hashed => drift.key_follows = true,
+            KeySource::Pinned(_) => drift.key_follows = false,
+            // For every other key, the field is right already.
+            _ => {}
+        }
+    }
+    strategy
+}
+
+fn describe_habit(habit: Habit, key: &KeySource) -> String {
+    if matches!(habit, Habit::Key(_)) {
+        return key.describe();
+    }
+    // A pinned key's record changes only the sentences about reporting "failed". They gain the condition "if no attempt
+    // can have taken effect".
+    let has_record = key.pin_options().is_some();
+    if has_record { habit.sentence_with_record() } else { habit.sentence() }
+}
+
+fn describe_left_out(circumstance: &Circumstance) -> String {
     let name = circumstance.kind().name();
     format!("the circumstance {name} is left out, because a run has at most {} agents", Scenario::AGENTS_MAX)
 }
@@ -145,7 +158,7 @@ impl KeySource {
         match self {
             Self::Hashed => "The idempotency key is a hash of the tool and the arguments of each call.".to_owned(),
             Self::Pinned(pin) => pin.describe(),
-            // For `HashedWithId`, the sentence about the drift adds that the key changes with the arguments.
+            // These keys use the sentence for the strategy's own `key` field, which is a `KeyPolicy`.
             Self::None | Self::PerAttempt | Self::PerIntent | Self::PerRun | Self::AfterFirst | Self::HashedWithId => {
                 self.to_key_policy().describe().to_owned()
             }

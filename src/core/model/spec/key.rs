@@ -17,7 +17,7 @@
 //!
 //! - `true` selects `HashedWithId`.
 //! - `false` selects `PerIntent`, and a reworded retry sends the same key.
-//! - Without the setting, the source is also `PerIntent`, but the key of a reworded retry is unknown.
+//! - Without the setting, the source is also `PerIntent`, but the file does not say which key a reworded retry sends.
 
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +32,7 @@ pub enum KeySource {
     None,
     /// A new key for each attempt.
     PerAttempt,
-    /// The intent key on every attempt. Unlike a pinned key, it is not saved in a record.
+    /// The same intent key on every attempt. Unlike a pinned key, it is not saved in a record.
     PerIntent,
     /// A key that the agent generates when it starts. If a restart loses the key, the agent generates another.
     PerRun,

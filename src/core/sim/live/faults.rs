@@ -7,7 +7,7 @@
 //! A *schedule* can move an entry: `Every(3)` applies it to calls 3, 6 and so on. A fault can also be *armed*: chosen
 //! during the run, for the next call only.
 //!
-//! `LiveFaults` keeps two plans. In the example, `simulator_plan` holds the entry once, and calls 3 and 6 both store
+//! `LiveFaults` keeps two plans. With `Every(3)`, `simulator_plan` holds the entry once, and calls 3 and 6 both store
 //! its index. `shown_in_trace` is for the user, and has one entry for call 3 and another for call 6.
 
 use super::Live;

@@ -1,3 +1,5 @@
+//! Feeds a real client's actions into the run.
+//!
 //! A real client, such as an SDK, talks to the server of `retryscope lab`. That server calls these methods to tell the
 //! run what the client did. The run does no I/O: it queues items in `outgoing`, and the server acts on them.
 //!
@@ -67,6 +69,7 @@ impl Live {
 
     /// Records a client disconnect, which the trace shows as a timeout.
     pub fn hang_up(&mut self, call: u32) {
+        // The trace shows only the timeout. `CONNECTION_BROKEN` marks the call as failed, and is not logged.
         if let Some(OpenCall { agent, attempt, .. }) = self.close_call(call, CONNECTION_BROKEN) {
             self.log_event(agent, EventKind::TimedOut { attempt });
         }

@@ -1,12 +1,11 @@
 //! Interns the keys, arguments and customers that clients send.
 //!
-//! The simulator compares numbers instead of text. A key or a customer has one number. A set of arguments has three:
+//! The simulator compares numbers instead of text. The trace stores each key under a `KeyId`, and each set of arguments
+//! under an `ArgsId`. If a client sends the same value again, the interner returns the same id.
 //!
-//! - Its `ArgsId` says where the trace stores it.
-//! - Its *fingerprint* is not a hash, but the lowest `ArgsId` among all equal arguments.
-//! - Its *look-alike id* is the same for all arguments that agree in the fields that a lookup compares.
-//!
-//! For example, two charges of $49.00 to `acme` with different descriptions have two fingerprints, but look alike.
+//! A lookup compares only some fields, such as the customer and the amount. Arguments that agree in those fields share
+//! a *look-alike id*. For example, two charges of $49.00 to `acme` with different descriptions have two `ArgsId`s, but
+//! one look-alike id.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +41,8 @@ pub enum Query {
 pub struct Newest {
     /// Only this customer's charges.
     pub customer: Option<String>,
-    /// Only charges whose `object` argument has this value. It names the kind of request, such as `confirmation`.
+    /// Only charges whose `object` argument has this value. The mock of Stripe's API notes there which endpoint made a
+    /// charge. For example, `"charge"` stands for `POST /v1/charges`.
     pub object: Option<&'static str>,
     /// The last charge of the previous page.
     pub after: Option<ChargeId>,
@@ -50,12 +50,13 @@ pub struct Newest {
 
 #[derive(Debug)]
 pub(super) struct Interner {
-    /// For each `ArgsId`, an [`ArgsClass`]: the pair of its fingerprint and its look-alike id.
+    /// The table in which the service looks up whether two `ArgsId`s have equal arguments, or look alike.
     pub(super) args_classes: ArgsClasses,
     /// The kind of write that the service performs, such as a charge. It decides which fields a lookup compares.
     effect: Effect,
     /// The first id of each distinct set of arguments, by its canonical JSON.
     args: BTreeMap<String, ArgsId>,
+    /// The id that `intern_args` returned last.
     latest_args: Option<ArgsId>,
     /// Look-alike ids, by the canonical form of the fields that a lookup compares.
     look_alikes: BTreeMap<String, u32>,
@@ -110,10 +111,14 @@ impl Interner {
         id
     }
 
-    /// Adds arguments that the trace has already numbered to `self.args`, and records their [`ArgsClass`].
-    /// Call it in the order of the ids, because `args_classes` is indexed by them.
+    /// Adds arguments that the trace has stored under `id` to the interner's tables. They come from a client, or from
+    /// the scenario when the run starts.
+    ///
+    /// Call this in the order of the ids, because each call appends one row to `args_classes`.
     pub(super) fn register_args(&mut self, args: &Args, id: ArgsId) {
-        // Two tasks of the scenario can have equal arguments under the `ArgsId`s 0 and 1. Both get the fingerprint 0.
+        // The service compares arguments by a number, `fingerprint`, which is normally just `id`. But the scenario's
+        // arguments were not interned, so two of its tasks can have equal arguments under the ids 0 and 1. Both then
+        // get the number 0.
         let ArgsId(first_equal_id) = *self.args.entry(key::canonical(&args.to_value())).or_insert(id);
         let look_alike = self.intern_look_alike(args);
         self.args_classes.learn(ArgsClass { look_alike, fingerprint: first_equal_id });
@@ -131,8 +136,8 @@ impl Interner {
 
     /// The canonical JSON of only those arguments that a lookup compares.
     fn canonical_lookup_fields(&self, args: &Args) -> String {
-        let compared_fields = self.effect.alike(args).into_iter();
-        key::canonical(&compared_fields.map(|(name, value)| (name, value.clone())).collect())
+        let compared_fields: Vec<_> = self.effect.alike(args);
+        key::canonical(&compared_fields.into_iter().map(|(name, value)| (name, value.clone())).collect())
     }
 
     /// Translates a client's query into the simulator's numbers, without interning anything.
@@ -143,15 +148,15 @@ impl Interner {
             Query::All | Query::Newest(Newest { customer: None, .. }) => LookupQuery::All,
             Query::Charge(charge) => LookupQuery::Charge(*charge),
             Query::Customer(name) | Query::Newest(Newest { customer: Some(name), .. }) => {
-                // The empty name is reserved for charges without a customer.
+                // Charges without a customer are interned under the empty name, and a query must not find them by it.
                 let known = if name.is_empty() { None } else { self.customers.get(name) };
                 LookupQuery::Customer(known.copied().unwrap_or(UNKNOWN_ID))
             }
             Query::Like(args, since) => {
                 let fields = self.canonical_lookup_fields(args);
                 let look_alike_id = self.look_alikes.get(&fields).copied().unwrap_or(UNKNOWN_ID);
-                // A charge from before the run has no commit time, so every time limit excludes it. A client that asks
-                // for the charges since time zero should get those charges too, so its query has no limit.
+                // "Since time zero" means no limit. A limit of zero would exclude the charges from before the run,
+                // which have no commit time.
                 let since = if *since == Time::ZERO { None } else { Some(*since) };
                 LookupQuery::LookAlike { look_alike_id, since }
             }

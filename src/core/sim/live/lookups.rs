@@ -16,11 +16,12 @@ impl Live {
             return Err(Full);
         }
         // The simulator knows keys and customers by number. The interner translates the client's names.
-        let lookup_query = self.interner.lookup_for(query);
+        let interned_query = self.interner.lookup_for(query);
         let attempt = self.attempts[agent.index()];
         // `run_step` lends the simulator to the closure. Only writes have call numbers, hence `NO_CALL`.
-        let lookup = self.run_step(NO_CALL, |simulator| simulator.send_lookup(agent, attempt, lookup_query));
+        let lookup = self.run_step(NO_CALL, |simulator| simulator.send_lookup(agent, attempt, interned_query));
         self.open_lookups.insert(lookup, OpenLookup { agent, query: query.clone(), found: Found::default() });
+        // The lookup may be lost on its way to the service.
         self.announce_if_lookup_lost(lookup);
         self.process_until(self.now);
         Ok(lookup)
@@ -40,6 +41,7 @@ impl Live {
         // then records that summary in place of the simulator's result.
         self.journal.client_lookup_result = summary;
         self.run_step(NO_CALL, |simulator| simulator.dispatch(arrival));
+        // The lookup has arrived, but its result may be lost.
         self.announce_if_lookup_lost(arrival.message);
     }
 
@@ -54,9 +56,9 @@ impl Live {
 
     /// Runs a query against the first `visible_count` charges.
     fn run_query(&self, query: &Query, visible_count: u32) -> Found {
-        let lookup_query = self.interner.lookup_for(query);
+        let interned_query = self.interner.lookup_for(query);
         let mut matches: Vec<_> =
-            self.simulator.store.matching_charges(&self.interner.args_classes, visible_count, lookup_query).collect();
+            self.simulator.store.matching_charges(&self.interner.args_classes, visible_count, interned_query).collect();
 
         if let Query::Newest(Newest { object: object_type, after, .. }) = query {
             // Pages go from newest to oldest, so the charges after the previous page have lower ids.

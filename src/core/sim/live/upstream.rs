@@ -93,7 +93,7 @@ impl Live {
 
         if is_forwarded && let Some(upstream) = &mut self.upstream {
             upstream.calls_by_request.insert(request, call);
-            // Only the deprecated methods read `heuristics`, to guess which request caused an effect.
+            // Only the methods in `live::deprecated` read `heuristics`, to guess which request caused an effect.
             self.heuristics.remember_first_request(request, call);
             self.outgoing.push_back(Outgoing::Work { call, request });
         }
@@ -166,7 +166,7 @@ impl Live {
                 true
             }
         });
-        // Without latency, the response arrives at once.
+        // If the latency is zero, the response arrives at once.
         self.process_until(self.now);
         self.announce_if_call_over(call);
         is_sent

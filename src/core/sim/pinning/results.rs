@@ -15,13 +15,13 @@ use crate::trace::{Recorder, Refusal, Report, Response};
 impl<R: Recorder> Run<'_, R> {
     /// Stores the current attempt's response. Returns the record's new state, if the agent pins its key.
     #[cold]
-    pub(in crate::sim) fn store_response(&mut self, response: Response) -> Option<RecordState> {
+    pub(in crate::sim) fn store_response_in_record(&mut self, response: Response) -> Option<RecordState> {
         self.finish_attempt(Some(response))
     }
 
-    /// Like `store_response`, for an attempt that got no response.
+    /// Like `store_response_in_record`, for an attempt that got no response.
     #[cold]
-    pub(in crate::sim) fn store_timeout(&mut self) -> Option<RecordState> {
+    pub(in crate::sim) fn store_timeout_in_record(&mut self) -> Option<RecordState> {
         self.finish_attempt(None)
     }
 

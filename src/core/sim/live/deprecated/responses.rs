@@ -1,7 +1,8 @@
 //! Deprecated: records the response of a real service, the *upstream*, and guesses the request's effects.
 //!
 //! The caller of [`Live::served`] may count the service's effects, for example by listing its orders after each
-//! response. If the caller does not count, the response is the only evidence.
+//! response. If the caller does not count, the response is the only evidence. Each effect that is recorded becomes a
+//! *charge* in the run's ledger.
 //!
 //! For example, `POST /orders` succeeds, but the list of orders has not grown. No effect is recorded yet. The order may
 //! still appear, as a *late effect*, so the request is remembered as a *candidate* for the cause of such an effect.
@@ -14,7 +15,8 @@
 //! | `New` | A success that looks new. For example, it names an order that no earlier response named. |
 //! | `Unclear` | A success that may have had no effect, such as a redirect |
 //! | `Replayed` | A replay of an earlier response |
-//! | `Refused`, `Failed` | A rejection, an error, or missing |
+//! | `Refused` | A rejection |
+//! | `Failed` | An error, or missing altogether |
 
 use super::late_effects::{Candidate, Reason};
 use crate::sim::live::{Entry, Live, TaskIdentity, UpstreamOutcome};
@@ -57,7 +59,8 @@ impl Live {
             }
         }
         let has_new_effect = matches!(effects, Effects::Known(1..));
-        // A replay shows that some earlier request had an effect. Add that effect if the ledger would miss it.
+        // A replay shows that an earlier request had an effect. If that request was not part of this run, add its
+        // effect.
         if !has_new_effect && outcome == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
             let predates_run = true;
             self.commit_upstream(request, call, predates_run);
@@ -79,12 +82,15 @@ impl Live {
     /// The number of new effects, judged by the response alone. If that is in doubt, the verdict becomes unknown.
     fn infer_effects_or_mark_unknown(&mut self, call: u32, outcome: UpstreamOutcome) -> Effects {
         let doubt = match outcome {
-            // A replay shares the warning for failures, although the wording does not fit it.
+            // An error may hide an effect. A rejection or a replay normally adds none, but this API was released with
+            // the same cautious verdict and warning for all three.
             UpstreamOutcome::Refused(_) | UpstreamOutcome::Failed | UpstreamOutcome::Replayed => {
                 FAILURE_MAY_HAVE_EFFECT
             }
             // A second success under one key may be a second effect, or a replay that the service has not marked.
-            _ if self.has_charged_key(call) => KEY_REPEATED,
+            UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear if self.has_charged_key(call) => {
+                KEY_REPEATED
+            }
             // A success such as a redirect may have had no effect.
             UpstreamOutcome::Unclear => UNCLEAR,
             // No earlier charge has this request's key, so the success counts as one new effect.
@@ -98,7 +104,8 @@ impl Live {
     fn reason_for_late_effect(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<Reason> {
         let has_new_effect = matches!(effects, Effects::Known(1..));
         let has_charge_in_ledger = || self.own_or_replayed_charge(call, outcome).is_some();
-        // The request's effect has appeared and is recorded, so nothing more is expected.
+        // Nothing more is expected once the request's effect is in the ledger. A new effect is always there, unless the
+        // run had already ended, after which the ledger accepts nothing.
         if has_new_effect && has_charge_in_ledger() {
             return None;
         }
@@ -123,13 +130,14 @@ impl Live {
     fn charge_for_response(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<ChargeId> {
         match effects {
             Effects::InDoubt => None,
-            // The response names a new charge, which no count has shown yet.
+            // The response is about a new effect. No count has shown that effect yet, so it has no charge to name.
             Effects::CountFailed | Effects::Known(0) if outcome == UpstreamOutcome::New => None,
             _ => self.own_or_replayed_charge(call, outcome),
         }
     }
 
-    /// The latest charge that a response can refer to: the call's own, or that of a call which it may replay.
+    /// The latest charge that this call made. If the response may be a replay, the charges of the calls that this one
+    /// repeats count too.
     fn own_or_replayed_charge(&self, call: u32, outcome: UpstreamOutcome) -> Option<ChargeId> {
         let may_be_replay = outcome == UpstreamOutcome::Replayed || self.sent_call(call).key.is_some();
         let is_match = |entry: &&Entry| entry.call == call || (may_be_replay && self.is_repeat(call, entry.call));
@@ -138,11 +146,10 @@ impl Live {
 
     /// Whether a replay refers to an effect that this run will never see, as when the key was first used before the
     /// run.
-    ///
-    /// The run does see the effect if the original call has a charge, or is still being handled by the upstream.
     fn replays_unseen_effect(&self, call: u32) -> bool {
-        let charged_calls = self.charges().iter().map(|entry| entry.call);
-        !charged_calls.chain(self.forwarded_calls()).any(|other| self.is_repeat(call, other))
+        let original_has_charge = self.charges().iter().any(|entry| self.is_repeat(call, entry.call));
+        let is_original_at_upstream = || self.forwarded_calls().any(|other| self.is_repeat(call, other));
+        !original_has_charge && !is_original_at_upstream()
     }
 
     /// Whether two calls have the same key. If neither has a key, their arguments are compared instead.
