@@ -10,8 +10,10 @@
 //! | `mend` | What would make it safe | The service honours keys, and the client pins its key. |
 //! | `meanwhile` | What the client can do until then | It sends once, and asks a person after a timeout. |
 //!
-//! The *recommended* policy is the one that the user should adopt today. It need not be safe. In the example, it is to
-//! send once, although the network can still deliver that one request twice.
+//! These field names are released. Read `mend` as "fix", and `meanwhile` as "stopgap".
+//!
+//! The *recommended* policy is the one that the user should adopt today. In the example, that is the stopgap, because
+//! the service still ignores keys. The stopgap is not safe: the network can deliver its one request twice.
 
 use super::Answer;
 use super::spec::SpecAdvice;
@@ -19,7 +21,6 @@ use crate::model::Scenario;
 use crate::search::fix::{Fix, SweepResult};
 
 /// The verdict on a retry policy, and how to fix it.
-// `SpecAdvice` is the same advice for a `RunSpec`. It builds the example runs, so two methods below convert to it.
 #[derive(Clone, Debug)]
 pub struct Advice {
     /// The user's client and service.
@@ -28,7 +29,7 @@ pub struct Advice {
     pub now: SweepResult,
     /// What has to change. [`judge`](super::judge) does not look for a fix, and always leaves this as `Unneeded`.
     pub mend: Remedy,
-    /// A stopgap policy that limits the harm, with its outcomes. It is set if no new policy is enough on its own.
+    /// A stopgap policy that limits the harm, with its outcomes. It is offered if the remedy is `Answers` or `None`.
     pub meanwhile: Option<Fix>,
 }
 
@@ -39,7 +40,8 @@ pub enum Remedy {
     Unneeded,
     /// Only the retry policy has to change. The [`Fix`] holds the recommended policy and its outcomes.
     Policy(Fix),
-    /// More than the retry policy has to change, normally the service. Until then, the stopgap is recommended.
+    /// More than the retry policy has to change. Normally the service has to, and the stopgap is recommended until it
+    /// does. A change can also be on the user's side, such as saving the key so that it survives a crash.
     Answers {
         /// The changes, as new answers to the questionnaire, such as that the service honours keys.
         answers: Vec<Answer>,
@@ -60,15 +62,16 @@ impl Advice {
 
     /// The smallest failing run, if there is one.
     pub fn counterexample(&self) -> Option<Scenario> {
+        // `SpecAdvice` is the same advice for a `RunSpec`, and has the code that builds example runs.
         SpecAdvice::from(self).counterexample().map(|run| run.to_scenario())
     }
 
     /// The user's scenario with the recommended policy.
     ///
-    /// A [`Scenario`] cannot express a pinned key, so it holds the closest strategy:
+    /// A [`Scenario`] cannot express a pinned key, so such a policy is approximated:
     ///
-    /// - A client that resends has a `per-intent` key.
-    /// - A client that sends once has a single attempt. If the service stores no keys, that attempt carries no key.
+    /// - A pinned client that resends gets one key for all attempts (`per-intent`).
+    /// - A pinned client that sends once gets a single attempt, which has no key if the service stores none.
     pub fn recommended(&self) -> Scenario {
         // `recommended_scenario` comes without a fault, so put the user's fault back.
         Scenario { fault: self.scenario.fault.clone(), ..SpecAdvice::from(self).recommended_scenario() }
@@ -85,8 +88,9 @@ impl Advice {
         }
     }
 
-    /// Whether the user can be safe without waiting for a change to the service. The stopgap in `meanwhile` only limits
-    /// the harm, and never counts as safe.
+    /// Whether the user can be safe today, by making only the changes that are in their own hands.
+    ///
+    /// This judges the remedy in `mend`, and does not look at the stopgap.
     pub fn is_recommendation_safe(&self) -> bool {
         match &self.mend {
             Remedy::Policy(_) => true,

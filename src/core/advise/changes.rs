@@ -46,6 +46,7 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
         if !has_key_instruction {
             instructions.insert(0, pin_the_key());
         }
+        // Mark this change as done, so that `habit_changes` does not repeat it.
         partly_fixed.drift = None;
     }
 

@@ -1,7 +1,7 @@
 //! Chooses the options with which `retryscope explore` should check the recommended policy in CI. That policy
 //! comes from a [`SpecAdvice`], the result of `retryscope advise`.
 //!
-//! That command has to pass today, so it leaves out the faults that only a change to the service can make harmless. For
+//! `explore` has to pass today, so it leaves out the faults that only a change to the service can make harmless. For
 //! example, if the service takes no keys, no client survives a *copy*: a request that the network delivers twice. The
 //! command then gets `--no-copies`.
 
@@ -12,7 +12,7 @@ use crate::search::extra::priority::{key_expiry_margin, runs_repeats_concurrentl
 use crate::search::safety::assumed::DUPLICATE_OR_FALSE_REPORT;
 use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
-/// The faults that provoke a retry, but make no two requests overlap.
+/// The faults that provoke a retry, but make no two requests overlap. `ErrorAfter` is an error after the effect.
 const LOSSES: [FaultKind; 3] = [FaultKind::RequestLost, FaultKind::ErrorAfter, FaultKind::ResponseLost];
 
 /// A search runs its plans in batches, called chunks. After this many chunks, it stops if it has found a failure.
@@ -37,7 +37,8 @@ impl SpecAdvice {
         let recommended_run = self.recommended_spec();
         let widest_first = [
             self.search_avoiding_service_weaknesses(&recommended_run),
-            // If the policy fails that search too, fall back to the mildest faults, which include no copies.
+            // If the policy fails that search too, fall back to the mildest faults. They include no copies, so
+            // `--no-copies` is not needed.
             CiSearch { bounds: Bounds { kinds: LOSSES.to_vec(), ..self.bounds() }, skips_copies: false },
         ];
         widest_first.into_iter().find(|search| search.is_passed_by(&recommended_run))

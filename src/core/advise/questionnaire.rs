@@ -3,8 +3,9 @@
 //! Each answer is a JSON merge patch (RFC 7386) to a scenario file. For example, "24 hours" is `{"contract":
 //! {"retention": "24h"}}`.
 //!
-//! The user's choices are not stored. An answer counts as *given* if its patch would leave the scenario as it is, so a
-//! preset or a file prefills the answers. A file can also match no answer, as with a retention of 5 minutes.
+//! Only the scenario is stored, and not the user's choices. An answer *matches* a scenario if its patch would change
+//! nothing. That is how a preset or a file prefills the answers. A file can also match no answer, as with a retention
+//! of 5 minutes.
 //!
 //! The functions here take a `Scenario`, which cannot express a pinned key. [`spec`] has their counterparts for a
 //! `RunSpec`, which can.
@@ -55,7 +56,8 @@ pub struct Answer {
     pub id: String,
     /// The text that the user picks, such as "24 hours".
     pub say: Text,
-    /// The action that makes this answer true. `None` if it is never recommended.
+    /// The instruction to show if this answer is recommended as a fix, such as "Ask the service owner to keep keys for
+    /// 24 hours." `None` if the answer is never recommended.
     pub todo: Option<Text>,
     /// The merge patch, such as `{"contract": {"retention": "24h"}}`.
     pub(super) set: Value,
@@ -104,10 +106,14 @@ pub fn default_scenario(contract: Contract) -> Scenario {
 /// The task that the questions are about, if the user gives none. It is a charge, unless the service is a preset that
 /// takes no payments.
 pub fn default_task(contract: &Contract) -> Task {
-    let mut tasks: BTreeMap<String, Task> =
+    let mut tasks_by_preset: BTreeMap<String, Task> =
         serde_json::from_str(include_str!("../assets/presets/tasks.json")).expect("the tasks are read in a test");
-    let is_preset = Contract::named(&contract.name).as_ref() == Some(contract);
-    if is_preset { tasks.remove(contract.name.as_str()).unwrap_or_default() } else { Task::default() }
+    let is_unchanged_preset = Contract::named(&contract.name).as_ref() == Some(contract);
+    if is_unchanged_preset {
+        tasks_by_preset.remove(contract.name.as_str()).unwrap_or_default()
+    } else {
+        Task::default()
+    }
 }
 
 impl Question {
@@ -119,8 +125,7 @@ impl Question {
 
     /// The text of the matching answer, or the scenario's own value if none matches.
     pub fn answer_text(&self, scenario: &Scenario) -> String {
-        // Suppose that a file's client sends one key, but changes the amount in its retry. `given` would match the
-        // ordinary answer for one key, whose text says nothing of changed arguments. So test for this case first.
+        // A client whose retries change the arguments gets a text that says so, even if a listed answer matches.
         if self.id == CLIENT_KEY
             && let Some(text) = changed_arguments_text(&scenario.strategy)
         {
@@ -147,7 +152,7 @@ impl Question {
                 };
                 format!("{}, then {last_resort}", strategy.max_attempts)
             }
-            // `Verify::LookAlikeSince` is the only unlisted lookup, so this text describes it.
+            // Every other kind of lookup has a listed answer.
             LOOKUP => effect.substitute_nouns("looks for a recent matching charge"),
             _ => self.single_field_text(scenario).unwrap_or_else(|| self.contract_or_strategy_reference(scenario)),
         }
@@ -199,23 +204,24 @@ impl Answer {
     }
 }
 
-/// Describes the key of a client whose retries change the arguments. `None` if the ordinary text will do.
+/// Describes the key of a client whose retries change the arguments, for example from $49 to $99.
+///
+/// Returns `None` if the client needs no special text.
 fn changed_arguments_text(strategy: &Strategy) -> Option<&'static str> {
-    // A `Scenario` calls both a fixed key and a hashed key `PerIntent`. The key is hashed if the strategy's drift says
-    // that the key follows the arguments.
     if strategy.key != KeyPolicy::PerIntent {
         return None;
     }
+    // The drift holds the new arguments, and says whether the client recomputes its key from them.
     let drift = strategy.drift.as_ref()?;
+    let recomputes_key = drift.key_follows;
 
-    if *drift == rewording::drift_of_hashed_answer() {
-        // Choosing the answer `hashed` sets exactly this drift, so that answer's own text fits.
-        None
-    } else if drift.key_follows {
-        Some("a hash of arguments that change")
-    } else {
-        Some("one key, with arguments that change")
+    // One listed answer, `hashed`, adds a drift itself: a reworded description. That answer keeps its own text.
+    let comes_from_listed_answer = *drift == rewording::drift_of_hashed_answer();
+    if comes_from_listed_answer {
+        return None;
     }
+
+    Some(if recomputes_key { "a hash of arguments that change" } else { "one key, with arguments that change" })
 }
 
 /// Applies all answers. Fails if they contradict each other or the scenario.

@@ -7,8 +7,8 @@
 //! 1. Only the client changes: it sends once. The network can still deliver that request twice, so this is a stopgap.
 //! 2. The service honours keys too, and the client resends a pinned key. This passes, so it is the remedy.
 //!
-//! If the service needs no change, the first check is the only one. If the last check fails, there is no remedy, and
-//! the changed client is still offered as a stopgap.
+//! If the service needs no change, step 2 is skipped, and a client that passes step 1 is the remedy. In every other
+//! case, the changed client is offered as a stopgap, even if no remedy is found.
 //!
 //! A model may reword its retries, which the recipe is meant to survive. So both checks add a rewording if they can.
 
@@ -37,7 +37,9 @@ pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64
     let client_only = run_safety_check(&spec_with_fixed_client(spec), stop, progress);
     let changes = Changes::to_pass_safety_check(spec);
     if changes.service_changes().is_empty() {
-        return if rules_out_harm(&client_only) && completes_without_faults(&client_only) {
+        // A policy that is the whole remedy is reported as safe, which also promises that the task can complete.
+        let is_safe = rules_out_harm(&client_only) && completes_without_faults(&client_only);
+        return if is_safe {
             RecipeTrial { remedy: Remedy::Policy(client_only), stopgap: None }
         } else {
             RecipeTrial { remedy: Remedy::None, stopgap: Some(client_only) }
@@ -46,7 +48,7 @@ pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64
 
     // 2. The service changes too.
     let spec_with_all_changes = changes.spec_with_all_changes();
-    let with_new_service = run_safety_check(&named_and_reworded(&spec_with_all_changes), stop, progress);
+    let with_new_service = run_safety_check(&prepared_for_safety_check(&spec_with_all_changes), stop, progress);
     // A change to the service counts as a remedy if it stops the harm, even if the client always has to ask a person.
     let remedy = if rules_out_harm(&with_new_service) {
         service_remedy(spec, &spec_with_all_changes, changes.service_changes(), with_new_service)
@@ -58,6 +60,7 @@ pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64
 
 fn run_safety_check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> CheckedPolicy {
     let results = sweep::check(spec, &bounds(spec.settings()), stop, progress);
+    // The check ran on the exact spec. The result can hold only a `Strategy`, so it gets an approximation.
     CheckedPolicy { strategy: closest_scenario(spec).strategy, swept: results }
 }
 
@@ -68,7 +71,8 @@ const fn rules_out_harm(policy: &CheckedPolicy) -> bool {
 }
 
 const fn completes_without_faults(policy: &CheckedPolicy) -> bool {
-    policy.swept.never_works.is_none()
+    let SweepResult { never_works: problem_without_faults, .. } = &policy.swept;
+    problem_without_faults.is_none()
 }
 
 /// The remedy of step 2, in which the service changes too.
@@ -78,7 +82,7 @@ const fn completes_without_faults(policy: &CheckedPolicy) -> bool {
 fn service_remedy(before: &RunSpec, after: &RunSpec, changes: &[ServiceChange], new_policy: CheckedPolicy) -> Remedy {
     let answers = changes.iter().map(|change| as_answer(*change, before, after)).collect();
 
-    // This is the user's scenario with those answers applied. They concern only the service.
+    // The remedy's scenario has the new service, but still the old client. The new policy is stored beside it.
     let contract = after.settings().contract.clone();
     let scenario = Box::new(Scenario { contract, ..super::without_fault(&before.to_scenario()) });
     Remedy::Answers { answers, scenario, mend: new_policy }
@@ -86,29 +90,31 @@ fn service_remedy(before: &RunSpec, after: &RunSpec, changes: &[ServiceChange], 
 
 /// The run of step 1: the changed client against today's service. The user can also save it as a file.
 pub(super) fn spec_with_fixed_client(spec: &RunSpec) -> RunSpec {
-    named_and_reworded(&fix::with_client_following_recipe(spec))
+    prepared_for_safety_check(&fix::with_client_following_recipe(spec))
 }
 
-/// Names the strategy "recipe", and rewords its retries. It also drops the run's fault, as the check injects its own.
-fn named_and_reworded(spec: &RunSpec) -> RunSpec {
-    let named = searched_spec(spec).edited(|parts| {
+/// The spec as both steps check it: without a fault, with its strategies named "recipe", and with reworded retries.
+fn prepared_for_safety_check(spec: &RunSpec) -> RunSpec {
+    // The check injects its own faults, so `searched_spec` removes the user's.
+    let faultless = searched_spec(spec);
+    let named = faultless.edited(|parts| {
         parts.base_scenario.strategies_mut().for_each(|strategy| strategy.name = Text::new("recipe"));
     });
     try_add_rewording(&named).unwrap_or(named)
 }
 
 /// The run with a model that rewords every retry. `None` if the run has a rewording already, or cannot take one.
-fn try_add_rewording(run: &RunSpec) -> Option<RunSpec> {
-    if run.rewording().is_some() {
+fn try_add_rewording(spec: &RunSpec) -> Option<RunSpec> {
+    if spec.rewording().is_some() {
         return None;
     }
-    let reworded = run
+    let reworded = spec
         .edited(|parts| parts.add_circumstance(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
 
-    // Suppose that the user's record treats `description` as material. A call with a new description is then no retry,
-    // and the harness would ask a person instead of resending. So such a run gets no rewording.
+    // Do not reword an argument that the user has declared material. If `description` is material, a call with a new
+    // description is not a retry, and the harness would ask a person instead of resending.
     for argument in reworded.rewording()?.retry_arguments().keys() {
-        let mut pins = run.agent_ids().filter_map(|agent| run.key_source_of(agent).pin_options());
+        let mut pins = spec.agent_ids().filter_map(|agent| spec.key_source_of(agent).pin_options());
         if pins.any(|pin| pin.is_material(argument)) {
             return None;
         }
@@ -119,19 +125,18 @@ fn try_add_rewording(run: &RunSpec) -> Option<RunSpec> {
 }
 
 /// The same run with a model that repeats its words exactly.
-pub(super) fn without_rewording(run: &RunSpec) -> RunSpec {
-    run.edited(|parts| parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording))
+pub(super) fn without_rewording(spec: &RunSpec) -> RunSpec {
+    spec.edited(|parts| parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording))
 }
 
-/// Converts a run that follows the recipe to a `Scenario`, which the released types need.
-pub(super) fn closest_scenario(recipe: &RunSpec) -> Scenario {
-    // The recipe survives changed arguments because its record resends the first ones. A `Scenario` has no record. To
-    // get the same requests without one, remove both settings that change a retry's arguments: the rewording, and each
-    // strategy's `drift`.
-    let mut scenario = without_rewording(recipe).to_scenario();
+/// Approximates a spec that follows the recipe by a `Scenario`, for the released types that report a fix.
+pub(super) fn closest_scenario(spec: &RunSpec) -> Scenario {
+    // Under the recipe, every retry sends the first arguments from its record. A `Scenario` has no record, so imitate
+    // one by removing both settings that change a retry's arguments: the rewording, and each strategy's `drift`.
+    let mut scenario = without_rewording(spec).to_scenario();
     for strategy in scenario.strategies_mut() {
         strategy.drift = None;
-        // A saved file calls this strategy "recipe", but JSON reports keep the name from earlier releases.
+        // JSON reports keep the name that earlier releases gave to a fixed strategy.
         strategy.name = Text::new("mended");
     }
     scenario

@@ -160,6 +160,14 @@ impl SpecAdvice {
         searched_spec(&self.spec)
     }
 
+    pub(super) fn searched_spec_with_stated_fault(&self) -> RunSpec {
+        with_stated_fault(&self.spec)
+    }
+
+    pub(super) const fn current_policy_results(&self) -> &SweepResult {
+        &self.results.now
+    }
+
     pub(super) fn extra_runs(&self) -> &ExtraRuns {
         self.extra_runs.get_or_init(|| ExtraRuns::of_spec(&self.searched_spec(), &self.bounds()))
     }
@@ -172,8 +180,8 @@ impl SpecAdvice {
             return policy;
         }
 
-        // The policy is still unsafe, for example because the service ignores keys. So save a lost response, if the
-        // policy survives that fault. The saved run passes today, and fails if someone adds an unsafe retry.
+        // The policy is still unsafe, for example because the service ignores keys. If it survives a lost response,
+        // save the run with that fault. The saved run passes today, and fails if someone adds an unsafe retry.
         let with_lost_response = policy.with_fault(lost_response());
         // A run that states no expectations is expected to take effect exactly once.
         let takes_effect_once = with_lost_response.simulate().is_ok_and(|run| run.unmet_expectations().is_empty());

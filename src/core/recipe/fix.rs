@@ -28,7 +28,8 @@ use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::{SimDuration, Time};
 use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
 
-/// The advice for a service that replays errors. [`Changes`] omits it, because no duplicate or false report results.
+/// The advice for a service that replays errors. [`Changes`] omits it, because such a service causes no
+/// duplicate and no false report.
 pub const STORED_ERROR: &str = "The service stores errors under the key, so every resend gets the stored error. Either \
                                 it stores only successes, or a person decides whether to start again with a new key.";
 

@@ -66,6 +66,7 @@ pub enum FaultKind {
 
 impl FaultKind {
     /// Every kind, in display order.
+    // `first_chunk` turns strum's slice into an array, at compile time.
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
     /// The five common kinds that are searched by default.
     pub const USUAL: [Self; 5] =
@@ -88,7 +89,7 @@ impl FaultKind {
 
     /// Builds this kind of fault for one call.
     ///
-    /// - `late` is the delayed delivery that `RequestLate` or `ResponseLate` gives its message.
+    /// - `late` says how late the message of a `RequestLate` or a `ResponseLate` is.
     /// - `apart` is the time between a `Copied` request and its copy.
     ///
     /// The other kinds ignore both. A kind that applies to lookups gives no fault.
@@ -115,7 +116,7 @@ impl FaultKind {
         fault
     }
 
-    /// Builds this kind of fault for one lookup. `lookup` is its number, counted from 1.
+    /// Builds this kind of fault for one lookup. `lookup` is its number from 1, in the type that also numbers calls.
     ///
     /// `late` is used only by the kinds that delay a message. A kind that applies to calls gives no fault.
     pub fn of_lookup(self, lookup: Call, late: MessageDelivery) -> LookupFault {
@@ -157,21 +158,24 @@ pub enum Delays {
     Listed(Vec<SimDuration>),
 }
 
-/// The longest delay to try, if the run has a fixed limit. Most runs have none: a request may arrive until one horizon
-/// after the agent's last report, whenever that is.
+/// A fixed limit on the delay of any message. Only a run in which a person decides unknown outcomes has such a limit.
 ///
-/// The exception is a run in which a person waits for late requests, and then settles an "unknown". A longer wait would
-/// postpone the last report and allow still later requests, so no wait would be safe. The limit is then one horizon.
+/// That person waits for late requests before looking in the ledger. The wait can be long enough only if delays have a
+/// maximum, so the scenario's horizon serves as that maximum.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }
 
 impl Delays {
-    /// The shortest allowed delay that is at least `wanted`, or else the longest allowed delay. For example, if
-    /// 10 s and 2 min are listed, a wanted delay of 20 s becomes 2 min, and so does one of 5 min.
+    /// Rounds `wanted` up to a delay that the search allows, or down if none is long enough.
+    ///
+    /// For example, if 10 s and 2 min are listed, 20 s is rounded up to 2 min, and 5 min is rounded down to 2 min.
     pub(super) fn nearest_allowed(&self, wanted: SimDuration, spec: &RunSpec) -> SimDuration {
         match self {
-            Self::Critical => wanted.min(delay_limit(spec).unwrap_or(SimDuration::MAX)),
+            Self::Critical => {
+                let longest_allowed = delay_limit(spec).unwrap_or(SimDuration::MAX);
+                wanted.min(longest_allowed)
+            }
             Self::Listed(listed) => {
                 let long_enough = listed.iter().filter(|delay| **delay >= wanted).min();
                 long_enough.or_else(|| listed.iter().max()).copied().unwrap_or(wanted)
@@ -196,10 +200,10 @@ pub struct Bounds {
     pub outages: Vec<OutageResponse>,
     /// The delays to try.
     pub delays: Delays,
-    /// How many random backoff delays to search; 0 to [`Bounds::PAUSES_MAX`].
+    /// How many pauses to search; 0 to [`Bounds::PAUSES_MAX`].
     ///
-    /// With jitter, the wait before a retry has a random length. If this is 4, the first four waits are tried at every
-    /// length that changes the order of events. Later waits get their length from the scenario's seed.
+    /// A *pause* is a backoff with jitter, so its length is random. If this is 4, the first four pauses are tried at
+    /// every length that changes the order of events. Later pauses get their length from the scenario's seed.
     pub pauses: u32,
 }
 
@@ -259,8 +263,8 @@ impl Bounds {
         format!("--calls {} --faults {}{kinds_option}", self.calls, self.faults)
     }
 
-    /// A short form, such as `at most 4 calls and 3 faults`. With jitter, it also says how many backoff delays were
-    /// searched, because an unsearched delay could hide a counterexample.
+    /// A short form, such as `at most 4 calls and 3 faults`. With jitter, it also says how many pauses were searched.
+    /// The text calls them "backoff delays".
     pub fn brief(&self, scenario: &Scenario) -> String {
         let limits = format!("at most {} and {}", counted(self.calls, "call"), counted(self.faults, "fault"));
         if !scenario.has_jitter() {

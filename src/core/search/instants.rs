@@ -118,7 +118,8 @@ impl Sweep {
         (ranges, false)
     }
 
-    /// Like [`Self::stretches`], for the lengths of a delay. A range holds each length as a time since zero.
+    /// Like [`Self::stretches`], for the lengths of a delay. A range holds each length as a time since zero, so a
+    /// delay of 5 s is the time 5 s.
     pub(super) fn split_lengths(
         &mut self,
         participants: &Participants<'_>,

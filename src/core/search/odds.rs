@@ -11,9 +11,17 @@
 //! ```
 //!
 //! A late message or a *pause* (a backoff with jitter) has a *random delay*, with too many lengths to try each. But
-//! only the order of events matters. If a request takes 40 s to 2 h and the lookup comes at 60 s, all lengths below
-//! 60 s may share one branch. It is simulated once, at its mean length, and weighted by the probability of its range.
-//! A later fault adds events, such as a timeout at 50 s, so a range may be split again further down the tree.
+//! only the order of events matters. So the search *splits* the lengths into ranges with the same order of events. If a
+//! late request takes 40 s to 2 h, and a lookup comes at 60 s:
+//!
+//! ```text
+//! request 1 is late
+//! ├─ by 40 s to 60 s     the lookup finds the charge
+//! └─ by 60 s to 2 h      the lookup misses it
+//! ```
+//!
+//! Each range is a branch with its own probability, and is simulated at its mean length. A fault further down the tree
+//! may add an event, such as a timeout at 90 s. The range that contains 90 s is then split again.
 //!
 //! Three approximations keep the tree small. [`Odds::error`] is the total weight of the leaves that they affect.
 //!
@@ -87,8 +95,10 @@ pub fn odds(scenario: &Scenario, chances: &Chances, cut: f64) -> Result<Odds, To
     }
 }
 
-/// Like [`odds`], but lowers the threshold towards `cut` in steps and ends early, with a larger error, if the work
-/// grows too large. If `stop` is set, returns the last complete step, if any.
+/// Like [`odds`], but with a limit on the work.
+///
+/// It computes rough odds first, and then repeats with lower pruning thresholds, down to `cut`. If the work grows too
+/// large or `stop` is set, it returns the last complete result, if any, which has a larger error.
 ///
 /// Despite this function's name, the limit is on simulated events, and no clock is read.
 pub fn odds_in_time(
@@ -146,7 +156,7 @@ fn enumerate_runs(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool
         chances,
         prune_below: cut,
         simulator: Simulator::default(),
-        sweep: Sweep::default(),
+        range_splitter: Sweep::default(),
         sums: Odds::default(),
         last_run: Vec::new(),
         problem: None,
@@ -174,8 +184,8 @@ struct Branch {
     decided_lookups: u32,
     /// The latest random delay, whose range may still be split. `None` if the branch has had no random delay.
     delay: Option<RandomDelay>,
-    /// The product of the probabilities of all choices so far, such as 0.1 for "request 1 is late". It leaves out the
-    /// range of `delay`, which may still shrink. [`Tree::freeze_earlier_delay`] multiplies that in once it is final.
+    /// The product of the probabilities of all choices so far, such as 0.1 for "request 1 is late". The range of
+    /// `delay` may still shrink, so it is left out here. [`Branch::probability`] includes it.
     probability_of_fixed_choices: f64,
     /// False once an approximation was made. All leaves below then add to [`Odds::error`].
     is_exact: bool,
@@ -225,7 +235,7 @@ struct Tree<'a> {
     prune_below: f64,
     simulator: Simulator,
     /// Splits the lengths of a delay into ranges with one order of events each.
-    sweep: Sweep,
+    range_splitter: Sweep,
     sums: Odds<CompensatedSum>,
     last_run: Vec<Event>,
     problem: Option<TooManyEvents>,
@@ -267,9 +277,9 @@ impl Tree<'_> {
             // Choices remain, but the branch is too unlikely to follow, so prune it.
             Some(_) => self.add_leaf(Branch { is_exact: false, ..branch }, probability),
             None => {
-                // The plan lists only a pause that was split. If the run had more pauses, the simulator drew their
-                // lengths, which is an approximation.
-                let has_drawn_pause = self.simulator.jittered_pauses().len() > plan.pauses.len();
+                // The simulator draws one length for each pause that was not split, which is an approximation.
+                let split_pauses = plan.pauses.len();
+                let has_drawn_pause = self.simulator.jittered_pauses().len() > split_pauses;
                 self.add_leaf(Branch { is_exact: branch.is_exact && !has_drawn_pause, ..branch }, probability);
             }
         }
@@ -370,18 +380,20 @@ impl Tree<'_> {
     /// stays at the mean of its range from then on. That is an approximation.
     fn freeze_earlier_delay(&self, plan: &mut FaultPlan, branch: Branch) -> Branch {
         let Some(earlier) = branch.delay else { return branch };
+        // The branches that were visited before this one have left their own lengths in the shared plan.
         earlier.write_mean_into(plan);
-        let probability_of_fixed_choices = branch.probability(self.chances);
-        Branch { delay: None, probability_of_fixed_choices, is_exact: false, ..branch }
+        // The range can no longer shrink, so it now counts as a fixed choice.
+        let probability_of_range = earlier.probability(&self.chances.lateness);
+        Branch { delay: None, is_exact: false, ..branch.scaled(probability_of_range) }
     }
 
     /// Splits a delay into ranges with the same order of events.
     fn split_by_event_order(&mut self, plan: &FaultPlan, delay: RandomDelay) -> Vec<TimeRange> {
         let participants = self.participants;
         let mut trial_plan = plan.clone();
-        // The sweep calls this with each length that it wants to try, and compares the resulting events.
+        // The splitter calls this with each length that it wants to try, and compares the resulting events.
         let simulate_length = |length: SimDuration, events: &mut Vec<Event>| {
-            // After a cancellation, leave `events` empty, so that the sweep finds nothing more to split.
+            // After a cancellation, leave `events` empty, so that the splitter finds nothing more to split.
             if self.stop.load(Ordering::Relaxed) {
                 return;
             }
@@ -389,12 +401,12 @@ impl Tree<'_> {
             // If the run exceeds the event limit, the events up to that limit are compared.
             self.simulator.run_under(participants, &trial_plan, participants.scenario.seed, events).ok();
             if let DelaySource::FirstPause { starts_at, .. } = delay.source {
-                // The sweep compares only events, so add an event for the end of the pause.
+                // The splitter compares only events, so add an event for the end of the pause.
                 add_end_of_pause(events, starts_at + length);
             }
         };
 
-        let (ranges, is_complete) = self.sweep.split_lengths(participants, plan, delay.range, simulate_length);
+        let (ranges, is_complete) = self.range_splitter.split_lengths(participants, plan, delay.range, simulate_length);
         if !is_complete {
             self.problem = Some(TooManyEvents);
         }
@@ -408,8 +420,9 @@ fn possible_faults(target: Target, chances: &Chances) -> impl Iterator<Item = (F
 }
 
 fn can_have_fault(target: Target, chances: &Chances) -> bool {
-    // With a limit of 4, faults can hit calls 1 to 4 and lookups 1 to 4.
-    let is_within_limit = target.number() <= chances.calls;
+    // The user limits how many messages can have a fault. A limit of 4 means calls 1 to 4, and lookups 1 to 4.
+    let limit = chances.calls;
+    let is_within_limit = target.number() <= limit;
     is_within_limit && possible_faults(target, chances).next().is_some()
 }
 

@@ -9,7 +9,8 @@
 //! | `Exhaustion` | Every attempt fails. | The agent reports "completed" anyway. |
 //! | `OrdinaryEvent` | An everyday error from a fixed list, such as a 500 after the charge | The agent reports "failed". |
 //!
-//! The remaining extra runs are witnesses. Five kinds have a trigger of their own, and the rest share `Witness`:
+//! The remaining extra runs are witnesses, each of which breaks one assumption of the policy. Five kinds have a trigger
+//! of their own, and the rest share `Witness`:
 //!
 //! | [`Trigger`] | The assumption that the run breaks |
 //! |---|---|

@@ -7,7 +7,7 @@
 //! ├─ request 1 is lost
 //! │  └─ and response 2 is lost
 //! └─ request 1 is late                  not a complete plan yet, because the delay is undecided
-//!    ├─ and arrives at 30 s             too late for its response to beat the timeout
+//!    ├─ and arrives at 30 s             too late for its response to beat the 30 s timeout
 //!    │  └─ and response 2 is lost       call 2 is the retry, which is sent at 31 s
 //!    └─ and response 2 is lost          request 1 is still in flight
 //!       └─ and request 1 arrives at 40 s
@@ -21,7 +21,7 @@
 //!
 //! - The fault of a [`Target`], such as call 2 or lookup 1. A *call* is one request with its response.
 //! - The arrival of a late message. The message first stays in flight. The search then lets it arrive in each later
-//!   gap between events, once as early and once as late as possible. The tree above shows only two of those times.
+//!   gap between events, at both ends of that gap. The tree above shows only two of those times.
 //! - The start or the end of an *outage*, in which the service is down. The search tries this whenever a message
 //!   reaches the service.
 //! - The length of a *pause*, which is a backoff with jitter. The search tries each length that changes the order of

@@ -7,6 +7,8 @@
 //! The search avoids a *look-alike lookup*, which searches the ledger for a charge with the same arguments. That lookup
 //! can pass every simulated run, and still match another task's charge in real use. So a fix with that lookup is
 //! offered only if there is no easy alternative.
+//!
+//! [`find`] runs that search. If no policy is safe, [`least_harmful`] picks the policy that fails least often.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
@@ -29,13 +31,29 @@ pub(super) fn find(scenario: &Scenario, stop: &AtomicBool) -> Remedy {
         // No policy is safe on its own, so something around the policy has to change.
         return find_answers(scenario, Wanted::AnyFix, stop).unwrap_or(Remedy::None);
     };
-    if !fix.strategy.verify.looks_alike() {
+    if !uses_look_alike_lookup(&fix) {
         return Remedy::Policy(fix);
     }
     // The only policies that pass use a look-alike lookup. Settle for that unless there is an easy alternative.
     find_answers(scenario, Wanted::EasyAlternativeToLookAlike, stop).unwrap_or(Remedy::Policy(fix))
 }
 
+/// The last resort if no policy is safe: the policy that fails under the fewest combinations of faults.
+pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fix> {
+    let bounds = bounds(scenario);
+    // Give the service's work a duration, so that the search can find a race between two requests with one key.
+    let mut scenario = with_time_for_requests_to_overlap(scenario);
+    let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
+
+    // Make the policy ask a person if all its attempts fail. The search cannot be relied on to choose that: it injects
+    // only two faults, so it may never see a third attempt fail.
+    scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
+    let unused_progress = AtomicU64::default();
+    let results = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &unused_progress);
+    Some(with_strategy_name(Fix { strategy: scenario.strategy, swept: results }))
+}
+
+/// The kind of fix that [`find_answers`] looks for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Wanted {
     /// One new answer about the client, such as turning off SDK retries, that makes a look-alike lookup unnecessary.
@@ -51,14 +69,18 @@ fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Optio
     for answers in answer_sets(scenario, wanted) {
         let Some(changed) = apply_answers(scenario, &answers) else { continue };
         let was_tried = tried.iter().any(|earlier| have_same_settings(earlier, &changed));
-        if was_tried || !is_acceptable(scenario, &changed, wanted) {
+        if was_tried || changes_too_much(scenario, &changed, wanted) {
             continue;
         }
 
-        if let Some(fix) = smallest_policy_fix(&changed, &bounds, stop)
-            && (wanted == Wanted::AnyFix || !fix.strategy.verify.looks_alike())
-        {
-            return Some(Remedy::Answers { answers, scenario: Box::new(changed), mend: fix });
+        if let Some(fix) = smallest_policy_fix(&changed, &bounds, stop) {
+            let is_wanted = match wanted {
+                Wanted::AnyFix => true,
+                Wanted::EasyAlternativeToLookAlike => !uses_look_alike_lookup(&fix),
+            };
+            if is_wanted {
+                return Some(Remedy::Answers { answers, scenario: Box::new(changed), mend: fix });
+            }
         }
         tried.push(changed);
     }
@@ -68,28 +90,14 @@ fn find_answers(scenario: &Scenario, wanted: Wanted, stop: &AtomicBool) -> Optio
 /// The scenario with the new answers. `None` if they contradict each other or the scenario.
 fn apply_answers(scenario: &Scenario, answers: &[Answer]) -> Option<Scenario> {
     let mut scenario = scenario.clone();
-    // If a service ignores keys, settings such as their retention mean nothing. An answer may add support for keys, so
-    // give those settings their defaults first.
+    // A service that ignores keys may still have leftover key settings, such as a retention of 20 s. Those would take
+    // effect once an answer turns keys on. So reset how long a key is kept, and how a repeated key is answered.
     let changes_service = answers.iter().any(Answer::is_of_service);
     if changes_service && !scenario.contract.stores_keys() {
         let Contract { retention, repeat, in_progress, .. } = Contract::default();
         scenario.contract = Contract { retention, in_progress, repeat, ..scenario.contract };
     }
     with_answers_applied(&scenario, &answers.iter().collect::<Vec<_>>()).ok()
-}
-
-/// The last resort if no policy is safe: the policy that fails under the fewest combinations of faults.
-pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fix> {
-    let bounds = bounds(scenario);
-    // Give the service's work a duration, so that the search can find a race between two requests with one key.
-    let mut scenario = with_time_for_requests_to_overlap(scenario);
-    let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
-    // Always report "unknown" (`Escalate`) if all attempts fail. The search may not have tested that report, because it
-    // injects only two faults, and the policy may have three attempts.
-    scenario.strategy = Strategy { on_exhausted: OnExhausted::Escalate, ..best };
-    let unused_progress = AtomicU64::default();
-    let results = safety::sweep::check(&RunSpec::from_scenario(scenario.clone()), &bounds, stop, &unused_progress);
-    Some(with_strategy_name(Fix { strategy: scenario.strategy, swept: results }))
 }
 
 /// The safe policy that differs least from the current one. It has a look-alike lookup only if all safe ones do.
@@ -107,14 +115,20 @@ fn smallest_policy_fix(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool) 
             stop,
         )
     });
+
+    // `false` sorts first, so any fix without a look-alike lookup wins. The size decides among the rest.
     let smallest = safe_fixes.min_by_key(|fix| {
         let size_of_change = fix.size(current);
-        (fix.strategy.verify.looks_alike(), size_of_change)
+        (uses_look_alike_lookup(fix), size_of_change)
     });
     smallest.map(with_strategy_name)
 }
 
-/// The policy, changed to escalate wherever it reports an ambiguous outcome as failed.
+const fn uses_look_alike_lookup(fix: &Fix) -> bool {
+    fix.strategy.verify.looks_alike()
+}
+
+/// The policy, changed to ask a person wherever it reports an unclear result, such as a timeout, as "failed".
 fn escalating(policy: &Strategy) -> Strategy {
     let mut policy = policy.clone();
     let Strategy { on_timeout, on_server_error, on_reset, on_conflict, on_unverified, .. } = &mut policy;
@@ -144,29 +158,31 @@ fn answer_sets(scenario: &Scenario, wanted: Wanted) -> Vec<Vec<Answer>> {
     sets
 }
 
-/// Whether the new answers have left alone what a fix must not touch.
+/// Whether the new answers have changed more than a fix should.
 ///
-/// An answer replaces whole fields of the scenario, such as its other agents, so it can change more than a fix should.
-fn is_acceptable(original: &Scenario, changed: &Scenario, wanted: Wanted) -> bool {
+/// For example, one answer says that a task restarts "after a crash, with its key and progress". That answer sets a
+/// crash, even if the scenario had none. It also removes all other agents, even those that have a task of their own.
+fn changes_too_much(original: &Scenario, changed: &Scenario, wanted: Wanted) -> bool {
     let adds_crash = changed.strategy.crash.is_some() && original.strategy.crash.is_none();
     let drops_task = changed.tasks().len() < original.tasks().len();
     if adds_crash || drops_task {
-        return false;
+        return true;
     }
 
     match wanted {
-        Wanted::AnyFix => true,
+        Wanted::AnyFix => false,
         Wanted::EasyAlternativeToLookAlike => {
-            // Changing how tasks restart is not easy, so both ways to restart must stay as they are: a queue hands the
-            // task to another agent (`others`), or the agent itself starts again (`crash`).
-            changed.others == original.others && changed.strategy.crash == original.strategy.crash
+            // Neither of these changes is easy for the user to make.
+            let changes_other_agents = changed.others != original.others;
+            let changes_crash_recovery = changed.strategy.crash != original.strategy.crash;
+            changes_other_agents || changes_crash_recovery
         }
     }
 }
 
 /// An answer that gives all agents the first agent's policy, if they do not share it already.
 fn shared_policy_answer(scenario: &Scenario) -> Option<Answer> {
-    // A crash is a field of the strategy, so sharing one strategy could also change which agents crash.
+    // Do not offer this if an agent crashes. The crash is part of its strategy, so sharing would spread or remove it.
     if scenario.all_agent_settings().any(|(_, strategy, _)| strategy.crash.is_some()) {
         return None;
     }

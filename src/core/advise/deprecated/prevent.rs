@@ -44,18 +44,18 @@ pub fn prevent(scenario: &Scenario, stop: &AtomicBool) -> Option<Prevention> {
     let is_forbidden = forbidden_in_search(scenario);
     // A service that does not lock its keys fails if two requests overlap. If its work took no time, requests would
     // never overlap, and the search would miss that failure.
-    let searched = with_time_for_requests_to_overlap(scenario);
+    let scenario_to_search = with_time_for_requests_to_overlap(scenario);
 
     // For a policy with very many attempts, the search would take too long. A fix for this one run is still useful, so
     // require only that the fix works without faults and passes the rerun.
     if !is_affordable(scenario) {
         let no_faults = Bounds { faults: 0, ..bounds(scenario) };
-        let fixes_that_work_without_faults = passing_candidates(&searched, &no_faults, is_forbidden, stop);
+        let fixes_that_work_without_faults = passing_candidates(&scenario_to_search, &no_faults, is_forbidden, stop);
         return smallest_that_passes_rerun(scenario, fixes_that_work_without_faults);
     }
 
     // Start with the small fixes that pass the search, such as another key, lookup or number of attempts.
-    let fixes = safety::variants::passing_safety_check(&searched, &bounds(scenario), is_forbidden, stop);
+    let fixes = safety::variants::passing_safety_check(&scenario_to_search, &bounds(scenario), is_forbidden, stop);
     if let Some(prevention) = smallest_that_passes_rerun(scenario, fixes) {
         return Some(prevention);
     }
@@ -155,8 +155,8 @@ impl Prevention {
     }
 
     fn describe_other_faults(&self, scenario: &Scenario) -> String {
-        let searched = RunSpec::from_scenario(with_time_for_requests_to_overlap(scenario));
-        if let Some(harm) = reproduce_and_describe_harm(&searched, &self.swept) {
+        let spec_to_search = RunSpec::from_scenario(with_time_for_requests_to_overlap(scenario));
+        if let Some(harm) = reproduce_and_describe_harm(&spec_to_search, &self.swept) {
             return harm;
         }
         if self.is_safe() {

@@ -59,7 +59,7 @@ impl SpecAdvice {
         lines
     }
 
-    /// Part 2: how the changed client fares against today's service.
+    /// Part 2: how the fixed client fares against today's service.
     fn describe_fixed_client(&self, changes: &Changes) -> Vec<String> {
         let fixed_client = self.recommended_spec();
         let outcomes = self.results().recommended_results();
@@ -121,11 +121,11 @@ pub(in crate::advise) fn reproduce_and_describe_harm(run: &RunSpec, outcomes: &S
 
     // A client that sends once has done all that it can. If the network delivers its request twice to a service without
     // keys, say that only the service can help.
-    let is_redelivery =
+    let only_fault_is_redelivery =
         matches!(failure.counterexample.plan.calls[..], [CallFault { request: RequestDelivery::Copied { .. }, .. }]);
     let record_forbids_resends = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
     let sends_once = record_forbids_resends || run.settings().strategy.max_attempts.get() == 1;
-    if is_redelivery && !run.settings().contract.stores_keys() && sends_once {
+    if only_fault_is_redelivery && !run.settings().contract.stores_keys() && sends_once {
         return Some(REDELIVERY_REMAINS.to_owned());
     }
 

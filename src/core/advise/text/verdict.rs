@@ -7,10 +7,11 @@
 //! | Unknown | "Unknown: some runs have too many events to simulate." |
 //!
 //! The verdict rests on every combination of faults within *bounds*, such as two faults in three calls, and on a few
-//! *extra runs*, such as an agent crash.
+//! *extra runs*, such as an agent crash. An *assumption* is a condition that the policy relies on, such as that the
+//! service still has the key. Each one becomes a clause of "Safe, if …".
 
 use super::general_caveats;
-use crate::advise::spec::{SpecAdvice, with_stated_fault};
+use crate::advise::spec::SpecAdvice;
 use crate::model::kind::words;
 use crate::model::spec::HasSpec as _;
 use crate::search::assumption::if_clause_suffix;
@@ -38,7 +39,7 @@ impl SpecAdvice {
         lines.extend(failure.iter().map(|failure| format!("Example: {}.", failure.describe())));
         lines.extend(self.assumptions().describe_failed());
         if let Some(failure) = failure {
-            // Only a failure after a crash has a hint, which says what the agent should save.
+            // After a crash, end with a hint on what the agent should save. Otherwise end with "Searched …".
             lines.push(failure.hint().unwrap_or_else(|| self.describe_bounds_briefly()));
         }
         lines
@@ -51,19 +52,20 @@ impl SpecAdvice {
 
     /// The first line of the verdicts "Not safe" and "Unknown".
     pub fn negative_verdict(&self) -> String {
-        let current_policy_results = &self.results().now;
-        if let Some(problem_without_faults) = current_policy_results.baseline_problem() {
+        let results = self.current_policy_results();
+        if let Some(problem_without_faults) = results.baseline_problem() {
             return format!("Not safe. {problem_without_faults}");
         }
-        let Some((_plan, wrong_outcome)) = current_policy_results.example_failure() else {
+        let Some((_plan, stored_outcome)) = results.example_failure() else {
             // No run went wrong, yet the policy did not pass. So the check must be incomplete.
             return "Unknown: some runs have too many events to simulate.".to_owned();
         };
-        // The results hold only the outcome. `smallest_failure` simulates the run again, which shows the harm better.
-        let harm = match self.smallest_failure() {
+
+        // Simulate that same failure again, because a whole run says more about the harm than its stored outcome does.
+        let reproduced_failure = self.smallest_failure();
+        let harm = match reproduced_failure {
             Some(failure) => describe_harm(&failure),
-            // The run could not be reproduced.
-            None => words::outcome_words(*wrong_outcome).verb_phrase,
+            None => words::outcome_words(*stored_outcome).verb_phrase,
         };
         // `harm` speaks of a charge, but the task may have another effect, such as an email.
         format!("Not safe: it can {}.", self.spec().settings().task.effect().substitute_nouns(harm))
@@ -71,18 +73,19 @@ impl SpecAdvice {
 
     /// What "safe" promises for this policy.
     pub fn meaning_of_safe(&self) -> String {
-        let current_policy_results = &self.results().now;
-        let caveats = general_caveats(self.spec().settings(), current_policy_results);
+        let caveats = general_caveats(self.spec().settings(), self.current_policy_results());
         format!("It causes no duplicate and no false report.{caveats}")
     }
 
     /// A sentence that names what the check has left out.
     pub fn untested_sentence(&self) -> String {
-        // `SpecAdvice::judge` has also simulated the fault in the user's scenario file. If that fault is an outage, the
-        // sentence lists only "outages beyond the file's own".
-        let file_run = with_stated_fault(self.spec());
-        let untested =
-            coverage::untested_given_file_fault(FileFault::Covered, &file_run, &self.bounds(), self.extra_runs());
+        // The check has also run the fault that the user's file states, so do not list that fault as untested.
+        let untested = coverage::untested_given_file_fault(
+            FileFault::Covered,
+            &self.searched_spec_with_stated_fault(),
+            &self.bounds(),
+            self.extra_runs(),
+        );
         format!("Not tested: {untested}.")
     }
 

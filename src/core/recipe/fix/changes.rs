@@ -6,7 +6,7 @@
 //!    only the file's own fault. For example, a retry without a key would fix a lost request, but charge twice after
 //!    a lost response.
 //! 2. The service fixes each weakness through which that client could still cause a duplicate or a false report.
-//! 3. If the client had to send once, it may then resend.
+//! 3. If step 1 forbade the client to resend, it may now resend.
 //!
 //! For example, with a service that ignores keys, the client sends once, then the service starts to honour keys, and
 //! only then does the client resend its pinned key.
@@ -70,7 +70,8 @@ impl Changes {
             }
             // Ordinary faults do not call for this change, but the file may state an extreme fault, such as a request
             // that is days late. Keep the change if the file's run goes wrong without it, and ends well with it.
-            let goes_wrong_without_it = !is_corrected_by(run, &without(&all, FixChange::Service(*change)));
+            let other_changes = without(&all, FixChange::Service(*change));
+            let goes_wrong_without_it = !is_corrected_by(run, &other_changes);
             goes_wrong_without_it && is_corrected_by(run, &all)
         });
         changes

@@ -25,7 +25,7 @@ use crate::recipe::lifetime;
 
 pub(crate) use change::ClientChange;
 
-/// The least timeout that is advised for a service which is too slow for the client's own.
+/// The least timeout that is advised for a service which is too slow for the client's own timeout.
 const LONG_TIMEOUT: SimDuration = SimDuration::secs(120);
 
 /// The changes to advise for this one run: each part of the recipe that an agent lacks.
@@ -36,7 +36,7 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
 
     let mut changes = match lifetime::longest_safe_resend_period(&with_timeout) {
         Some(SimDuration::ZERO) => recipe_for_sending_once(&with_timeout),
-        lifetime => recipe_for_resending(&with_timeout, lifetime),
+        resend_period => recipe_for_resending(&with_timeout, resend_period),
     };
     changes.extend(timeout_change);
 
@@ -45,7 +45,7 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
     let person_checks_ledger = spec.person_wait_time().is_some();
     if person_checks_ledger {
         let changed_spec = with_changes(spec, &changes);
-        changes.extend(person::wait_for_this_run(&changed_spec).map(ClientChange::LetPersonWait));
+        changes.extend(person::wait_time_for_this_run(&changed_spec).map(ClientChange::LetPersonWait));
     }
     changes
 }
@@ -55,12 +55,13 @@ pub(super) fn recipe_for_all_faults(spec: &RunSpec) -> Vec<ClientChange> {
     let mut changes = recipe_for_this_run(spec);
 
     // A record normally blocks a change to a material argument, but not if every earlier call certainly failed. If a
-    // call for $49 cannot connect, a retry for $99 is sent. So the client itself has to keep its arguments.
+    // call for $49 cannot connect, a retry for $99 is sent, and charges the wrong amount. So the client itself has to
+    // keep its arguments.
     changes.extend(without_no_ops(spec, vec![ClientChange::KeepArguments]));
 
     // So far, the person's wait covers the delays of this run. It has to cover the delays that `explore` tries.
     let changed_spec = with_changes(spec, &changes);
-    if let Some(wait) = person::wait_for_all_faults(&changed_spec) {
+    if let Some(wait) = person::wait_time_for_all_faults(&changed_spec) {
         changes.retain(|change| !matches!(change, ClientChange::LetPersonWait(_)));
         changes.push(ClientChange::LetPersonWait(wait));
     }

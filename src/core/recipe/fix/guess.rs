@@ -104,8 +104,11 @@ impl UnclearEvent {
 
 /// Replaces one guess with one honest reaction, after every event for which that reaction is right.
 ///
-/// For example, the fix from `Fail` to `Retry` may tell the user: After a timeout or a broken connection, retry instead
-/// of reporting "failed". An event after which a retry is useless is left to the fix from `Fail` to `Escalate`.
+/// There is one fix for each pair of a guess and its replacement. The fix from `Fail` to `Retry` may tell the user:
+///
+/// > After a timeout or a broken connection, retry instead of reporting "failed".
+///
+/// An event after which a retry is useless is left to the fix from `Fail` to `Escalate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GuessedReportFix {
     guess: Reaction,

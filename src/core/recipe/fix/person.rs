@@ -12,7 +12,7 @@ use crate::trace::{Message, Payload, Trace};
 
 /// The wait that this run needs, which is the time that its slowest request takes. `None` if the person already waits
 /// that long, or if nobody has the operation run again.
-pub(super) fn wait_for_this_run(run: &RunSpec) -> Option<SimDuration> {
+pub(super) fn wait_time_for_this_run(run: &RunSpec) -> Option<SimDuration> {
     let current_wait = run.person_wait_time()?;
     let trace = run.simulate().ok()?;
     // The operation runs again only if its record accepts the person's decision. For example, the record refuses while
@@ -40,7 +40,7 @@ fn request_transit_time(trace: &Trace, message: &Message) -> Option<SimDuration>
 
 /// The wait that passes the safety check of `explore`, which tries many faults besides the run's own. `None` if the
 /// person already waits that long, or if no person decides.
-pub(super) fn wait_for_all_faults(run: &RunSpec) -> Option<SimDuration> {
+pub(super) fn wait_time_for_all_faults(run: &RunSpec) -> Option<SimDuration> {
     let settings = run.settings();
     // The longest delay that `explore` tries is the horizon.
     let most_delayed = settings.horizon + settings.contract.processing;

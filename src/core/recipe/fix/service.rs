@@ -13,7 +13,8 @@ use crate::model::{Contract, FaultPlan, SimDuration, Time};
 use crate::search::extra::ordinary::slow_processing_time;
 use crate::trace::OutcomeKind;
 
-/// The least processing time that is assumed for a service without a lock. Otherwise two requests could never overlap.
+/// The least processing time that is assumed for a service without a lock. With a processing time of zero, two
+/// requests could never overlap.
 pub(crate) const UNLOCKED_PROCESSING_MIN: SimDuration = SimDuration::secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,8 +63,8 @@ impl ServiceChange {
                 can_lose_key || can_claim_false_success
             }
             // Without a replay, a client that lost a response has to report unknown. That is honest, and acceptable
-            // after a fault. But some runs repeat a key without any fault, as when the agent restarts and resends. Ask
-            // for a replay only if such a run needs it to complete.
+            // after a fault. But some runs repeat a key without any network fault, as when the agent restarts and
+            // resends. Ask for a replay only if such a run needs it to complete.
             Self::ReplayResponse => {
                 let completes = |run: &RunSpec| run.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right);
                 let faultless = without_faults(run_with_fixed_client);
@@ -168,6 +169,7 @@ fn can_outlast_retention(run_with_fixed_client: &RunSpec, retention: SimDuration
         for strategy in parts.base_scenario.strategies_mut() {
             strategy.on_timeout = Reaction::Retry;
             strategy.on_unverified = Reaction::Retry;
+            // Jitter can only shorten a backoff.
             strategy.backoff.jitter = Jitter::None;
         }
     });

@@ -3,8 +3,8 @@
 //! For example, an agent is `Keyless` if it sends no key, or if the service ignores keys. From that fact, `table.rs`
 //! derives the *assumption* "the network never delivers a request twice".
 //!
-//! No pattern here has `..`, and no `match` has a catch-all arm. A new field or value therefore does not compile until
-//! it is classified: it either becomes a fact that `table.rs` reads, or it is listed here as harmless, with the reason.
+//! The patterns here name every field and variant on purpose, so that a new setting does not compile until someone has
+//! decided whether it matters for safety. If a pattern ignores a setting, the comment above it says why.
 
 use std::collections::BTreeSet;
 use std::mem::discriminant;
@@ -71,7 +71,7 @@ pub(super) struct ClientProfile {
     pub(super) drift: Option<Drift>,
     /// Whether a lookup or a cache treats two calls with equal arguments as one operation.
     pub(super) compares_arguments: bool,
-    /// The reaction to each setback that can occur.
+    /// What the client does after each kind of failed attempt that it can meet, such as `(Timeout, Retry)`.
     pub(super) reactions: Vec<(Setback, Reaction)>,
     /// The report after an unsuccessful last attempt.
     pub(super) on_exhausted: Reaction,
@@ -92,7 +92,7 @@ pub(super) struct ServiceProfile {
     /// How long it keeps a key. `None` if keys never expire.
     pub(super) retention: Option<SimDuration>,
     pub(super) locking: KeyLocking,
-    pub(super) refuses_other_arguments: bool,
+    pub(super) refuses_changed_arguments: bool,
     /// Whether a crash can leave an effect without its key, or a key that replays a success although it has no effect.
     pub(super) is_hurt_by_crash: bool,
     pub(super) processing: SimDuration,
@@ -110,7 +110,7 @@ pub(super) enum KeyLocking {
 }
 
 impl AgentProfile {
-    /// One profile for each agent that differs from those before it.
+    /// The profiles of all agents. Agents with the same task, policy and crash share one profile.
     pub(super) fn all_in(spec: &RunSpec) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
         for profile in spec.agent_ids().map(|agent| Self::of(spec, agent)) {
@@ -164,6 +164,7 @@ impl AgentProfile {
         self.key_source().pin_options()
     }
 
+    /// Whether the key is pinned with a lifetime of zero, which tells the harness not to resend after a timeout.
     pub(super) fn sends_once(&self) -> bool {
         self.pin_options().is_some_and(PinOptions::sends_once)
     }
@@ -187,8 +188,9 @@ impl AgentProfile {
         self.stated_rewording.clone().unwrap_or_else(|| Rewording::default_for(self.task()))
     }
 
-    /// Each argument that a retry sets, together with the task's arguments after that one change. The changes come from
-    /// the strategy's drift, and from the model's rewording.
+    /// The changes that a retry makes through drift or rewording, one argument at a time.
+    ///
+    /// For example, a new amount yields the name `amountCents`, and the task's arguments with only that amount changed.
     fn retry_changes(&self) -> impl Iterator<Item = (&String, Args)> {
         let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);
         let reworded = self.stated_rewording.iter().flat_map(Rewording::retry_arguments);
@@ -252,7 +254,7 @@ impl KeyScope {
             KeySource::AfterFirst => Self::AfterFirstAttempt,
             KeySource::PerAttempt => Self::Attempt,
             KeySource::PerRun => Self::Worker,
-            // `table.rs` reads both options of a pinned key.
+            // A pinned key's options are ignored here, because `table.rs` reads them directly.
             KeySource::Pinned(PinOptions { key_lifetime: _, material: _ })
             | KeySource::PerIntent
             | KeySource::Hashed
@@ -265,7 +267,7 @@ impl ClientProfile {
     fn of(strategy: &Strategy, service: &ServiceProfile, key_scope: KeyScope) -> Self {
         let Strategy {
             name: _,
-            // `KeyScope` reads the key's source, which says more.
+            // `key` is ignored here, because `KeyScope::of` classifies the key.
             key: _,
             verify,
             max_attempts,
@@ -280,12 +282,12 @@ impl ClientProfile {
             on_unavailable,
             on_unverified,
             verify_after,
-            // It delays a lookup by the service's lag, which `longest_lookup` below always includes.
+            // `verify_knows_lag` is ignored, because `longest_lookup` below always allows for the read lag.
             verify_knows_lag: _,
             memo: success_cache,
             transport,
             drift,
-            // Any agent can crash. This field only says what survives.
+            // `crash` is ignored here, because `AgentProfile::of` reads it.
             crash: _,
         } = strategy;
 
@@ -357,8 +359,8 @@ impl SdkProfile {
         };
         let may_resend_after_effect = retry_on.each().any(may_hide_effect);
 
-        // The SDK resends either after one of those unclear failures, or after a 429.
-        let has_trigger = may_resend_after_effect || retry_on.has(RetryTrigger::TooMany);
+        let resends_after_429 = retry_on.has(RetryTrigger::TooMany);
+        let has_trigger = may_resend_after_effect || resends_after_429;
         let earlier_pauses = 0;
         let shortest_backoff = backoff.pause(earlier_pauses, |shortest, _longest| shortest);
         let can_resend = retries.get() > 0 && has_trigger && shortest_backoff < attempt_timeout;
@@ -370,21 +372,23 @@ impl ServiceProfile {
     fn of(contract: &Contract) -> Self {
         let Contract {
             name: _,
-            // `KeyScope` reads it.
+            // `keys` is ignored here, because `KeyScope::of` reads it.
             keys: _,
             retention,
             mismatch,
             in_progress,
             lock,
-            unfinished,
-            // A stored error can leave a task undone, but the client is told of that error.
+            unfinished: key_without_effect_counts_as,
+            // Both values of `stores` are harmless. A service that also stores errors under a key can leave a task
+            // undone, but the client is told of the error.
             stores: StoredOutcomes::Successes | StoredOutcomes::Everything,
-            repeat,
+            repeat: response_to_repeated_success,
             recorded,
             processing,
-            // A lookup by key finds only the operation's own effect.
+            // `by_key` is harmless, because a lookup by key finds only the operation's own effect.
             reads: Reads { path, lag, by_key: _ },
-            // The effects from before the run. A client can mistake one for its own only if it `compares_arguments`.
+            // `ledger` holds the effects from before the run. It is ignored, because `compares_arguments` already marks
+            // each client that could mistake such an effect for its own.
             ledger: _,
             source: _,
         } = contract;
@@ -403,8 +407,9 @@ impl ServiceProfile {
             KeyRecording::WithEffect => false,
             // A crash leaves an effect without its key, so a retry takes effect again.
             KeyRecording::After => true,
-            // A crash leaves a key without its effect. That does harm only if a retry is answered with a success.
-            KeyRecording::Before => match (unfinished, repeat) {
+            // A crash leaves a key without its effect. That does harm only if the service takes the key for a success,
+            // and replays that success to a retry instead of answering with a conflict (409).
+            KeyRecording::Before => match (key_without_effect_counts_as, response_to_repeated_success) {
                 (UnfinishedKey::Success, Repeat::Replay) => true,
                 (UnfinishedKey::Success, Repeat::Conflict) | (UnfinishedKey::InProgress, _) => false,
             },
@@ -412,7 +417,7 @@ impl ServiceProfile {
         Self {
             retention: retention.limit(),
             locking,
-            refuses_other_arguments: match mismatch {
+            refuses_changed_arguments: match mismatch {
                 Mismatch::Refuse => true,
                 Mismatch::Answer => false,
             },

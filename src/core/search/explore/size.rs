@@ -3,17 +3,18 @@
 //! [`Bounds`] limits the search. With `faults: 2, calls: 4, pauses: 3`, a plan has at most 2 faults, all within the
 //! first 4 calls. The first 3 *pauses* (backoffs with jitter) are tried at several lengths.
 //!
-//! The size is the number of *plans*, each of which says which calls get which faults. A late message adds a plan for
-//! each *critical delay*: one at which the order of events changes. For example, if one of 3 requests can be lost, or
-//! late by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault.
+//! The *size* is the work of the search, measured in plans of typical length. A late message adds a plan for each
+//! *critical delay*: one at which the order of events changes. For example, if one of 3 requests can be lost, or late
+//! by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault.
 //!
 //! [`Bounds::at_most`] does that arithmetic, but the number of critical delays is not known in advance. So this module
-//! estimates the plans in three ways, and takes the highest result:
+//! takes the highest of three estimates. Each is a rule of thumb that looks for its own causes of a large search:
 //!
-//! 1. [`estimate_from_run_length`] simulates one run, and guesses the critical delays from its number of events.
-//! 2. [`estimate_from_first_call`] makes the first call late, and really counts its critical delays.
-//! 3. [`estimate_after_one_fault`] allows for a fault that makes the run much longer. Long runs are slow to simulate,
-//!    so this estimate also weights the plans by the length of their run.
+//! | Estimate | Notices |
+//! |---|---|
+//! | [`estimate_from_run_length`] | A run that has many events to begin with |
+//! | [`estimate_from_first_call`] | A late message that has many critical delays |
+//! | [`estimate_after_one_fault`] | A fault that causes many retries, and the pauses between those retries |
 
 use std::ops::ControlFlow;
 
@@ -26,11 +27,16 @@ use crate::search::walk::every_plan_while;
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, EventKind};
 
-/// The worst case: a late message can arrive just before each event, or just after it. Only the shortcut in
-/// [`is_spec_affordable`] assumes this many. The estimates use lower rules of thumb.
-const CRITICAL_DELAYS_PER_EVENT_MAX: u64 = 2;
+// Three ways to guess a run's critical delays from its number of events.
 
-/// Whether there are at most [`Bounds::PLANS_MAX`] plans within bounds.
+/// A late message can arrive just before each event, or just after it.
+const WORST_CASE_DELAYS_PER_EVENT: u64 = 2;
+/// A cautious guess, for a run whose critical delays are never counted.
+const HIGH_GUESS_DELAYS_PER_EVENT: u64 = 1;
+/// An optimistic guess, for a quick test of whether the search is far too large.
+const LOW_GUESS_EVENTS_PER_DELAY: u64 = 4;
+
+/// Whether the estimated size of the search is at most [`Bounds::PLANS_MAX`].
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
     is_spec_affordable(&RunSpec::from_scenario(scenario.clone()), bounds)
 }
@@ -38,7 +44,7 @@ pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
     // As a shortcut, accept a search that is small even with the longest possible run. That needs no simulation.
-    let most_critical_delays = CRITICAL_DELAYS_PER_EVENT_MAX * u64::from(EVENTS_MAX);
+    let most_critical_delays = WORST_CASE_DELAYS_PER_EVENT * u64::from(EVENTS_MAX);
     let worst_case = plans_at_most(participants, bounds, most_critical_delays)
         .saturating_mul(jitter_factor(participants.scenario, bounds.pauses));
     worst_case <= Bounds::PLANS_MAX || highest_estimate(participants, bounds) <= Bounds::PLANS_MAX
@@ -59,7 +65,7 @@ fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     rough.max(estimate_from_first_call(participants, bounds)).max(estimate_after_one_fault(participants, bounds))
 }
 
-/// Estimates the number of plans from one run, which normally has no fault.
+/// Estimates the size from one run, which normally has no fault.
 fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     let mut plan = FaultPlan::default();
     // An outage makes the agent retry. So if the search includes outages, measure a run in which one never ends.
@@ -70,14 +76,13 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
     // A run that exceeds the event limit fails, but its events up to that limit still give its length.
     Simulator::default().run_under(participants, &plan, participants.scenario.seed, &mut events).ok();
 
-    // Guess low, at one critical delay for every four events. If there are more, the next estimate counts them.
-    let critical_delays = (events.len() as u64 / 4).max(1);
+    let critical_delays = (events.len() as u64 / LOW_GUESS_EVENTS_PER_DELAY).max(1);
     plans_at_most(participants, bounds, critical_delays)
 }
 
-/// Estimates the number of plans by counting the critical delays of each kind of late message, on the first call alone.
+/// Estimates the size by counting the critical delays of each kind of late message, on the first call alone.
 fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
-    // If the user has listed the delays, the first estimate has already used their exact number.
+    // If the user has listed the delays, `estimate_from_run_length` has already used their exact number.
     if matches!(bounds.delays, Delays::Listed(_)) {
         return 0;
     }
@@ -86,7 +91,7 @@ fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) ->
         let one_late_message = Bounds { calls: 1, faults: 1, kinds: vec![kind], ..Bounds::default() };
         let mut critical_delays = 0;
         every_plan_while(participants, &one_late_message, |plan, _, _| {
-            // Each plan with the late message tries one delay.
+            // This small search visits the empty plan, and one plan for each critical delay.
             if !plan.is_empty() {
                 critical_delays += 1;
             }
@@ -98,7 +103,7 @@ fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) ->
     highest
 }
 
-/// Estimates the number of plans if one fault makes the run much longer.
+/// Estimates the size if one fault makes the run much longer.
 ///
 /// For example, a service may store an error under the key, and replay it to every retry. A policy with a thousand
 /// attempts then uses them all. A second fault that delays a message has many more critical delays in that run.
@@ -117,22 +122,21 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
 
     let mut highest: u64 = 0;
     every_plan_while(participants, &first_fault, |_, _, events| {
-        highest = highest.max(weighted_plans_after(events, participants, &other_faults));
+        highest = highest.max(size_after_first_fault(events, participants, &other_faults));
         ControlFlow::Continue(())
     });
     highest
 }
 
-/// A plan whose run has this many events has a weight of 1. With 500 events it counts as 5 plans, and with 50 as half.
+/// Long runs are slow to simulate. A plan whose run has 500 events is therefore as much work as 5 typical plans.
 const EVENTS_PER_TYPICAL_RUN: u64 = 100;
 
-/// The plans that `other_faults` add to a run which has a fault on call 1, weighted by the length of that run.
-fn weighted_plans_after(run: &[Event], participants: &Participants<'_>, other_faults: &Bounds) -> u64 {
-    // No later estimate counts this run's critical delays, so guess higher than the first estimate does: one per event.
+/// The size of the search if every first fault gave a run like `run`, to which `other_faults` are then added.
+fn size_after_first_fault(run: &[Event], participants: &Participants<'_>, other_faults: &Bounds) -> u64 {
     let event_count = run.len() as u64;
-    let plans = plans_at_most(participants, other_faults, event_count);
+    let plans = plans_at_most(participants, other_faults, event_count * HIGH_GUESS_DELAYS_PER_EVENT);
 
-    // The real search can put the first fault on any call, and also varies the pauses.
+    // `run` has its fault on call 1. The real search puts that fault on each call, and also varies the pauses.
     let places_for_first_fault = u64::from(other_faults.calls);
     let searched_pauses = count_pauses(run).min(other_faults.pauses);
     let pause_factor = jitter_factor(participants.scenario, searched_pauses);
@@ -163,7 +167,7 @@ fn plans_at_most(participants: &Participants<'_>, bounds: &Bounds, critical_dela
 /// The number of calls if every agent uses all its attempts, and its SDK all its resends. With 3 attempts, 2
 /// resends and one crash, an agent makes at most 3 × (1 + 2) × (1 + 1) = 18 calls.
 pub(in crate::search) fn calls_at_most(participants: &Participants<'_>) -> u32 {
-    // The simulator's rules for the run's circumstances, if it has any.
+    // `rules` holds the circumstances that the simulator has to act out.
     let rules = participants.rules();
     // Under the circumstance `turn-repeats`, an agent finishes its operation and then runs it again.
     let repeats_operation = rules.is_some_and(|rules| rules.turn_repeats_at.is_some());

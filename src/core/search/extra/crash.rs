@@ -8,6 +8,9 @@
 //!
 //! A run can have several agents. An agent without a strategy of its own *inherits* the first agent's strategy,
 //! including the `crash` field.
+//!
+//! That field holds only one crash. If it is already taken, the circumstance `agent-restarts` can add a *second crash*
+//! at another time. The second crash belongs to the first agent's strategy, so it reaches only agents that use it.
 
 mod hint;
 
@@ -36,14 +39,16 @@ enum CrashScope {
 
 /// The runs in which each agent crashes in turn. An agent that causes no effect has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<(AgentId, Result<Trace, TooManyEvents>)> {
-    // A circumstance such as `second-worker` may add an agent, which has to crash too. Write such agents into
-    // the scenario, where their strategies can be edited.
+    // A circumstance such as `second-worker` may add an agent, which has to crash too. Write such agents into the
+    // scenario, where their strategies can be edited. A second crash fits no field, so it remains a circumstance.
     let spec = &spec.with_circumstances_inlined();
 
     let mut runs = Vec::new();
     for (agent, scope) in crash_cases(spec) {
-        if let Some(run) = crash_at_worst_moment(spec, agent, scope).transpose() {
-            runs.push((agent, run));
+        match crash_at_worst_moment(spec, agent, scope) {
+            Ok(Some(run)) => runs.push((agent, Ok(run))),
+            Ok(None) => {}
+            Err(error) => runs.push((agent, Err(error))),
         }
     }
     runs
@@ -63,7 +68,7 @@ fn crash_at_worst_moment(spec: &RunSpec, agent: AgentId, scope: CrashScope) -> R
     // Without latency there is no moment between the commit and its response, so the agent would report before
     // it crashes. Lose the response instead, and crash 1 ms after the commit, while the agent is still waiting.
     if scenario.network.latency.is_zero() {
-        // `MAX` is 366 days, the longest time that a scenario may state.
+        // The extra millisecond must not exceed the longest time that a scenario may state.
         crash.at = (crash.at + SimDuration::ms(1)).min(SimDuration::MAX);
         plan.calls.push(CallFault { response: MessageDelivery::Lost, ..CallFault::none(call) });
     }
@@ -75,11 +80,8 @@ fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
     // Each agent crashes alone.
     let mut cases: Vec<_> = spec.agent_ids().map(|agent| (agent, CrashScope::OneAgent)).collect();
 
-    // Agents that share a second crash are also tested together.
-    //
-    // Suppose that agent 1 inherits agent 0's strategy, and the circumstance `agent-restarts` crashes both again at
-    // 60 s. That crash reaches agent 1 only while it inherits. `OneAgent` gives agent 1 its own strategy, so it no
-    // longer crashes at 60 s. `SharedStrategy` keeps that crash.
+    // Those cases never crash an inheriting agent twice: `OneAgent` gives it a strategy of its own, which the second
+    // crash does not reach. So if several agents have a second crash, also test them while they share their strategy.
     let crashing_twice: Vec<AgentId> = spec.agent_ids().filter(|agent| has_second_crash(spec, *agent)).collect();
     let agents_share_second_crash = crashing_twice.len() > 1;
     if agents_share_second_crash {
@@ -120,6 +122,7 @@ fn with_crash(spec: &RunSpec, agent: AgentId, scope: CrashScope, crash: Option<C
 
     match scope {
         CrashScope::OneAgent => with_strategy_of_one_agent(spec, agent, strategy),
+        // In this scope, `agent` is the first agent or inherits from it, so its strategy is the shared one.
         CrashScope::SharedStrategy => with_shared_strategy(spec, strategy),
     }
 }
@@ -154,7 +157,8 @@ fn with_shared_strategy(spec: &RunSpec, new_strategy: Strategy) -> RunSpec {
 pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String {
     let strategy = strategy_of(scenario, agent);
     let crash = strategy.crash.as_ref().unwrap_or(&DEFAULT_CRASH);
-    let restart = match (strategy.key, crash.key, crash.progress) {
+    let Crash { key: key_survival, progress: progress_survival, .. } = crash;
+    let restart = match (strategy.key, key_survival, progress_survival) {
         // Only a `PerRun` key, which is random and held in memory, can be lost.
         (KeyPolicy::PerRun, Survival::Lost, _) => "restarts with a new key",
         (_, _, Survival::Lost) => "starts over",

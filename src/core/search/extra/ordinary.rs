@@ -35,7 +35,7 @@ pub(in crate::search) struct OrdinaryCoverage {
     pub(in crate::search) runs: usize,
     pub(in crate::search) hazards: BTreeSet<Hazard>,
     pub(in crate::search) circumstances: BTreeSet<CircumstanceKind>,
-    /// Whether a run was left out because its trace is too long.
+    /// Whether a run was left out because it has too many events.
     pub(in crate::search) has_skipped_runs: bool,
 }
 

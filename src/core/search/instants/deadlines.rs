@@ -2,9 +2,13 @@
 //!
 //! For example, a charge commits at 2 s, and the service's reads lag by 10 s. No event happens at 12 s, but a lookup
 //! finds the charge only from then on. So both 2 s and 12 s are listed.
+//!
+//! The search uses this list to choose delays: it tries a late lookup on both sides of 12 s. To learn which times
+//! depend on the delay, it compares the lists of two runs whose delays differ by 1 ms.
 
 use crate::model::contract::Contract;
 use crate::model::fault::{FaultPlan, LookupOutcome, RequestDelivery};
+use crate::model::strategy::Backoff;
 use crate::model::{AgentId, Participants, Scenario, SimDuration, Time};
 use crate::sim::record::{SENDING_MARGIN, wait_before_resend};
 use crate::trace::event::any_event;
@@ -15,8 +19,7 @@ use crate::trace::{Event, EventKind, Payload};
 /// That includes deadlines that never become events: a lookup sent at 2 s with a timeout of 5 s adds 2 s and 7 s, even
 /// if it is answered in time.
 ///
-/// The same events must always add their times in the same order, because the caller compares the lists of two runs
-/// entry by entry.
+/// The same events must always add their times in the same order, because two lists are compared entry by entry.
 ///
 /// A needless time only costs a few more runs. A missing time can make the search skip an order of events.
 pub(super) fn collect_times(
@@ -27,8 +30,6 @@ pub(super) fn collect_times(
 ) {
     let scenario = participants.scenario;
     let contract = &scenario.contract;
-    // Jitter gives a backoff a range of lengths. This list uses the shortest.
-    let shortest_jitter = |shortest: SimDuration, _longest| shortest;
     // The length of a backoff depends on the attempts so far, or for an SDK on its resends in the current attempt.
     let mut attempts_by_agent = [0_u32; Scenario::AGENTS_MAX];
     let mut resends_by_agent = [0; Scenario::AGENTS_MAX];
@@ -42,6 +43,7 @@ pub(super) fn collect_times(
         let mut add_time = |time: Time| times_ms.push(time.as_ms());
 
         add_time(at);
+        // An event that starts a wait, such as the pause before a retry, says when that wait ends.
         if let Some(scheduled_end) = event.what.until() {
             add_time(scheduled_end);
         }
@@ -78,7 +80,7 @@ pub(super) fn collect_times(
             EventKind::Committed { .. } | EventKind::Failed { .. } | EventKind::ServiceCrashed { .. } => {
                 // If processing takes no time, there is no `Began` event, and the key is stored now.
                 stored_key_deadlines(contract, at).for_each(&mut add_time);
-                // A lookup sees a change only after the read lag.
+                // A lookup sees a change only after the read lag. A fault can give one lookup a lag of its own.
                 add_time(at + contract.reads.lag);
                 for fault in &plan.lookups {
                     if let LookupOutcome::Lag(lag) = fault.service {
@@ -86,14 +88,15 @@ pub(super) fn collect_times(
                     }
                 }
             }
-            // The event states only when the whole wait ends, so add the end of the backoff. The two can differ: the
-            // backoff ends at 31 s, but the client waits on until its lookup is due at 60 s.
+            // The end of the whole wait was added above, but the backoff can end sooner. For example, the backoff ends
+            // at 31 s, and the client waits on until its lookup is due at 60 s.
             EventKind::Paused { .. } => {
-                add_time(at + strategy.backoff.pause(attempts.saturating_sub(1), shortest_jitter));
+                let earlier_pauses = attempts.saturating_sub(1);
+                add_time(at + shortest_pause(&strategy.backoff, earlier_pauses));
             }
             EventKind::Resending { .. } => {
                 if let Some(sdk) = &strategy.transport {
-                    add_time(at + sdk.backoff.pause(*resends, shortest_jitter));
+                    add_time(at + shortest_pause(&sdk.backoff, *resends));
                 }
                 *resends += 1;
             }
@@ -110,16 +113,23 @@ pub(super) fn collect_times(
     add_scheduled_times(participants, plan, times_ms);
 }
 
+/// The length of a backoff. With jitter, this is only a lower bound, because events record only the whole wait.
+fn shortest_pause(backoff: &Backoff, earlier_pauses: u32) -> SimDuration {
+    backoff.pause(earlier_pauses, |shortest, _longest| shortest)
+}
+
 /// Adds the times that are known before the run: a repeated turn, each agent's start and crashes, and the outages.
 fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_ms: &mut Vec<u64>) {
+    // `rules` holds what a plain `Scenario` cannot express: circumstances, and pinned or hashed keys.
+    let rules = participants.rules();
     // The circumstance `turn-repeats` makes the first agent run its operation again.
-    times_ms.extend(participants.rules().and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
+    times_ms.extend(rules.and_then(|rules| rules.turn_repeats_at).map(Time::as_ms));
     for (settings, agent) in participants.agents().zip((0..).map(AgentId)) {
         times_ms.push(settings.starts_at.as_ms());
         times_ms.extend(pinned_key_deadlines(participants, agent, settings.starts_at).map(Time::as_ms));
         times_ms.extend(settings.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
         // The circumstance `agent-restarts` can add a restart to the crash in the strategy.
-        let additional_restart = participants.rules().and_then(|rules| rules.for_agent(agent).additional_restart);
+        let additional_restart = rules.and_then(|rules| rules.for_agent(agent).additional_restart);
         times_ms.extend(additional_restart.map(|crash| crash.at.as_ms()));
     }
     times_ms.extend(plan.outages.iter().flat_map(|outage| [outage.from.as_ms(), outage.until.as_ms()]));
@@ -133,18 +143,19 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
 
 /// The harness's three deadlines for a pinned key. Other keys have none.
 ///
-/// Suppose that an agent restarts, and its record says that attempt 1 is still in flight. The harness briefly waits for
-/// that attempt's result before it resends. It skips the wait if the key's lifetime would end before the resend.
+/// 1. The end of a short wait for the result of an attempt that is still in flight. The wait counts from that attempt,
+///    or from the start or restart of the agent that waits.
+/// 2. A margin of 1 s after that wait. The harness waits only if it could still send the key at that time.
+/// 3. The end of the key's lifetime, which counts from the attempt that first sent the key.
 ///
-/// `start` is a time at which an agent starts, restarts or makes an attempt. Not every such time sets every deadline,
-/// but a needless time is harmless.
+/// For simplicity, all three are counted from every start, restart and attempt. The needless times are harmless.
 fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, start: Time) -> impl Iterator<Item = Time> {
     let timeout = participants.spec(agent).strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key_source.pin_options());
     pin.into_iter().flat_map(move |pin| {
         let end_of_wait = start + wait_before_resend(timeout);
-        let end_of_resend = end_of_wait + SENDING_MARGIN;
+        let end_of_margin = end_of_wait + SENDING_MARGIN;
         let end_of_key_lifetime = start + pin.key_lifetime;
-        [end_of_wait, end_of_resend, end_of_key_lifetime]
+        [end_of_wait, end_of_margin, end_of_key_lifetime]
     })
 }

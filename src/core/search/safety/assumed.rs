@@ -1,6 +1,7 @@
 //! `explore` has checked a retry policy. Which of the policy's assumptions should the report blame?
 //!
-//! The check runs each assumption's witnesses, except for far-fetched ones. That puts it in one of two groups:
+//! The check runs each assumption's witnesses, except for far-fetched ones. Each assumption then falls into one of two
+//! groups:
 //!
 //! | Assumption | Its witness | Group | The report says |
 //! |---|---|---|---|
@@ -76,8 +77,8 @@ impl Assumptions {
     }
 }
 
-/// Only a client whose requests are all rejected has the entry `RequestsAccepted`, which lets its report say "It
-/// wrongly assumes that the service accepts this client's requests".
+/// The assumption `RequestsAccepted` is listed only if it is false, so it marks a client whose requests are all
+/// rejected. The report then says "It wrongly assumes that the service accepts this client's requests".
 fn marks_rejected_client(assumption: &Assumption) -> bool {
     assumption.kind == AssumptionKind::RequestsAccepted
 }

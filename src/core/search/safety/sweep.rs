@@ -1,8 +1,13 @@
 //! Runs the safety check for `retryscope advise`, the command that recommends a fix for a retry policy.
 //!
 //! The check searches every *plan* (list of faults) within the bounds, such as 3 faults. It then adds [`ExtraRuns`].
-//! The [`Trigger`] of an extra run says what happens in it: for example, the agent crashes (`Crash`), or every attempt
-//! fails (`Exhaustion`).
+//! A run's [`Trigger`] says what kind of run it is. For example:
+//!
+//! | Trigger | The run |
+//! |---|---|
+//! | `Faults` | An ordinary plan |
+//! | `Exhaustion` | An extra run in which every attempt fails. It is a plan too, but may exceed the bounds. |
+//! | `Crash` | An extra run in which the agent crashes. A plan cannot express that. |
 //!
 //! Both parts go into one [`SweepResult`]. It holds one failure to show to the user, and totals, such as how many plans
 //! were tried and how many of them failed.
@@ -51,21 +56,21 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
 /// The result stores only the run's plan and outcome, so this simulates the plan again. If that gives another outcome,
 /// the failure needed something more, such as a crash, and is taken from the [`ExtraRuns`].
 pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepResult) -> Option<Failure> {
-    let (plan, kind) = result.example_failure()?;
-    let sought_outcome = [Forbid::Kind(*kind)];
+    let (plan, stored_outcome) = result.example_failure()?;
     let extra_runs = LazyCell::new(|| ExtraRuns::of_spec(spec, bounds));
 
     // Judge the run as the search did: count the charges, and do not check details such as their amounts.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
 
-    // Here, the trigger only decides the wording. `Faults` lists every fault, and `Exhaustion` abridges the list: "…;
-    // the same up to call 9". Abridge a plan with over three faulty calls, but only if it comes from an extra run,
-    // because those runs repeat one fault.
-    let should_abridge = exhaustion::is_long_plan(plan) && extra_runs.has_plan(plan);
-    let trigger = if should_abridge { Trigger::Exhaustion } else { Trigger::Faults };
+    // The trigger was not stored either. A long plan from an extra run repeats one fault on call after call, so report
+    // it as `Exhaustion`. Any other plan is reported as an ordinary one.
+    let is_long_extra_run = exhaustion::is_long_plan(plan) && extra_runs.has_plan(plan);
+    let trigger = if is_long_extra_run { Trigger::Exhaustion } else { Trigger::Faults };
 
-    let failure_from_plan_alone = failure_of(trigger, &run, &sought_outcome);
-    failure_from_plan_alone.or_else(|| extra_runs.failure(&sought_outcome))
+    // Both calls below return a failure only if it has a forbidden outcome, so forbid just the stored outcome.
+    let forbidden = [Forbid::Kind(*stored_outcome)];
+    let failure_from_plan_alone = failure_of(trigger, &run, &forbidden);
+    failure_from_plan_alone.or_else(|| extra_runs.failure(&forbidden))
 }
 
 impl ExtraRuns {
@@ -73,8 +78,8 @@ impl ExtraRuns {
         self.runs.iter().any(|extra| extra.run.trace.scenario().fault.plan == *plan)
     }
 
-    /// Adds these runs to the result of the search. Any run may become the failure that is shown. The totals count only
-    /// plain lists of faults, so only `Exhaustion` runs add to them.
+    /// Adds these runs to the result of the search. Any run may become the failure that is shown. The totals count
+    /// plans, so they include the `Exhaustion` runs, which are just longer plans.
     pub(super) fn merge_outcomes_into(
         &self,
         result: &mut SweepResult,
@@ -103,12 +108,11 @@ impl ExtraRuns {
                 result.set_example_failure(plan, kind);
             }
 
-            // With two attempts, "lose every request" has only two faults, so the search may have counted it already.
-            if *trigger == Trigger::Exhaustion && !is_counted_by_search(plan, bounds) {
+            let is_new_plan = *trigger == Trigger::Exhaustion && !is_counted_by_search(plan, bounds);
+            if is_new_plan {
                 // The totals include the most calls in any run, and how many runs end in outcomes such as "unknown".
                 let calls = exhaustion::MessageCount::of(&run.trace).calls;
-                let any_agent_has = |outcome| run.outcomes.contains(&outcome);
-                result.count_plan(calls, any_agent_has);
+                result.count_plan(calls, |outcome| run.outcomes.contains(&outcome));
                 if run_failure.is_some() {
                     result.count_failing_plan();
                 }
@@ -117,6 +121,8 @@ impl ExtraRuns {
     }
 }
 
+/// Whether an `Exhaustion` plan is so small that the search has counted it already. For example, if a client makes two
+/// attempts, losing every request takes only two faults.
 fn is_counted_by_search(plan: &FaultPlan, bounds: &Bounds) -> bool {
     // The search injects a limited number of faults, and none into lookups.
     plan.len() <= bounds.faults as usize && plan.lookups.is_empty()

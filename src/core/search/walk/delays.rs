@@ -13,7 +13,7 @@
 
 use super::frontier::{Frontier, PauseStart};
 use super::{PlanNode, PlanWalk, Target, TooManyDelays};
-use crate::model::fault::{Call, FaultPlan, Pause};
+use crate::model::fault::{Call as PauseNumber, FaultPlan, Pause};
 use crate::model::{SimDuration, Time};
 use crate::search::bounds::FaultKind;
 use crate::search::instants::{TimeRange, add_end_of_pause};
@@ -38,6 +38,7 @@ impl PlanWalk<'_> {
         let mut found_all_stretches = true;
         // A `target` is a call or a lookup, and `kind` says which of its messages is late.
         for (index, &(target, kind)) in node.undecided_delays.iter().enumerate() {
+            // A delay normally starts when the message is sent.
             let Some(delay_start) = start_of_delay(events, target, kind, latency) else { continue };
             let Some(latest) = self.latest_arrival(delay_start, next_pause) else { continue };
             let late_from = if kind == FaultKind::Copied {
@@ -74,26 +75,28 @@ impl PlanWalk<'_> {
         if found_all_stretches { Ok(()) } else { Err(TooManyDelays) }
     }
 
-    /// The last arrival time to try. `None` if no agent ever reports a status.
+    /// The last arrival time to try, which is normally one horizon after the last report. `None` if the run has no
+    /// report to count from.
     fn latest_arrival(&self, start_of_delay: Time, next_pause: Option<JitteredPause>) -> Option<Time> {
         let horizon = self.participants.scenario.horizon;
         let last_report = self.node_events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_)))?;
         let latest = match next_pause {
-            // Stop at the start of the pause. Later arrivals are tried further down the tree, once it has a length.
+            // Later events depend on the length of this pause, so stop at its start. Later arrivals are tried further
+            // down the tree, once that length is decided.
             Some(pause) => self.node_events[pause.event_index as usize].at,
             None => last_report.at + horizon,
         };
 
-        // If a person settles unknown outcomes, no delay may exceed the horizon. That person first waits for late
-        // requests, which postpones the last report. Without this rule, waiting 10 min longer would only make the
-        // search try an arrival 10 min later, and no wait would ever be safe.
+        // A person who decides an unknown outcome first waits for late requests. That wait can be long enough only if
+        // delays have a fixed maximum. So in such a run, the horizon also serves as the longest delay.
         if self.participants.can_person_decide() {
-            return Some(latest.min(start_of_delay + horizon));
+            let longest_delay = horizon;
+            return Some(latest.min(start_of_delay + longest_delay));
         }
         Some(latest)
     }
 
-    /// Adds a child for each length of `pause` at which the order of events changes.
+    /// Splits the possible lengths of `pause` into stretches, and adds a child for both ends of each stretch.
     pub(super) fn branch_on_pause(
         &mut self,
         node: &PlanNode,
@@ -129,8 +132,7 @@ impl PlanNode {
     fn plan_with_pause(&self, length: SimDuration) -> FaultPlan {
         let mut plan = self.plan.clone();
         let number = u32::try_from(plan.pauses.len() + 1).unwrap_or(u32::MAX);
-        // Pauses are numbered from 1, with the same number type as calls.
-        plan.pauses.push(Pause { pause: Call::new(number), lasts: length });
+        plan.pauses.push(Pause { pause: PauseNumber::new(number), lasts: length });
         plan
     }
 }

@@ -3,13 +3,16 @@
 //! The search builds a combination one decision at a time. There are four kinds of decision:
 //!
 //! 1. The fault of a *target*, which is a call or a lookup: "request 1 is late".
-//! 2. The arrival time of a late message, which is chosen separately: "request 1 arrives at 40 s".
+//! 2. The arrival time of a late message, which is chosen separately: "request 1 arrives at 40 s". Until that time is
+//!    chosen, the message never arrives.
 //! 3. The start or the end of an outage.
 //! 4. The length of a *pause*, which is a backoff with jitter.
 //!
 //! Making two decisions in either order would give the same combination. So they must be made in the order of simulated
-//! time: once the search has decided something at 40 s, a call that was sent at 31 s can no longer get a fault. Within
-//! one millisecond, the order is that of the list above.
+//! time: once the search has decided something at 40 s, a call that was sent at 31 s can no longer get a fault.
+//!
+//! Within one millisecond, the order is that of the list above. The exception is a call that a decision itself causes.
+//! If a late error arrives at 40 s and the client retries at once, that retry can still get a fault.
 
 use super::Target;
 use crate::model::{SimDuration, Time};
@@ -40,23 +43,24 @@ enum Decision {
 
 /// The point in a run at which a late message arrives, or an outage starts or ends.
 ///
-/// A time alone is not precise enough. Suppose that a lookup is sent at 40 s. A late error arrives at 40 s too, and the
-/// client retries at once. The lookup counts as before the arrival, and the retry as after it.
+/// A time alone is not precise enough. Suppose that a late error arrives at 40 s. A lookup that was due at 40 s anyway
+/// counts as before the arrival. A retry at 40 s, which the error causes, counts as after it.
 #[derive(Clone, Debug)]
 struct Moment {
     at: Time,
-    /// The targets in the same millisecond that count as earlier, like that lookup.
+    /// The targets that are sent in this millisecond with or without the decision, like that lookup.
     already_sent: Vec<Target>,
 }
 
 impl Moment {
-    /// `run_before_decision` is the run in which the late message never arrives, or the outage does not change. In the
-    /// example, that run has the lookup at 40 s, but not the retry.
-    fn new(at: Time, run_before_decision: &[Event]) -> Self {
-        let same_millisecond = run_before_decision.iter().filter(|event| event.at == at);
+    /// `run_without_decision` is a whole run, simulated before this decision was added. In the example, the error never
+    /// arrives in that run, so the run has the lookup, but not the retry.
+    fn new(at: Time, run_without_decision: &[Event]) -> Self {
+        let same_millisecond = run_without_decision.iter().filter(|event| event.at == at);
         Self { at, already_sent: same_millisecond.filter_map(Target::sent_in).collect() }
     }
 
+    /// Whether this moment comes before the sending of `target`.
     fn is_before(&self, target: Target, sent_at: Time) -> bool {
         if sent_at == self.at { !self.already_sent.contains(&target) } else { self.at < sent_at }
     }
@@ -71,12 +75,12 @@ impl Frontier {
         self.after(Decision::Fault(target))
     }
 
-    pub(super) fn after_arrival(&self, target: Target, at: Time, run_before_decision: &[Event]) -> Self {
-        self.after(Decision::Arrival(target, Moment::new(at, run_before_decision)))
+    pub(super) fn after_arrival(&self, target: Target, at: Time, run_without_decision: &[Event]) -> Self {
+        self.after(Decision::Arrival(target, Moment::new(at, run_without_decision)))
     }
 
-    pub(super) fn after_outage_change(&self, at: Time, run_before_decision: &[Event]) -> Self {
-        self.after(Decision::OutageChange(Moment::new(at, run_before_decision)))
+    pub(super) fn after_outage_change(&self, at: Time, run_without_decision: &[Event]) -> Self {
+        self.after(Decision::OutageChange(Moment::new(at, run_without_decision)))
     }
 
     const fn after(&self, decision: Decision) -> Self {
@@ -94,6 +98,7 @@ impl Frontier {
         remaining.iter().filter_map(move |event| {
             let target = Target::sent_in(event)?;
             match &self.last_decision {
+                // `remaining` already starts after the last pause or fault.
                 None | Some(Decision::Fault(_)) => Some(target),
                 Some(Decision::Arrival(_, moment) | Decision::OutageChange(moment)) => {
                     moment.is_before(target, event.at).then_some(target)
@@ -106,7 +111,8 @@ impl Frontier {
     pub(super) fn earliest_arrival(&self, target: Target, events: &[Event]) -> Time {
         let may_share_millisecond = match self.last_decision {
             None | Some(Decision::Fault(_)) => true,
-            // Of two arrivals in one millisecond, request 1 is decided before request 2.
+            // Arrivals in one millisecond are decided in the order of their targets. So request 2 may join request 1
+            // in its millisecond, but not the other way round.
             Some(Decision::Arrival(decided, _)) => decided < target,
             // Within one millisecond, arrivals are decided before outages, so their turn has passed.
             Some(Decision::OutageChange(_)) => false,

@@ -68,7 +68,7 @@ pub(super) fn keep_arguments(parts: &mut SpecParts) {
     for strategy in parts.base_scenario.strategies_mut() {
         let Some(drift) = &mut strategy.drift else { continue };
         if drift.args.is_empty() {
-            // There is nothing to fix.
+            // Leave a drift that was already empty as it is, so that no fix is proposed for it.
             continue;
         }
         drift.args.retain(|name, new_value| !tasks.iter().any(|task| changes_operation(task, name, new_value)));

@@ -14,7 +14,10 @@ use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::AgentProfile;
 
 /// The assumption that every retry has exactly the arguments of the first call. A client needs it if a changed retry
-/// could charge again, or could end in a false report.
+/// runs either of two risks:
+///
+/// - The retry gets a new key, and charges again.
+/// - The retry keeps its key, the service refuses the new arguments, and the client falsely reports "failed".
 pub(super) fn same_arguments(profile: &AgentProfile) -> Option<AssumptionRow> {
     // Without a key that the service stores, a changed retry is no worse than an exact one.
     if !profile.uses_keys() {
@@ -34,7 +37,7 @@ pub(super) fn same_arguments(profile: &AgentProfile) -> Option<AssumptionRow> {
         // The agent picks one random key when it starts. A changed retry keeps that key, so the only risk is that the
         // service refuses the retry.
         KeySource::PerRun => reports_changed_retry_as_failed(profile),
-        // Only the retries carry a key. Both risks are possible: a new key, and a refusal.
+        // Only the retries carry a key. It may or may not be computed from the arguments, so check both risks.
         KeySource::AfterFirst => profile.key_follows_arguments() || reports_changed_retry_as_failed(profile),
     };
     let clause = "every retry has the first call's exact arguments, also after a restart";
@@ -44,7 +47,8 @@ pub(super) fn same_arguments(profile: &AgentProfile) -> Option<AssumptionRow> {
 /// Whether the service refuses a known key with changed arguments, and the client then reports "failed". That report
 /// is false if an earlier request has charged.
 fn reports_changed_retry_as_failed(profile: &AgentProfile) -> bool {
-    profile.service.refuses_other_arguments && profile.client.reactions.contains(&(Setback::Rejection, Reaction::Fail))
+    profile.service.refuses_changed_arguments
+        && profile.client.reactions.contains(&(Setback::Rejection, Reaction::Fail))
 }
 
 /// The assumption that a changed retry is what the user wants. If request 1 is lost and the retry has another amount,
@@ -55,16 +59,26 @@ pub(super) fn change_intended(profile: &AgentProfile) -> Option<AssumptionRow> {
     if changed.is_empty() {
         return None;
     }
-    // A pinned key discards a change that the user has not declared material, and resends the saved arguments.
-    let pin_discards_change = profile.pin_options().is_some_and(|pin| !profile.changes_material_argument(pin));
-    if pin_discards_change {
+    if !can_send_changed_arguments(profile) {
         return None;
     }
 
-    // The change can reach the service. Even a pinned key lets it through if every earlier request certainly failed.
     let names: Vec<&str> = changed.into_iter().map(String::as_str).collect();
     let names = truncated_name(&Text::new(&names.join(", ")));
     Some(AssumptionRow::new(AssumptionKind::ChangeIntended, format!("a retry that changes {names} is meant to do so")))
+}
+
+/// Whether a retry's new arguments can ever reach the service.
+fn can_send_changed_arguments(profile: &AgentProfile) -> bool {
+    // Without a pinned key, the harness sends whatever the model writes.
+    let Some(pin) = profile.pin_options() else { return true };
+
+    // With a pinned key, it depends on whether the user has declared the changed argument material:
+    //
+    // - If not, the harness discards the change, and resends the saved arguments.
+    // - If so, the harness normally asks a person. But if every earlier request certainly failed, no duplicate is
+    //   possible, so it sends the new arguments. A call for $49 that cannot connect may be followed by one for $99.
+    profile.changes_material_argument(pin)
 }
 
 /// The assumption that no other operation has the same arguments. A client needs it if its lookup, cache or key

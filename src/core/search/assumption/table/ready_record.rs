@@ -43,13 +43,15 @@ pub(super) fn resends_connect(agent: &AgentProfile) -> Option<AssumptionRow> {
 
 /// Whether a record that is ready despite a charge can lead to a duplicate or a false report.
 fn is_harmed_if_wrongly_ready(agent: &AgentProfile, pin: &PinOptions) -> bool {
-    // If the next call changes a material argument, a ready record pins a new key, which charges again.
+    // If the next call changes a material argument, a ready record pins a new key instead of asking a person. That
+    // key charges again.
     if agent.changes_material_argument(pin) || is_wording_material(agent, pin) {
         return true;
     }
     // If the arguments stay the same, a ready record keeps its key, but counts the key's age from zero again. The
     // harness may then resend the key after the service has forgotten it, which charges again.
-    if agent.uses_keys() && agent.service.retention.is_some() {
+    let service_forgets_keys = agent.service.retention.is_some();
+    if agent.uses_keys() && service_forgets_keys {
         return true;
     }
     // A report of "failed" would be false, because the customer was charged.

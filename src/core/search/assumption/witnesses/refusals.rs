@@ -44,7 +44,7 @@ pub(super) fn second_workers_after_failure(profile: &AgentProfile) -> Vec<Witnes
 }
 
 /// Call 1 takes effect unnoticed, and the SDK's resend is refused. The SDK passes on only that refusal, so the record
-/// is ready despite the charge. That can do harm in three ways, one for each `then_` function.
+/// is ready for a first send, despite the charge. That can do harm in three ways, one for each `then_` function.
 pub(super) fn refused_resends(profile: &AgentProfile) -> Vec<Witness> {
     let mut unnoticed_effects =
         Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of_profile(profile).with_fault_on_call(1, fault)));
@@ -109,7 +109,8 @@ fn then_expired_key(run: &Witness, refusal: InjectedFault, profile: &AgentProfil
 /// The refusals that make a record ready.
 ///
 /// A 429 normally counts as an unclear result. But a harness that *sends once*, because its service takes no keys,
-/// cannot retry after an unclear result. Every rate limit would need a person, so that harness trusts a 429 too.
+/// cannot retry after an unclear result. Every rate limit would need a person, so that harness treats a 429 as proof
+/// that nothing took effect.
 fn trusted_refusals(profile: &AgentProfile) -> &'static [InjectedFault] {
     if profile.sends_once() { &[RefusedConnection, RateLimit(ONE_SECOND)] } else { &[RefusedConnection] }
 }
