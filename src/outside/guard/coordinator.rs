@@ -1,4 +1,4 @@
-//! `retryscope guard` stands between an MCP client and its server. The coordinator takes each of the client's writes
+//! `retryscope guard` stands between an MCP client and its server. The coordinator takes a client's write
 //! from its arrival to its reply, and tells the proxy, which owns the pipes, what to send.
 //!
 //! A *request* is one message from the client. A request and its retries belong to one *call* in the journal, a
@@ -18,9 +18,16 @@
 //! The option `--trust-keys` says that the server honours idempotency keys. Step 3 then sends call 7 again under its
 //! first key. So a call can have several *sends*, each with its own [`SendId`].
 //!
-//! A request cannot always use the result that it waited for. Suppose that `set_light(on)` is slow, and the client
-//! meanwhile requests `set_light(off)` and `set_light(on)` again. The third request must not receive the first call's
-//! success, because the light may be off. It gets a warning instead.
+//! A request cannot always use the response that it waited for, even if it was itself sent. For example:
+//!
+//! 1. `set_light(on)` times out, and `set_light(off)` follows.
+//! 2. With `--trust-keys`, a second `set_light(on)` is resent under the key of the first.
+//! 3. The server reports a success, but may only have replayed its first response, with the light still off.
+//! 4. That response is *unusable*, so the request stays pending. The coordinator decides on it again, and normally
+//!    answers with a warning.
+//!
+//! A write to an idempotent tool skips all these steps. It is *relayed*: the proxy passes it straight to the server.
+//! The coordinator is still told when it starts and ends, because it may undo an earlier call.
 //!
 //! The coordinator returns a [`ProxyAction::Send`] only after the journal has recorded it.
 
@@ -55,11 +62,11 @@ struct PendingRequest<Message> {
     client_message: Message,
     /// The tool and the arguments that the client asks for.
     incoming: NewRequest,
-    /// When the client is presumed to give up. A disconnection moves this time into the past.
+    /// When the client is presumed to give up. If it disconnects, this moves into the past, as if it had timed out.
     client_deadline: Timestamp,
     /// Keeps a passed deadline from being reported to the journal twice.
     is_deadline_handled: bool,
-    /// `None` until the request is sent or joins a call.
+    /// The call that the request waits for. This is `None` until the request is sent or joins a call.
     binding: Option<CallBinding>,
 }
 
@@ -83,7 +90,7 @@ impl<Message> PendingRequest<Message> {
         self.binding.is_some_and(|binding| binding.role == role)
     }
 
-    /// Whether this request caused the send, even if the server has already responded.
+    /// Whether this request was sent as `send_id`. It may be in flight, or have got an unusable response.
     fn is_sender_of(&self, send_id: SendId) -> bool {
         self.binding.is_some_and(|binding| {
             binding.send_id == send_id
@@ -108,8 +115,7 @@ pub(super) struct Coordinator<Message> {
     /// Updates that could not be committed, for example because the disk was full. Every transaction starts with them,
     /// so no request is sent until they are in the journal.
     uncommitted_backlog: Vec<JournalUpdate>,
-    /// A write to an idempotent tool is *relayed*: the proxy passes it to the server unchecked. The journal must still
-    /// learn when a relayed write starts or ends. This flag is set until that news is committed.
+    /// Whether a relayed write has started or ended since the last successful transaction.
     has_unrecorded_relayed_write: bool,
 }
 
@@ -218,7 +224,6 @@ impl<Message: Clone> Coordinator<Message> {
     ) -> Vec<ProxyAction<Message>> {
         let state = outcome.state();
         let requests_to_answer = self.take_requests_to_answer(send_id, state, response);
-        self.release_unanswered_senders(send_id, state);
 
         // If no client waits, the journal has the only copy of the result, so it must survive a power loss.
         let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
@@ -242,35 +247,29 @@ impl<Message: Clone> Coordinator<Message> {
         replies
     }
 
-    /// Removes and returns the requests that get their reply now that a send has ended in `state`.
+    /// A send has ended in `state`. Removes and returns the requests that get their reply now. A request for which the
+    /// response is unusable stays pending, until [`Self::reconsider_waiting_requests`] decides on it again.
     fn take_requests_to_answer(
         &mut self,
         send_id: SendId,
         state: State,
         response: Option<&str>,
     ) -> Vec<PendingRequest<Message>> {
-        let ready = self.pending.extract_if(.., |pending| {
-            let Some(binding) = pending.binding else { return false };
-            // "No response will come" claims no success, so every request can be told that.
-            let is_reply_allowed = response.is_none() || binding.is_allowed_to_receive(state);
-            binding.is_wait_ended_by(send_id, state) && is_reply_allowed
-        });
-        ready.collect()
-    }
+        let requests_to_answer = self.pending.extract_if(.., |pending| {
+            let Some(binding) = &mut pending.binding else { return false };
+            // A success ends the wait of all the call's requests. An error from send 1 does not end a wait for send 2.
+            if !binding.is_wait_ended_by(send_id, state) {
+                return false;
+            }
 
-    /// Marks each request that was sent, but could not use its response, as needing a new decision. Otherwise
-    /// [`Self::advance`] would keep skipping it as in flight. For example:
-    ///
-    /// 1. `set_light(on)` times out, and `set_light(off)` follows.
-    /// 2. With `--trust-keys`, a second `set_light(on)` is sent under the key of the first.
-    /// 3. The server reports a success. That may be a replay with the light still off, so the request stays pending.
-    /// 4. The next [`Self::reconsider_waiting_requests`] answers the request, normally with a warning.
-    fn release_unanswered_senders(&mut self, send_id: SendId, state: State) {
-        for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
-            if binding.role == RequestRole::Sender && binding.is_wait_ended_by(send_id, state) {
+            let is_response_unusable = response.is_some() && !binding.is_allowed_to_receive(state);
+            if is_response_unusable && binding.role == RequestRole::Sender {
+                // The request is no longer in flight, so `advance` must stop skipping it.
                 binding.role = RequestRole::ResentWithoutUsableResponse;
             }
-        }
+            !is_response_unusable
+        });
+        requests_to_answer.collect()
     }
 
     /// Records that a relayed write is about to be sent, or has ended. That write may undo earlier calls, so their
@@ -308,15 +307,15 @@ impl<Message: Clone> Coordinator<Message> {
         self.flush_backlog(store, durability);
     }
 
-    /// Tries to write everything that the journal has missed. Every transaction starts by doing that, so an empty
-    /// transaction is enough.
+    /// Tries to commit the backlog, and any unrecorded relayed write. Every transaction starts by doing that, so an
+    /// empty transaction is enough.
     fn flush_backlog(&mut self, store: &mut impl JournalStore, durability: Durability) {
         if !self.uncommitted_backlog.is_empty() || self.has_unrecorded_relayed_write {
             _ = self.transaction(store, durability, |_| Ok(()));
         }
     }
 
-    /// Writes everything that the journal has missed, and then runs `work`, in one transaction.
+    /// Runs `work` in a transaction that first records the backlog, and any unrecorded relayed write.
     fn transaction<T>(
         &mut self,
         store: &mut impl JournalStore,

@@ -75,7 +75,8 @@ impl ResultSharing {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Decision {
-    /// Send the request to the server as a write of its own.
+    /// Send the request to the server as a write of its own. It may inherit a key or warnings from its
+    /// [`Predecessors`], which are identical earlier calls.
     SendAsNewWrite(Predecessors),
     /// Send the earlier call's arguments again, under its key.
     Resend(CallId, ResultSharing),
@@ -165,8 +166,8 @@ impl DecisionInput<'_> {
         if may_be_rewording { Some(RelationToEarlierCall::OtherArguments) } else { None }
     }
 
-    /// Other environment variables alone do not show that `earlier` is another client's call, because a client may
-    /// restart with new ones. But a client that still waits for its call has not restarted.
+    /// Whether `earlier` is certainly another client's call. Other environment variables alone do not prove that,
+    /// because a client may restart with new ones. But a client that still waits for its call has not restarted.
     fn is_from_someone_else(&self, earlier: &EarlierCall) -> bool {
         let earlier_client_still_waits =
             earlier.is_awaited_by_client && matches!(earlier.current_state, State::Running | State::BackgroundTask);
@@ -209,7 +210,7 @@ pub(super) struct NewRequest {
     pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. If the client gave none, this is `generated_key`. `None` if the tool takes no key.
     pub(super) key: Option<String>,
-    /// A fresh key that the guard has generated.
+    /// A fresh key that the guard has generated. It also replaces a client's key that has twice had no effect.
     pub(super) generated_key: Option<String>,
     /// When the request reached the guard. A result or a warning delivered after this time cannot have influenced it.
     pub(super) arrived_at: Timestamp,

@@ -139,7 +139,7 @@ impl Journal {
         {
             _ = self.with_calls_table(Durability::SurvivesProcessCrash, |calls| {
                 calls.delete_expired(now())?;
-                calls.delete_unretried_calls(process, now())
+                calls.delete_finished_calls_on_exit(process, now())
             });
         }
     }

@@ -56,7 +56,7 @@ pub(super) fn classify(response: &Message, call: CallInfo<'_>, is_strict: bool) 
 }
 
 /// Revises the outcome if the client's SDK may throw an exception on the result. The model then sees an error and may
-/// retry, although the tool ran. A result can be faulty in two degrees:
+/// retry, although the tool ran. An SDK may throw on either of two kinds of result:
 ///
 /// - `WrongShape`: the result lacks a field or a type that the tool's output schema promises.
 /// - `SdkMayThrow`: the result may have a lesser flaw, such as a malformed date or a breach of MCP's message format.
@@ -74,7 +74,7 @@ pub(super) fn revise_if_sdk_may_throw(
     match conformance(result, schema) {
         // The result is not what the tool declares for a success, so it does not prove one.
         Conformance::WrongShape => SendOutcome::Unknown,
-        // Only a success needs revising. After any other outcome, a repeat is either harmless or already held back.
+        // Only a success needs revising. After any other outcome, a repeat is harmless, gets a warning or is refused.
         Conformance::SdkMayThrow if outcome == SendOutcome::Success => SendOutcome::SuccessButSdkMayThrow,
         Conformance::SdkMayThrow | Conformance::BothSdksAccept => outcome,
     }

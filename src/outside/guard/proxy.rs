@@ -3,7 +3,8 @@
 //! One thread handles all messages, so they keep their order unless a call has to wait.
 //!
 //! A *guarded* call is a write that is checked against the journal, and a *send* is its message to the server, under an
-//! id that the guard chooses. Other requests are *relayed* unchanged.
+//! id that the guard chooses. Other requests are *relayed* unchanged. If a call's outcome is unknown, the guard may
+//! show the user a form that asks whether the call took effect.
 //!
 //! An ordinary guarded call takes these steps:
 //!
@@ -60,8 +61,8 @@ const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the server may take to exit after its input is closed.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
-/// The limit on each of the last waits before the server is killed. It is short, because clients kill the guard 2 s
-/// after they have asked it to exit.
+/// How long to wait for the server's last output, and then for its exit, before killing it. This is short, because
+/// clients kill the guard 2 s after they have asked it to exit.
 const GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs the guard until the client leaves, the server exits or `signal` holds a signal's number.
@@ -120,7 +121,8 @@ struct Proxy<'a> {
     /// The relayed writes that may still take effect. Unlike `relayed_requests`, this includes cancelled and batched
     /// ones.
     relayed_writes: OpenRelayedWrites,
-    /// The client's requests about background tasks, by their id.
+    /// The client's requests about *background tasks*, by their id. A server can start such a task for a slow call, and
+    /// the client then polls for the result.
     background_task_requests: HashMap<Value, BackgroundTaskRequest>,
     /// The output schema that each task's result must fit.
     background_task_schemas: BackgroundTaskSchemas,
@@ -311,7 +313,7 @@ impl Proxy<'_> {
         let replied_at = now();
         let was_written = self.send_to_client(reply.line);
 
-        // The content may be the handle of a background job. A client that does not support such jobs gets an error
+        // The content may be the handle of a background task. A client that does not support tasks gets an error
         // instead. That client has not received the content, so the reply counts as lost.
         if was_written && reply.conveys_content {
             self.coordinator.note_reply_written(&mut self.journal, receipt, replied_at);

@@ -1,8 +1,8 @@
 //! The journal's record of one tool call: how the call ended, and what its client knows about that.
 //!
-//! A call can have several requests from the client, and several *sends* to the server. Each running guard
-//! is a *process*. Processes share the journal, so a retry may come through another one. A client is then recognised by
-//! its guard's working *directory* and *environment* variables.
+//! A call can have several requests from the client, and several *sends* to the server. Each running guard is a
+//! *process*. Processes share the journal, so a retry may come through another one. Clients have no ID, so a client is
+//! recognised by its guard's working *directory* and *environment* variables.
 //!
 //! A *repeat* is a later request with the same arguments. For example, a client sends an email:
 //!
@@ -80,12 +80,14 @@ pub(super) struct Record {
     /// With `--identity`, the user names the arguments that identify an operation, which may then run only once. This
     /// is the digest of those arguments. Two calls are the same operation if either of their digests matches.
     pub(super) identity_digest: Option<String>,
-    /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?".
+    /// The digests of the answers to the server's requests for input, such as "yes" to "Confirm?". They are joined by a
+    /// space. A repeat with another answer must not get this call's result.
     pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. If the guard resends the call, it uses this key again.
     pub(super) key: Option<String>,
     /// Whether `key` was taken over from a call that a person found to have had no effect. A key gets only one such
-    /// second chance, because the service may be replaying an error that it has stored under the key.
+    /// second chance, because the service may be replaying an error that it has stored under the key. After that, the
+    /// guard uses another key.
     pub(super) has_key_failed_before: bool,
     /// The client's working directory. Old journals did not store it.
     pub(super) directory: Option<DirectoryId>,

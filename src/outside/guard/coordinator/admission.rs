@@ -77,6 +77,7 @@ enum AwaitedCallStatus {
 
 fn check_awaited_call(journal: &dyn JournalTable, binding: CallBinding, now: Timestamp) -> Result<AwaitedCallStatus> {
     let Some(record) = journal.find(&RecordSelector::Call(binding.send_id.call))? else {
+        // The call has ended in another guard, and its record expired before this guard looked.
         return Ok(AwaitedCallStatus::Answered(ReplyContent::EndedElsewhereAndDeleted, ClientLearns::NothingToRecord));
     };
     // Wait only while the guard that sent the call is alive. A guard that dies leaves its call marked as `Running`.
@@ -85,7 +86,8 @@ fn check_awaited_call(journal: &dyn JournalTable, binding: CallBinding, now: Tim
     }
 
     // The request may be barred from sharing the call's response. For example, if `delete(a)` came between the two
-    // `create(a)`, the response "created" may no longer be true.
+    // `create(a)`, the response "created" may no longer be true. Such a request has waited only so that its warning can
+    // say how the call ended.
     if binding.sharing == ResultSharing::Denied {
         return Ok(AwaitedCallStatus::NoUsableResponse);
     }
@@ -137,7 +139,8 @@ impl<Message> Admission<'_, Message> {
     fn decision_input(&self) -> DecisionInput<'_> {
         let new_request = &self.request.incoming;
         let mut safety = self.settings.safety;
-        // A request gets at most one `Resend`. Otherwise each unusable response could lead to another, without end.
+        // A request gets at most one `Resend`. Otherwise each unusable response could lead to another, without end. A
+        // `Resend` needs `trust_keys`, so turn that off.
         if self.request.has_role(RequestRole::ResentWithoutUsableResponse) {
             safety.trust_keys = false;
         }

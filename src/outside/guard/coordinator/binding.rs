@@ -86,13 +86,13 @@ impl CallBinding {
 
     /// The journal update for a request that no longer waits, with a time limit for the server. If the server has not
     /// responded by `response_overdue_at`, the call's outcome becomes unknown.
-    pub(super) const fn gave_up_update_with_overdue_at(self, response_overdue_at: Timestamp) -> JournalUpdate {
+    pub(super) const fn gave_up_update_with_deadline(self, response_overdue_at: Timestamp) -> JournalUpdate {
         let change = RecordChange::ClientGaveUp { request_number: Some(self.request_number), response_overdue_at };
         JournalUpdate::for_call(self.send_id.call, change)
     }
 
     /// The journal update for a request that no longer waits. It sets no new time limit for the server.
     pub(super) const fn gave_up_update(self) -> JournalUpdate {
-        self.gave_up_update_with_overdue_at(END_OF_TIME)
+        self.gave_up_update_with_deadline(END_OF_TIME)
     }
 }

@@ -6,10 +6,12 @@
 //! cancellation. [`Coordinator::cancel`] then finds the reply's [`ReplyReceipt`], which says what the client would have
 //! learned, and marks the result as not seen again.
 //!
-//! A request's *deadline* is the time at which its client presumably times out.
+//! A request is *pending* until it is answered or cancelled. Its *binding* names the call whose result it waits for.
+//! Its *deadline* is the time at which its client presumably times out. That time is only a guess, so by default even a
+//! result that is written after the deadline counts as seen.
 //!
-//! "Not seen" must survive a power loss, or a retry could pass for a new write. Losing "seen" only makes the guard more
-//! cautious, so that needs only to survive a process crash.
+//! Each update of the journal has a [`Durability`]. "Not seen" must survive a power loss, or a retry could pass for a
+//! new write. "Seen" can use a cheaper commit, because losing it only makes the guard more cautious.
 
 use super::{CancellationReason, Coordinator, PendingRequest, ReplyReceipt};
 use crate::guard::record::{CallId, FINISHED_CALL_RETENTION, RecordChange, State, Timestamp};
@@ -17,8 +19,7 @@ use crate::guard::store::{Durability, JournalStore, JournalUpdate, RecordSelecto
 
 /// How many ended requests are remembered, in case a cancellation follows.
 const ENDED_REQUESTS_MAX: usize = 256;
-/// The deadline of a request whose client has disconnected. It is always in the past, so the request is treated like
-/// one that has timed out.
+/// The deadline of a request whose client has disconnected. It is always in the past.
 const DISCONNECTED_DEADLINE: Timestamp = 0;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -44,8 +45,8 @@ impl<Message: Clone> Coordinator<Message> {
         receipt: ReplyReceipt,
         at: Timestamp,
     ) {
-        // A reply before the deadline counts as read. By default a late one does too, as the deadline is only a guess.
-        if at < receipt.client_deadline || self.settings.assumes_late_replies_are_read {
+        let counts_as_read = at < receipt.client_deadline || self.settings.assumes_late_replies_are_read;
+        if counts_as_read {
             let updates = receipt.updates_if_delivered(self.settings.client, at);
             self.commit_or_queue(store, Durability::SurvivesProcessCrash, updates);
         }
@@ -93,7 +94,6 @@ impl<Message: Clone> Coordinator<Message> {
         reason: CancellationReason,
         now: Timestamp,
     ) -> Vec<JournalUpdate> {
-        // The binding names the call that the request waits for. Without one, there is no call to update.
         let Some(binding) = cancelled.binding else { return Vec::new() };
         let call = binding.send_id.call;
         if self.is_awaited(call, now) {
@@ -101,15 +101,16 @@ impl<Message: Clone> Coordinator<Message> {
             return vec![binding.gave_up_update()];
         }
 
-        // Nobody waits any more. The server gets a time limit, after which the call's outcome becomes unknown.
-        let give_up = binding.gave_up_update_with_overdue_at(self.settings.response_overdue_at(now));
+        // Nobody waits any more. The server gets a deadline, after which the call's outcome becomes unknown.
+        let server_deadline = self.settings.response_overdue_at(now);
+        let give_up = binding.gave_up_update_with_deadline(server_deadline);
         if may_be_timeout(reason, cancelled.client_deadline, now) {
             // The call runs on, so that a retry can get its result.
             return vec![give_up];
         }
 
-        // The cancellation is not a timeout, so assume that a person has pressed the client's Stop button. The update
-        // names this request's *send*, its message to the server, so that it cannot end a later send of the call.
+        // The cancellation is not a timeout, so assume that a person has pressed the client's Stop button. If the call
+        // has since been sent again, `send_number` no longer matches, and the journal ignores the Stop.
         let stop = RecordChange::StopPressed {
             process: self.settings.client.process,
             send_number: binding.send_id.send_number,
@@ -133,7 +134,7 @@ impl<Message: Clone> Coordinator<Message> {
             return false;
         }
         let selector = RecordSelector::Call(call);
-        // Every transaction first commits the updates in `uncommitted_backlog`, which may need to survive a power loss.
+        // This only reads. But a transaction first retries any updates that failed earlier, so it must be durable.
         match self.transaction(store, Durability::SurvivesPowerLoss, |table| table.find(&selector)) {
             Ok(record) => record.is_some_and(|record| record.state == State::Stopped),
             // A broken journal must not keep a person from stopping a call, so look among the uncommitted updates.
@@ -161,10 +162,10 @@ impl<Message: Clone> Coordinator<Message> {
         self.ended_requests.remove(index)
     }
 
-    /// Records that the client has left, and drops the requests that are not bound to a call.
+    /// Records that the client has disconnected, and has presumably given up on all its requests.
     ///
-    /// A bound request still gets its reply, in case the client is still reading. If that reply can be written, it is
-    /// treated like any reply after the deadline: by default, its result counts as seen.
+    /// A request that waits for a call stays pending, and still gets its reply. The client may have closed only the
+    /// guard's input, and still be reading its output. A request without a binding is dropped.
     pub(in crate::guard) fn note_client_disconnected(&mut self, store: &mut impl JournalStore, now: Timestamp) {
         self.pending.retain(|pending| pending.binding.is_some());
         let mut updates = Vec::new();
@@ -177,7 +178,8 @@ impl<Message: Clone> Coordinator<Message> {
             // The update below says that the client has given up, so `note_passed_deadlines` has nothing to add.
             pending.is_deadline_handled = true;
             if let Some(binding) = pending.binding {
-                updates.push(binding.gave_up_update_with_overdue_at(self.settings.response_overdue_at(now)));
+                let server_deadline = self.settings.response_overdue_at(now);
+                updates.push(binding.gave_up_update_with_deadline(server_deadline));
             }
         }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
@@ -200,7 +202,13 @@ impl<Message: Clone> Coordinator<Message> {
     }
 }
 
-/// Decides on a cancellation that arrives after the reply was written.
+/// Whether a cancellation may be due to a timeout. Any cancellation after the deadline may be, because some clients
+/// give the same reason for a timeout as for their Stop button.
+fn may_be_timeout(reason: CancellationReason, deadline: Timestamp, now: Timestamp) -> bool {
+    reason == CancellationReason::TimeoutOrBrokenConnection || now >= deadline
+}
+
+/// A client has cancelled a request whose reply was already written. Returns whether to count that reply as dropped.
 fn must_mark_result_unseen(
     reason: CancellationReason,
     receipt: &ReplyReceipt,
@@ -212,17 +220,10 @@ fn must_mark_result_unseen(
         return false;
     }
     match reason {
-        // The reason, such as "timed out" or the Python SDK's "caller cancelled", shows that the reply was dropped.
-        // That holds even if "caller cancelled" stands for a Stop rather than a timeout.
+        // A client sends "timed out" or "caller cancelled" only if it has not used the reply.
         CancellationReason::TimeoutOrBrokenConnection | CancellationReason::CallerGotNoResult => true,
-        // A reason such as "AbortError" proves nothing, because some clients send it even after reading the reply. But
-        // after the deadline, the client may have timed out.
-        CancellationReason::Other => may_be_timeout(reason, receipt.client_deadline, now),
+        // Some clients send "AbortError" even after reading the reply. Count the reply as dropped only if the client
+        // may have timed out by now.
+        CancellationReason::Other => now >= receipt.client_deadline,
     }
-}
-
-/// Some clients give the same reason for a timeout as for a Stop, so any cancellation after the deadline may be a
-/// timeout.
-fn may_be_timeout(reason: CancellationReason, deadline: Timestamp, now: Timestamp) -> bool {
-    reason == CancellationReason::TimeoutOrBrokenConnection || now >= deadline
 }

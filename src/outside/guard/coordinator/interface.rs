@@ -71,8 +71,8 @@ pub(in crate::guard) struct BackgroundTaskEnd {
 /// | `CallerGotNoResult` | A person has pressed Stop. | The client has discarded the reply. |
 /// | `Other` | A person has pressed Stop. | The client has read the reply. |
 ///
-/// After the client's deadline, the first row always applies, because some clients send the same text for a timeout as
-/// for a Stop.
+/// After the client's deadline, every reason is treated like `TimeoutOrBrokenConnection`, because some clients send the
+/// same text for a timeout as for a Stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::guard) enum CancellationReason {
     /// A text that names a timeout or a broken connection.
@@ -142,7 +142,8 @@ pub(in crate::guard) enum ReplyContent {
     /// The request is possibly a retry of one of these calls, so it gets a warning, and was not sent. The latest call
     /// comes first.
     WithheldWithWarning(Vec<BlockingCall>),
-    /// The call that this request waited for was deleted from the journal before this process saw its result.
+    /// The request waited for a call of another guard, which shares the journal. That call was deleted before this
+    /// guard saw its result.
     EndedElsewhereAndDeleted,
     /// The journal failed, for this reason.
     JournalUnavailable(String),
@@ -175,7 +176,7 @@ pub(super) enum ClientLearns {
     /// The reply says that a call has ended in `state`.
     CallResult {
         selector: RecordSelector,
-        /// The number of the request that the reply answers. `None` selects the call's latest request.
+        /// Which of the call's requests the reply answers, counted from 1. `None` selects the latest.
         request_number: Option<u32>,
         state: State,
     },

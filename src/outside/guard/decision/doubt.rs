@@ -23,7 +23,8 @@ pub(in crate::guard) struct WithholdReason {
 pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     ClientWarnedOnce,
-    /// The client has had a second warning, because the first came after its timeout and may never have been read.
+    /// The client has had a second warning, because the first came after its timeout and may never have been read. The
+    /// coordinator puts this in place of `ClientWarnedOnce` when it builds a late warning.
     ClientWarnedTwice,
     /// The earlier call has ended.
     EarlierCallEnds,
@@ -89,7 +90,7 @@ impl DecisionInput<'_> {
     /// Whether the client was left without the outcome of `earlier`, as after a timeout, and so may be retrying it.
     fn is_outcome_in_doubt(&self, earlier: &EarlierCall, relation: RelationToEarlierCall) -> bool {
         let record = &earlier.record;
-        // A call that a person has stopped may have taken effect first.
+        // A call that a person has ended with the client's Stop button may have taken effect first.
         if matches!(earlier.current_state, State::Unknown | State::Stopped) {
             return true;
         }

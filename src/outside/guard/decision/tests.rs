@@ -74,8 +74,8 @@ fn call_with_seen_result(state: State) -> EarlierCall {
     with_record_change(call_whose_client_lacks_outcome(state), |record| record.client_saw_result_at = Some(50))
 }
 
-/// A call whose client knows the outcome, but may still retry, as after "disk full" or a very late success. The
-/// *warning period* is the time after a reply in which the guard expects such a retry.
+/// A call whose client has got the outcome, but may still retry. It got "disk full", or a success so late that it may
+/// already have timed out. The *warning period* is the time after a reply in which the guard expects such a retry.
 fn in_warning_period(state: State) -> EarlierCall {
     with_record_change(call_with_seen_result(state), |record| record.warning_period_ends_at = Some(NOW + 1))
 }
@@ -166,6 +166,7 @@ fn only_a_repeat_is_warned_in_the_warning_period() {
     expected.assert_after(&in_warning_period(State::Failed));
     let late_success = in_warning_period(State::Succeeded);
     expected.assert_after(&late_success);
+    // The tool's own reply was "Still running".
     expected.assert_after(&in_warning_period(State::RepliedStillRunning));
 }
 
@@ -233,6 +234,7 @@ fn an_unseen_result_is_replayed() {
 }
 
 /// The server has asked the user "Confirm?", and call 7 carried the answer "yes". SDKs send a retry without the answer.
+/// So the new request has no `answer_digests`.
 #[test]
 fn a_retry_gets_a_replay_without_repeating_the_users_confirmation() {
     let expected = Expected {

@@ -8,7 +8,7 @@
 //! | Column | Until that time | NULL means |
 //! |---|---|---|
 //! | `replay_until` | A retry may get the stored result. | The result is outdated, as after a later write. |
-//! | `held_until` | A repeat gets a warning, as after an error. | The call has no such *warning period*. |
+//! | `held_until` | A repeat is held back with a warning, as after an error. | There is no such *warning period*. |
 //! | `relevant_until` | New calls are compared with this call. | It is never NULL. |
 //! | `expires_at` | The row is kept. | The call is *unresolved*: it awaits its result, or a person's check. |
 
@@ -25,6 +25,7 @@ use crate::guard::store::{CallPayload, JournalTable, RecordSelector, Result};
 /// The table, within a transaction.
 pub(in crate::guard) struct CallsTable<'a> {
     pub(super) connection: &'a Connection,
+    /// The MCP server behind this guard. The table also holds other guards' calls to other servers.
     pub(super) server: &'a ServerIdentity,
     pub(super) liveness: &'a Liveness,
 }
@@ -44,18 +45,20 @@ impl CallsTable<'_> {
         Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [now])?)
     }
 
-    /// When the guard `process` exits, this deletes its finished calls a few seconds early.
-    pub(super) fn delete_unretried_calls(&self, process: GuardProcessId, now: Timestamp) -> Result<()> {
-        // A call is deleted only if it meets all three conditions.
+    /// Deletes an exiting guard's finished calls now, in case no guard is running when they expire.
+    ///
+    /// A finished call is normally kept for 10 more seconds, in case its client cancels late, or a retry in another
+    /// guard has yet to read the result. This deletes only the calls for which neither can happen.
+    pub(super) fn delete_finished_calls_on_exit(&self, exiting_process: GuardProcessId, now: Timestamp) -> Result<()> {
+        let soon = now + FINISHED_CALL_RETENTION;
         let statement = concat!(
-            // The call would soon expire anyway. It is kept only for a late cancellation, or for a waiting retry.
             "DELETE FROM calls WHERE expires_at <= ?",
-            // The client's latest request came through the exiting guard, so no cancellation can follow.
+            // `waiter` is the guard process that got the call's latest request. Once it exits, nobody can cancel.
             " AND waiter = ?",
-            // That request was the only one, so no retry is waiting in another guard.
+            // `attempt` counts the call's requests. If there was only one, no retry is waiting.
             " AND attempt = 1",
         );
-        self.execute(statement, [now + FINISHED_CALL_RETENTION, process])
+        self.execute(statement, [soon, exiting_process])
     }
 
     fn execute(&self, statement: &str, parameters: impl Params) -> Result<()> {
@@ -72,6 +75,7 @@ impl CallsTable<'_> {
     fn changed_columns(&self, record: &Record) -> Result<Vec<(&'static str, Value)>> {
         let compare = |stored: &Row<'_>| {
             let mut changes = Vec::new();
+            // The values and the stored row both have the order of `RECORD_COLUMNS`.
             let values = row::record_to_values(record, now());
             for (index, (column, value)) in RECORD_COLUMNS.split(", ").zip(values).enumerate() {
                 if stored.get_ref(index)? != ValueRef::from(&value) {
@@ -94,7 +98,8 @@ impl JournalTable for CallsTable<'_> {
         let condition = "server = ? AND tool = ? AND relevant_until > ?";
         let mut records = self.query(condition, params![server, request.tool, request.arrived_at])?;
         if let Some(identity) = &request.identity_digest {
-            // With `--identity`, an operation may run only once, so its record matters even after `relevant_until`.
+            // With `--identity charge=invoice`, the tool `charge` may run only once for each invoice. An earlier call
+            // for the same invoice therefore matters even after its `relevant_until`.
             records.extend(self.query("server = ? AND tool = ? AND identity = ?", [server, &request.tool, identity])?);
         }
         records.sort_by_key(|record| record.id);
@@ -129,8 +134,8 @@ impl JournalTable for CallsTable<'_> {
         Ok(self.connection.last_insert_rowid())
     }
 
-    /// `SQLite` rewrites a page of every index whose column a statement sets, even to the same value. The next flush
-    /// waits for all those pages, so this sets only the columns that have changed.
+    /// Sets only the columns that have changed, which is faster. `SQLite` would otherwise rewrite a page of every
+    /// index, even for a column that keeps its value.
     fn save(&mut self, record: &Record) -> Result<()> {
         let (columns, values): (Vec<_>, Vec<_>) = self.changed_columns(record)?.into_iter().unzip();
         if columns.is_empty() {
@@ -151,7 +156,7 @@ impl JournalTable for CallsTable<'_> {
 
     /// Stops replays after a write that may have undone other calls, as `delete(a)` undoes `create(a)`.
     fn mark_results_outdated_except(&mut self, spared: Option<CallId>) -> Result<()> {
-        // Unlike `!=`, `IS NOT` is true for every row if `spared` is NULL.
+        // If no call is spared, the last test is `id IS NOT NULL`, which matches every row. `!=` would match none.
         let statement =
             "UPDATE calls SET replay_until = NULL WHERE server = ? AND replay_until IS NOT NULL AND id IS NOT ?";
         self.execute(statement, params![self.server.digest, spared])

@@ -47,7 +47,7 @@ const PATTERN_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// `None` if the schema exceeds a limit, or has a reference or a pattern that the dialect needs and we cannot use.
 pub(super) fn rewrite(root: &Value, dialect: Dialect) -> Option<BoundedSchema> {
     let mut rewriter = Rewriter::new(root, dialect);
-    let root_reference = rewriter.child_reference(root)?;
+    let root_reference = rewriter.definition_reference(root)?;
 
     // The sources are a work list, which grows whenever a copied schema has new children.
     let mut definitions = Map::new();
@@ -67,7 +67,8 @@ struct Rewriter<'a> {
     root: &'a Value,
     dialect: Dialect,
     /// Whether the schema has a keyword such as `not`, which turns a failed check into a pass.
-    /// The validator then does not trust a pass if it had to guess the result of any check.
+    /// The validator fails a check that it cannot decide, such as `multipleOf` on a huge number. With such a keyword,
+    /// that could cause a false pass.
     has_negation: bool,
 
     /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
@@ -100,8 +101,8 @@ impl<'a> Rewriter<'a> {
         }
     }
 
-    /// A reference to the definition that will hold the copy of a member's or an item's schema.
-    fn child_reference(&mut self, schema: &'a Value) -> Option<Value> {
+    /// A reference to the definition that will hold the copy of the root or of a child.
+    fn definition_reference(&mut self, schema: &'a Value) -> Option<Value> {
         self.subschemas_left = self.subschemas_left.checked_sub(1)?;
         let number = self.definition_numbers.entry(ptr::from_ref(schema)).or_insert_with(|| {
             self.definition_sources.push(schema);
@@ -176,7 +177,7 @@ impl<'a> Rewriter<'a> {
     /// Refers to a child (rule 2), but copies in place a schema that applies to the same value, as under `allOf`.
     fn copy_subschema(&mut self, kind: KeywordKind, schema: &'a Value, depth: usize) -> Option<Value> {
         match kind {
-            KeywordKind::ChildSchemas | KeywordKind::NamedChildSchemas => self.child_reference(schema),
+            KeywordKind::ChildSchemas | KeywordKind::NamedChildSchemas => self.definition_reference(schema),
             // A list of required names, as in `"dependencies": {"a": ["b"]}`.
             KeywordKind::Dependencies if schema.is_array() => self.copy_literal(schema),
             // `Literal` never arrives here, because a literal has no subschemas.

@@ -17,7 +17,7 @@ use crate::mcp::message::Message;
 impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
-        // The line holds either one message or a batch of messages.
+        // Before routing the line, note which relayed writes have ended. It holds one message or a batch of messages.
         let responses = message.items().filter(|item| item.get("method").is_none());
         for response in responses {
             // After a relayed "delete file", the stored result of an earlier "create file" is out of date, and must

@@ -11,6 +11,8 @@
 //! | "sent" | Never | Never |
 //! | A clear error: "disk full" | During the period | Never |
 //! | A vague error: "Error executing tool" | During and after the period | During the period |
+//!
+//! A vague error does not say what happened, so it never counts as seen.
 
 use super::{DirectoryId, Record, SECOND, State, Timestamp};
 
@@ -20,6 +22,7 @@ impl Record {
     /// Records that a reply, which describes `delivered_state`, reached the client. The reply `is_late` if it came
     /// after the client's presumed timeout.
     pub(super) fn note_reply_delivered(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
+        // The client's request is no longer waiting.
         self.close_request();
 
         // The state can change while the reply is on its way. For example, a person may confirm that the email went

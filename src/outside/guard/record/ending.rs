@@ -11,16 +11,19 @@
 //!
 //! The option `--trust-keys` says that the server honours idempotency keys. A call without a result can then be
 //! *resent* under its key. The *sends* of a call are numbered, and each may get a response.
+//!
+//! A server can also respond with only the ID of a *background task*, whose result the client fetches later.
 
 use super::{GuardProcessId, Record, Resolution, SendOutcome, State};
 
 impl Record {
     /// Whether the response to this send can still change the state.
     pub(super) fn accepts_outcome(&self, send_number: u32, outcome: &SendOutcome) -> bool {
-        // The first success is final. It counts even if it is late, or a person has decided otherwise.
+        // No response changes a success that is already recorded.
         if self.state.is_success() {
             return false;
         }
+        // A new success always counts, even if it is late, or a person has found no effect.
         if outcome.state().is_success() {
             return true;
         }
@@ -31,8 +34,8 @@ impl Record {
 
         match self.state {
             State::Running | State::BackgroundTask => true,
-            // A failure can still turn out to be a timeout. If the server runs the call as a background task, it first
-            // reports only "failed", and gives the error "timed out" when the client fetches the result.
+            // A background task can end in two steps. Its status says "failed", and then its result says "timed out".
+            // The second step must still change the state from `Failed` to `Unknown`.
             State::Failed => *outcome == SendOutcome::Unknown,
             // The call has ended already. If a person has stopped it, for example, an error only describes the
             // cancellation.
@@ -42,15 +45,14 @@ impl Record {
 
     /// Records a response that has passed [`Self::accepts_outcome`].
     pub(super) fn record_outcome(&mut self, outcome: &SendOutcome) {
-        self.state = if self.needs_person_after(outcome) { State::Unknown } else { outcome.state() };
-        // The server may respond with the ID of a background task, whose result the client fetches later.
+        self.state = self.state_after(outcome);
         if let SendOutcome::BackgroundTask { id, lifetime_micros } = outcome {
             self.background_task_id = Some(id.clone());
             self.set_task_lifetime(*lifetime_micros);
         }
 
-        // The next repeat needs a new warning, which describes this outcome. The exception is the reply "Still
-        // running": a model then polls by repeating its request, and should not be warned each time.
+        // Earlier warnings did not describe this outcome, so the next repeat needs a new one. The exception is a tool
+        // whose own reply says "Still running". The model then polls by repeating its request, and is warned only once.
         if self.state != State::RepliedStillRunning {
             self.forget_repeat_warnings();
         }
@@ -58,9 +60,9 @@ impl Record {
         self.mark_result_unseen_by_client();
     }
 
-    /// Whether to store `Unknown` in place of the outcome's own state, so that repeats are refused.
-    const fn needs_person_after(&self, outcome: &SendOutcome) -> bool {
-        match outcome {
+    /// The state that matches the outcome, or `Unknown` if a person must check the call before it is repeated.
+    const fn state_after(&self, outcome: &SendOutcome) -> State {
+        let needs_person = match outcome {
             // The server has done the work, or is still doing it.
             SendOutcome::Success
             | SendOutcome::SuccessButSdkMayThrow
@@ -74,25 +76,28 @@ impl Record {
             // These need a person only after a resend. If send 2 is rejected, send 1 may still have taken effect.
             SendOutcome::Rejected | SendOutcome::NeedsInput | SendOutcome::Stopped => self.is_resent,
             SendOutcome::Unknown => true,
-        }
+        };
+        if needs_person { State::Unknown } else { outcome.state() }
     }
 
-    /// Whether the call ends if a person presses Stop in the client of `stopping_guard`.
+    /// Whether the call ends if a person presses Stop in the client of `stopping_guard`. A running call ends unless
+    /// another client may still want its result.
     ///
-    /// It does unless another client may still want the result. Two clients can wait for one call, each through its own
-    /// guard: the *sender* has sent the call, and the *joiner* has got an identical request since.
+    /// Each client has its own guard process. Usually one guard has both sent the call and got its latest request. But
+    /// after guard A has sent the call, guard B may get an identical request, and wait for the same result.
     pub(super) fn is_ended_by_stop(&self, stopping_guard: GuardProcessId) -> bool {
-        let sender = self.sending_process;
-        let joiner = self.latest_request_process;
-
-        // The record tracks only the latest request, which is the joiner's. For the sender, the best evidence is a flag
-        // that is set when any client of this call gives up.
-        let other_joiner_still_waits = joiner != stopping_guard && self.has_open_request();
-        let other_sender_may_still_wait = sender != stopping_guard && !self.client_may_have_given_up;
-        if other_joiner_still_waits || other_sender_may_still_wait {
+        if self.state != State::Running {
             return false;
         }
-        self.state == State::Running
+        // A's client presses Stop, but B's client is still waiting.
+        if stopping_guard != self.latest_request_process && self.has_open_request() {
+            return false;
+        }
+        // B's client presses Stop. No client has given up so far, so A's client is presumably still waiting.
+        if stopping_guard != self.sending_process && !self.client_may_have_given_up {
+            return false;
+        }
+        true
     }
 
     /// Records a person's finding on whether the call took effect.

@@ -8,9 +8,15 @@
 //! | seen "sent" | means a second email | no longer | after 10 seconds |
 //! | seen "disk full" | may be a retry | for 10 minutes | after 10 minutes |
 //! | missed the response | may be a retry, even much later | until it is deleted | after 7 days |
+//! | got only a vague reply | may be a retry, even much later | until it is deleted | after 7 days |
 //!
-//! The 10 minutes are the *warning period*. The email may have gone out despite the error,
-//! so a repeat in that period gets a warning before it can be sent.
+//! The 10 minutes are the *warning period*. The email may have gone out despite the error, so a repeat in that period
+//! gets a warning before it can be sent.
+//!
+//! A *vague* reply, such as "Error executing tool", may hide a timeout. It does not tell the client what happened, so
+//! the result does not count as seen, and `client_saw_result_at` stays `None`.
+//!
+//! A record is never deleted while it is *unresolved*, as when the call is still running, or a person must check it.
 
 use super::{END_OF_TIME, LONG_AGO, Record, SECOND, State, Timestamp};
 
@@ -27,12 +33,15 @@ impl Record {
         }
 
         let may_still_be_retried = self.client_saw_result_at.is_none();
-        // With `--identity`, the user has said that an operation may run only once, even if its result was seen.
+        // With `--identity charge=invoice`, each invoice may be charged only once, even if the client saw the result.
         let may_run_only_once = self.identity_digest.is_some();
         // A call that was rejected, as with "invalid arguments", had no effect that a repeat could duplicate.
-        if self.state != State::Rejected && (may_still_be_retried || may_run_only_once) {
+        let is_rejected = self.state == State::Rejected;
+        if !is_rejected && (may_still_be_retried || may_run_only_once) {
             return Some(now + LONG_RETENTION);
         }
+
+        // Keep the record for 10 seconds, or until the end of its warning period if that is later.
         let end_of_warning_period = self.warning_period_ends_at.unwrap_or(LONG_AGO);
         Some(end_of_warning_period.max(now + FINISHED_CALL_RETENTION))
     }
@@ -54,8 +63,8 @@ impl Record {
             State::Failed | State::ErrorWithoutCause | State::ReadsLikeTimeout => false,
             // The user has pressed Stop. A warning is normally enough, but options such as `--strict` demand a person.
             State::Stopped => self.needs_person_instead_of_warning(),
-            // The server's final response reports no error. With `--strict`, other calls to the tool are blocked until
-            // the client has seen that response.
+            // The server has responded without an error, and will send nothing more. Only `--strict` then blocks other
+            // calls to the tool, until the client has seen that response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.is_strict && self.client_saw_result_at.is_none()
             }
@@ -65,10 +74,11 @@ impl Record {
     /// When the guard stops comparing new calls with this record, even if the record still exists. This limit does not
     /// apply to a repeat under `--identity`.
     pub(in crate::guard) fn relevant_until(&self) -> Timestamp {
+        // A rejected call had no effect, so it is never compared.
         if self.state == State::Rejected {
             return LONG_AGO;
         }
-        // "Error executing tool" does not tell the client what happened, so even a much later repeat may be a retry.
+        // After a vague reply, the record is compared for as long as it exists.
         if self.state.may_hide_timeout() {
             return END_OF_TIME;
         }

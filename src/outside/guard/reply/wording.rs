@@ -37,9 +37,9 @@ use crate::guard::record::{CallId, SECOND, State, now};
 use crate::mcp::message::Message;
 use crate::mcp::rpc::excerpt;
 
-/// For a result that the model may not have seen.
+/// The longest quotation of a result that the model may not have seen.
 const RESULT_COLUMNS_MAX: usize = 2_000;
-/// For anything that only has to be recognised.
+/// The longest quotation of anything that only has to be recognised.
 const REMINDER_COLUMNS_MAX: usize = 300;
 const LISTED_CALLS_MAX: usize = 20;
 /// Several guards share the journal. This is for a call whose guard had other environment variables.
@@ -84,8 +84,9 @@ fn escalation(call: CallId, journal_path: &Path) -> String {
 
 pub(super) fn warning_text(blocking_calls: &[BlockingCall], journal_path: &Path) -> String {
     let is_repeat = blocking_calls.iter().any(|call| call.reason.relation.is_repeat());
-    let cause = if is_repeat { "it is the same as an earlier one" } else { "of an earlier call to this tool" };
-    let mut text = format!("This call was not sent, because {cause}.\n");
+    let cause =
+        if is_repeat { "because it is the same as an earlier one" } else { "because of an earlier call to this tool" };
+    let mut text = format!("This call was not sent, {cause}.\n");
     for blocking in blocking_calls.iter().take(LISTED_CALLS_MAX) {
         _ = writeln!(text, "{}", describe_blocking_call(blocking));
     }
@@ -95,7 +96,7 @@ pub(super) fn warning_text(blocking_calls: &[BlockingCall], journal_path: &Path)
     text + &next_step(blocking_calls, is_repeat, journal_path)
 }
 
-/// Tells the model what to do. The longest block decides.
+/// Tells the model what to do. The call that blocks for longest decides.
 fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Path) -> String {
     if call_blocking_until(blocking_calls, WithheldUntil::Forever).is_some() {
         return "Do not send it again, because it may run only once. Tell the user that it is done.".to_owned();

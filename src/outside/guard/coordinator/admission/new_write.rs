@@ -1,8 +1,8 @@
 //! The guard has decided that a client's request, such as a first `send_email`, is a new write. This file saves it in
 //! the journal, as a *call*, before it goes to the server.
 //!
-//! Usually the request gets a new [`Record`]. But if an identical call has had no effect, the request *continues* that
-//! call: it takes over the call's idempotency key and record. For example:
+//! Usually the request gets a new [`Record`]. But if an identical call has had no effect so far, the request
+//! *continues* that call: it normally takes over the call's idempotency key and record. For example:
 //!
 //! 1. Call 7 sends an email with the idempotency key "a", and gets no response.
 //! 2. A person finds no email, and tells the guard so. Call 7's state becomes `NotApplied`.
@@ -11,6 +11,9 @@
 //!
 //! A call has also had no effect if the server has only asked "Confirm?". The client then repeats its request with the
 //! answer, and that request continues the call in the same way.
+//!
+//! A *poll* is different. If a tool replies "Still running", the model may repeat its request to ask for news. Each
+//! poll is a new call, and only copies the previous poll's list of warnings.
 
 use super::{Admission, AdmissionStep, find_call};
 use crate::guard::coordinator::{CallBinding, RequestRole};
@@ -33,8 +36,7 @@ impl<Message> Admission<'_, Message> {
         let client = self.settings.client;
         let mut record = self.new_record();
         if let Some(previous_poll) = previous_poll {
-            // The tool has replied "Still running", and the model polls by repeating its request. That looks like a
-            // retry, so the first poll got a warning. Copy the record of that warning, so that later polls get none.
+            // A poll looks like a retry, so the first one got a warning. Remember that, so that later polls get none.
             record.inherit_repeat_warnings(&previous_poll.record, client);
         }
 
@@ -53,27 +55,28 @@ impl<Message> Admission<'_, Message> {
         Ok(())
     }
 
-    /// Saves the request's `record`, normally with the key of the `continued` call and in that call's place.
+    /// Saves the request's new `record`, which normally replaces the record of the `continued` call.
     fn continue_call(&mut self, continued: &Record, record: &mut Record) -> Result<()> {
         choose_key(record, continued, &self.request.incoming);
 
-        // Environment variables hold the credentials, so a call with other variables may be another account's. Its late
-        // response must not answer this request, which therefore gets a record of its own.
-        let may_be_other_account = !continued.has_environment(&self.settings.client.environment);
-        if may_be_other_account {
-            // The request has still taken over the key, in case this is the same client after a restart. Remove the key
-            // from the old record, so that no later email takes it over too.
+        let has_other_env_vars = !continued.has_environment(&self.settings.client.environment);
+        if has_other_env_vars {
+            // The guard cannot tell who is asking, so it must be safe in two cases:
+            // - This is the same client after a restart. It needs the old call's key, to prevent a duplicate.
+            // - This is another account. It needs its own record, so that it never gets the old call's late response.
+            // So the key moves from the old record to a new one. No later request can then take it over too.
             self.journal.save(&Record { key: None, ..continued.clone() })?;
             return self.insert_record(record);
         }
 
         record.id = continued.id;
-        // Keep counting from the old record's numbers. If the new request were number 1 again, a late error or
-        // cancellation of the original request would be applied to it.
+        // A call numbers its requests from the client, and its sends to the server. Keep counting, or a late error for
+        // the original send 1 would be taken for the response to this request.
         record.latest_send_number = continued.latest_send_number;
         record.latest_request_number = continued.latest_request_number;
 
-        // If a person had to check the call, its client may have timed out. Keep watching for a reworded retry.
+        // If a person had to check the call, its client may have timed out. With this flag, even a request with other
+        // arguments counts as a possible retry, until the client has seen the result.
         let was_checked_by_person = continued.state == State::NotApplied;
         if was_checked_by_person {
             record.client_may_have_given_up = true;
@@ -110,27 +113,27 @@ impl<Message> Admission<'_, Message> {
     }
 }
 
-/// Sets `record.key`, which starts as the request's own key. In the example above, call 7 has the key "a":
+/// Replaces the request's own key in `record` with the key of the `continued` call, unless that key has failed twice.
 ///
-/// | A person has found that "a" had no effect | The request is sent with |
-/// |---|---|
-/// | Never, or once | "a" |
-/// | Twice | Another key, because the service may be replaying an error that it has stored under "a" |
+/// A key *fails* each time that a person finds that its call had no effect. After two failures, the service may be
+/// replaying an error that it has stored under the key, so only another key can get through.
 fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
+    // Some tools take no idempotency key.
     if incoming.key.is_none() || continued.key.is_none() {
         return;
     }
 
     let has_just_failed = continued.state == State::NotApplied;
     let has_failed_twice = has_just_failed && continued.has_key_failed_before;
-    if has_failed_twice {
-        // The request keeps its own key. But if that is "a" too, use the fresh key that the guard has generated.
-        if incoming.key == continued.key && incoming.generated_key.is_some() {
-            record.key.clone_from(&incoming.generated_key);
-        }
+    if !has_failed_twice {
+        record.key.clone_from(&continued.key);
+        record.has_key_failed_before = has_just_failed || continued.has_key_failed_before;
         return;
     }
 
-    record.key.clone_from(&continued.key);
-    record.has_key_failed_before = has_just_failed || continued.has_key_failed_before;
+    // The request keeps its own key. But if that is the failed key, it gets a fresh one that the guard has generated.
+    let brings_failed_key = incoming.key == continued.key;
+    if brings_failed_key && incoming.generated_key.is_some() {
+        record.key.clone_from(&incoming.generated_key);
+    }
 }

@@ -21,6 +21,7 @@ impl<Message> Admission<'_, Message> {
     pub(super) fn refuse(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let reason = WithholdReason {
             earlier_call: earlier.record.id,
+            // Only this kind of request is ever refused. Other possible retries get a warning.
             relation: RelationToEarlierCall::RepeatInSameDirectory,
             withheld_until: WithheldUntil::ResolvedByPerson,
         };
@@ -39,7 +40,7 @@ impl<Message> Admission<'_, Message> {
         let mut blocking_calls = Vec::new();
         for mut reason in reasons.iter().rev().copied() {
             // A warning normally promises that the next try will be sent. But a warning after the client's timeout may
-            // never be read, and does not count. It must say that the next try will get another warning.
+            // never be read, and does not count. In case it is read, it must say that the next try will be warned too.
             if has_client_timed_out && reason.withheld_until == WithheldUntil::ClientWarnedOnce {
                 reason.withheld_until = WithheldUntil::ClientWarnedTwice;
             }
@@ -62,7 +63,7 @@ impl<Message> Admission<'_, Message> {
         BlockingCall { reason, earlier: earlier.clone(), is_from_other_environment, payload: CallPayload::default() }
     }
 
-    /// Adds the earlier call's arguments and response to `blocking`. If that shows a result, the journal records it.
+    /// Adds the earlier call's arguments and response to `blocking`, and notes in the journal if a result was quoted.
     fn quote_and_mark_as_quoted(&mut self, blocking: &mut BlockingCall) -> Result<()> {
         let record = &blocking.earlier.record;
         blocking.payload = self.journal.payload(record.id)?;

@@ -9,9 +9,9 @@
 //! | `replay` | has ended | gets the stored result |
 //! | `resend` | has no result, and the user trusts the server to honour keys | is sent under call 7's idempotency key |
 //!
-//! If `set_light(off)` came between the two requests, call 7's result is *outdated*: its success no longer means that
-//! the light is on. The retry must not get that success, so its `sharing` is [`ResultSharing::Denied`]. It still waits
-//! for call 7 to end. The guard then decides on it a second time, and usually answers with a warning.
+//! The parameter `sharing` says whether the retry may get call 7's success. It is [`ResultSharing::Denied`] if, for
+//! example, `set_light(off)` came between the two requests. Call 7's result is then *outdated*, because the light may
+//! be off. Such a retry still waits for call 7 to end, but then usually gets a warning.
 
 use super::{Admission, AdmissionStep};
 use crate::guard::coordinator::{CallBinding, ReplyContent, RequestRole};
@@ -29,8 +29,8 @@ impl<Message> Admission<'_, Message> {
     pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
 
-        // `ReplyContent::Replay` adds the note "This call was not sent". Leave that note out in the rare case that this
-        // is the second decision on the request, and the first decision was to resend it.
+        // `Replay` adds the note "This call was not sent" to the response, and `ServerResponse` adds nothing. The note
+        // would be false if the guard has already tried `resend` for this very request.
         let was_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
@@ -45,12 +45,14 @@ impl<Message> Admission<'_, Message> {
         let mut record = earlier.record.clone();
         let was_previous_request_abandoned = !earlier.is_awaited_by_client && record.client_saw_result_at.is_none();
         if was_previous_request_abandoned {
-            // The client stopped waiting before it saw a result, so its model may also send a reworded retry. This flag
-            // makes the guard watch for that.
+            // With this flag, even a request with other arguments counts as a possible retry, because the model may
+            // have reworded its call.
             record.client_may_have_given_up = true;
-            // Give the server a deadline. If it has not responded by then, the call's outcome counts as unknown. `min`
-            // keeps a further retry from extending that deadline.
-            record.response_overdue_at = record.response_overdue_at.min(self.settings.response_overdue_at(self.now));
+
+            // If the call is still running, the server must respond by this deadline, or the outcome counts as unknown.
+            // A further retry cannot extend the deadline.
+            let server_deadline = self.settings.response_overdue_at(self.now);
+            record.response_overdue_at = record.response_overdue_at.min(server_deadline);
         }
 
         record.begin_request(self.settings.client.process, self.request.client_deadline);
@@ -65,27 +67,29 @@ impl<Message> Admission<'_, Message> {
         // The client has asked again without having an outcome, so assume that it has given up on its first request.
         record.client_may_have_given_up = true;
 
-        // The call is about to run again, so later requests can join it. Keep them from getting a stale result.
-        if sharing == ResultSharing::Denied || self.would_revive_old_call(earlier) {
+        // This call's result: if it is outdated or too old, a later request that joins the call must not get it.
+        if sharing == ResultSharing::Denied || self.is_too_old_to_share(earlier) {
             record.mark_result_outdated();
         }
 
         record.begin_request(self.settings.client.process, self.request.client_deadline);
         record.begin_send(self.settings.client.process);
-        // If the first send never arrived, this one takes effect, and may undo other calls.
+
+        // Other calls' results: they all become outdated, because this send may take effect and undo those calls.
         self.journal.mark_results_outdated_except(Some(record.id))?;
+
         self.journal.save(&record)?;
         self.journal.set_response(record.id, None)?;
         let binding = CallBinding::new(&record, RequestRole::Sender, sharing);
         Ok(AdmissionStep::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
     }
 
-    /// Whether the call has ended, and is too old for its result to answer other requests.
+    /// Whether the call ended as `Unknown`, and started so long ago that its result must not answer other requests.
     ///
     /// For example, yesterday's `backup` ended as `Unknown`. If it is resent today, the server may recognise the key
     /// and return yesterday's result. A request for today's backup must not get that result by joining the call.
-    fn would_revive_old_call(&self, earlier: &EarlierCall) -> bool {
-        let is_too_old_to_replay = earlier.record.replay_until.is_some_and(|until| until <= self.now);
-        earlier.current_state == State::Unknown && is_too_old_to_replay
+    fn is_too_old_to_share(&self, earlier: &EarlierCall) -> bool {
+        let is_replay_period_over = earlier.record.replay_until.is_some_and(|until| until <= self.now);
+        earlier.current_state == State::Unknown && is_replay_period_over
     }
 }

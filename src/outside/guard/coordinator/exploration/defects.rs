@@ -8,10 +8,12 @@
 //! 3. If nothing has gone wrong, it delays no request, and needs no person.
 //!
 //! Each client has its own guard, but the guards record their calls and warnings in one shared journal. Two guards with
-//! different *environment* variables may serve two databases, so neither may use the other's results.
+//! different *environment* variables may serve two databases, so neither may use the other's results. But if a call's
+//! outcome is in doubt, both guards warn about a repeat, because its client may have restarted with other variables.
 //!
-//! `World::new(promised, actual)` starts guards with the setup `actual`, and judges them by the setup `promised`. A
-//! test applies a few events to that world, and [`explore`] then searches everything that can follow.
+//! A [`Setup`] describes the guards' options and the server's behaviour. `World::new(promised, actual)` starts guards
+//! with the setup `actual`, and judges them by the setup `promised`. A test applies a few events to that world, and
+//! [`explore`] then searches everything that can follow.
 //!
 //! Requests are numbered from 0. So are *open sends*, the messages to the server that have no response yet.
 
@@ -31,7 +33,8 @@ pub(super) enum Defect {
     /// The guard reuses a result although another write *ended* later. A slow "light on" ends after "light off", and
     /// the guard still answers a retry of "light off" with the stored success.
     ReplaysAfterOtherWriteEnded,
-    /// The guard sends an identical retry, although it has only warned a request with other arguments.
+    /// The guard counts a warning that answered other arguments. "Light on" has an unclear outcome, and "light off"
+    /// gets a warning. The guard then sends a second "light on", which needed a warning of its own.
     CountsWarningToOtherArguments,
     /// The guard sends a retry, although it has only warned a client in another environment.
     CountsWarningInOtherEnvironment,
@@ -57,12 +60,12 @@ struct WrongOptions {
 
 #[test]
 fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
-    // - `DEFAULT` warns about a possible retry. It assumes that a client reads a result even after its timeout.
+    // - `DEFAULT` warns about a possible retry. It assumes that a result is read even after the client's timeout.
     // - `TRUSTING_KEYS` is like `DEFAULT`, but may resend a call under its first idempotency key.
     // - `KNOWS_CLIENT_TIMEOUT` is like `DEFAULT`, but assumes that the client misses a late result.
     // - `STRICT` is like `KNOWS_CLIENT_TIMEOUT`, but blocks a possible retry until a person has checked.
     let cases = [
-        // The guard resends a call, but the `DEFAULT` server ignores keys.
+        // The guard resends a call under its key, but in the setup `DEFAULT`, the server ignores keys.
         WrongOptions { promised: DEFAULT, actual: TRUSTING_KEYS, problem: "an operation was repeated" },
         // The guard assumes that the client has read a late result.
         WrongOptions { promised: KNOWS_CLIENT_TIMEOUT, actual: DEFAULT, problem: RETRY_WAS_SENT },
@@ -96,6 +99,7 @@ fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
 
 #[test]
 fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
+    // The two clients use different databases, but their guards behave as if there were only one.
     let actual = Setup { requests_max: 2, guard_count: 2, ..DEFAULT };
     let promised = Setup { has_two_environments: true, ..actual };
     let mut world = World::new(promised, actual);
@@ -117,7 +121,8 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
 const POSSIBLE_TIMEOUT: [Event; 2] =
     [LIGHT_ON, Event::Respond { open_send: 0, response: ResponseKind::ReadsLikeTimeout }];
 
-/// Searches on from the events in `start`. The search must pass without the defect, and fail with it.
+/// Applies the events in `start`, and searches everything that can follow. The search must pass without the defect.
+/// With the defect, it must fail with a message that starts with `problem`.
 fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     let explore_with = |planted_defect| {
         let mut world = World::new(setup, Setup { planted_defect, ..setup });
@@ -126,7 +131,8 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     };
     explore_with(None).unwrap();
     let violation = explore_with(Some(defect)).unwrap_err();
-    // The search stops at its first violation, and a defect may cause `RETRY_WAS_SENT` before it causes `problem`.
+    // A defect may also let a possible retry through without a warning. The search stops at its first violation, so
+    // accept that message too.
     assert!(violation.starts_with(problem) || violation.starts_with(RETRY_WAS_SENT), "{defect:?}: {violation}");
 }
 
@@ -144,8 +150,8 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() 
         LIGHT_ON,
         // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
         Event::PersonStops { request: 0 },
-        // A guard recognises its own warnings by its process id. A restart changes that id, so guard 0 must compare
-        // environments instead. The defect breaks that comparison.
+        // Restart guard 0, so that the defect can show. Until then, it counts only the warnings of its own process.
+        // Afterwards, it must tell from a warning's environment whether that warning went to its client.
         Event::Crash { guard: 0 },
     ];
     // The search must find the rest. Client 1 makes the same request, and guard 1 warns it. Client 0 then retries, and
@@ -153,7 +159,8 @@ fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() 
     assert_found(Defect::CountsWarningInOtherEnvironment, setup, &start, "an operation was repeated");
 }
 
-/// The guard must never assume that a client has read a warning that came after the client's timeout.
+/// A reply is late if it comes after the client's timeout. `DEFAULT` counts a late *result* as read. But a late
+/// *warning* must never count as read, because that would let a duplicate through.
 #[test]
 fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
     let start = [

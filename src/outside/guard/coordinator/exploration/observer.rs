@@ -2,7 +2,7 @@
 //! what the clients, the server and a person can observe, never reads the guards' journal, and checks three promises:
 //!
 //! - [`no_silent_repeat`]: the tool does not run again for a client that has had neither its result nor a warning.
-//! - [`no_lost_write`]: a new request is not answered with an old result that may no longer be true.
+//! - [`no_lost_write`]: a request that should run the tool does not get an outdated result instead.
 //! - [`no_trouble`]: if nothing has gone wrong, the guard delays nothing and asks nobody.
 //!
 //! | Term | Seen by | Meaning |
@@ -16,7 +16,7 @@
 //!
 //! 1. [`Observer::make_request`]: a client makes request 0.
 //! 2. [`Observer::server_receives`]: the server runs the tool, which is write 0.
-//! 3. [`Observer::cancel_on_timeout`]: the client gives up, so write 0 is among its `unknown_outcomes`.
+//! 3. [`Observer::cancel_on_timeout`]: the client gives up, so write 0 is added to `ever_in_doubt`.
 //! 4. The client makes request 1. If the guard answers with a warning, [`Observer::reply`] notes that the client was
 //!    `warned_about` write 0. If the guard lets the tool run instead, `server_receives` reports a silent repeat.
 //!
@@ -72,7 +72,7 @@ impl ResponseKind {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum RequestStatus {
     Waiting,
-    /// The reply is on its way. Until the next request is made, the client may still time out and drop this reply.
+    /// The reply is on its way. The checker lets the client time out and drop it, until the next request is made.
     JustAnswered,
     /// The client gave up without saying so.
     TimedOut,
@@ -97,7 +97,7 @@ pub(super) struct Request {
     /// What the client knew when it made this request.
     known_when_made: ClientKnowledge,
     /// A copy of [`Observer::outdated_writes`] from the time at which the client made this request.
-    outdated_writes_when_made: WriteSet,
+    writes_already_outdated: WriteSet,
     /// Whether the server has run the tool for this request, and not only looked up its key.
     has_executed: bool,
     /// What the client learned from this request's reply, or from the lack of one.
@@ -142,7 +142,7 @@ pub(super) struct Observer {
     running_writes: WriteSet,
     /// The writes whose result must no longer answer a new request. There are two causes:
     ///
-    /// - Something else has since reached the server or ended there, and may have undone the write. After `create(a)`
+    /// - Another call has since been sent or has finished, and may have undone the write. After `create(a)`
     ///   and `delete(a)`, the first "created" must not answer another `create(a)`.
     /// - A warning quotes its result. A client that reads the result and still asks again wants a new write.
     outdated_writes: WriteSet,
@@ -261,7 +261,7 @@ impl Observer {
         self.writes[write].directory == self.directory(guard)
     }
 
-    fn is_same_environment(&self, write: usize, guard: usize) -> bool {
+    fn has_same_env_vars(&self, write: usize, guard: usize) -> bool {
         self.writes[write].environment == self.environment(guard)
     }
 
@@ -272,7 +272,7 @@ impl Observer {
     fn is_identical(&self, write: usize, request: &Request) -> bool {
         self.has_arguments(write, request.arguments_index)
             && self.is_same_directory(write, request.guard)
-            && self.is_same_environment(write, request.guard)
+            && self.has_same_env_vars(write, request.guard)
     }
 
     fn all_writes(&self) -> WriteSet {

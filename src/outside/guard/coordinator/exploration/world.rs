@@ -4,6 +4,9 @@
 //! A [`World`] plays the clients, the server and the person around real [`Coordinator`]s, which make the guards'
 //! decisions. It reports everything to an [`Observer`], which returns an error if a guard breaks a promise.
 //!
+//! Up to two guards run side by side, one for each client. They may have different working directories, as for two
+//! projects, or different environment variables, as for two databases.
+//!
 //! Five things are numbered. For example, a client asks for an email, times out and retries. Its guard runs with
 //! `--trust-keys`, and so passes the retry to the server under the first idempotency key:
 //!

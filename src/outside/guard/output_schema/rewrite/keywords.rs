@@ -1,5 +1,5 @@
-//! Translates the keywords of a tool's output schema into standard JSON Schema (draft 2020-12), so that the copy
-//! accepts what one MCP SDK accepts. With that copy, the guard predicts whether the SDK will throw on a result.
+//! Copies a tool's output schema, and translates its keywords into standard JSON Schema (draft 2020-12). The copy
+//! accepts what one MCP SDK accepts, so the guard can predict whether that SDK will throw on a result.
 //!
 //! Most keywords are copied unchanged. But to the TypeScript SDK, for example, `{"type": "string", "nullable": true}`
 //! means `{"type": ["string", "null"]}`.
@@ -36,8 +36,8 @@ impl<'a> Rewriter<'a> {
 
         // Some keywords make certain values undecidable. `multipleOf` does so for a number above 2⁵³, which JavaScript
         // rounds.
-        if let Some(decidable_values) = quirks::decidable_values(self.dialect, keyword, value) {
-            copy.mark_undecidable_unless(decidable_values);
+        if let Some(decidable_schema) = quirks::decidable_values(self.dialect, keyword, value) {
+            copy.mark_undecidable_unless(decidable_schema);
         }
 
         match keyword {

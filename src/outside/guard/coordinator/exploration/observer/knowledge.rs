@@ -9,7 +9,7 @@
 //! |---|---|
 //! | reads "sent" | `successes` |
 //! | reads "no such contact" | `apparent_failures` |
-//! | times out | `unknown_outcomes` |
+//! | times out | `ever_in_doubt` |
 //! | asks for "Hi", and gets the warning "Not sent, because write 0 may have taken effect" | `warned_about` |
 //! | asks for "Hello" again, and gets that warning | `warned_about` and `warned_about_on_repeat` |
 //!
@@ -23,19 +23,20 @@ use crate::guard::coordinator::ReplyContent;
 pub(super) struct ClientKnowledge {
     /// The writes whose operation the client has seen succeed.
     pub(super) successes: WriteSet,
-    /// The writes whose result may look like a failure to the client. Usually that result is an ordinary error, such as
-    /// "no such contact". A success after the client's timeout counts too, as the model may only see the timeout.
+    /// The writes that got an ordinary error, such as "no such contact". `requests.rs` also adds a write whose success
+    /// came after the client had timed out.
     pub(super) apparent_failures: WriteSet,
-    /// The writes that the client has a reason to retry, such as a timeout.
-    pub(super) unknown_outcomes: WriteSet,
+    /// The writes for which the client was ever left without an outcome, as by a timeout. A write stays in this set
+    /// even if a later reply adds it to another.
+    pub(super) ever_in_doubt: WriteSet,
     /// The writes that a warning has named.
     pub(super) warned_about: WriteSet,
-    /// The part of `warned_about` for which the warned request had the same arguments as the write.
+    /// The writes that a warning has named in reply to a *repeat*, a request with the same arguments as the write.
     pub(super) warned_about_on_repeat: WriteSet,
 }
 
 impl Observer {
-    /// What the client of `guard` is taken to know.
+    /// What the client of `guard` is taken to know, from the replies to both clients so far.
     pub(super) fn knowledge(&self, guard: usize) -> ClientKnowledge {
         let mut known = ClientKnowledge::default();
         for request in &self.requests {
@@ -43,33 +44,32 @@ impl Observer {
             // The journal says that a result was delivered, but not to whom. So an outcome counts for both clients.
             known.successes.extend(knowledge_gained.successes);
             known.apparent_failures.extend(knowledge_gained.apparent_failures);
-            known.unknown_outcomes.extend(knowledge_gained.unknown_outcomes);
+            known.ever_in_doubt.extend(knowledge_gained.ever_in_doubt);
 
             // A warning counts only for a client that may have got it.
-            let warning_counts = |write| self.may_be_warned_client(guard, request.guard, write);
-            known.warned_about.extend(knowledge_gained.warned_about.filter(warning_counts));
-            known.warned_about_on_repeat.extend(knowledge_gained.warned_about_on_repeat.filter(warning_counts));
+            let warning_guard = request.guard;
+            let does_warning_apply = |write| self.may_be_warned_client(guard, warning_guard, write);
+            known.warned_about.extend(knowledge_gained.warned_about.filter(does_warning_apply));
+            known.warned_about_on_repeat.extend(knowledge_gained.warned_about_on_repeat.filter(does_warning_apply));
         }
         known
     }
 
     /// Whether the client of `guard` may be the one that `warning_guard` has warned about `write`. Clients have no ID,
     /// so this is a guess from their directories and environments.
-    ///
-    /// | The write was made with | The client now has | The warning went to | Is it the warned client? |
-    /// |---|---|---|---|
-    /// | `DB=a` | `DB=a` | `DB=a` | Yes |
-    /// | `DB=a` | `DB=a` | `DB=b` | No |
-    /// | `DB=a` | `DB=b` | Either | Assume so, because some clients change a variable at every restart |
     fn may_be_warned_client(&self, guard: usize, warning_guard: usize, write: usize) -> bool {
         if self.directory(warning_guard) != self.directory(guard) {
             return false;
         }
 
-        let client_environment = self.environment(guard);
-        let was_warning_in_client_environment = self.environment(warning_guard) == client_environment;
-        let may_change_its_variables = client_environment != self.writes[write].environment;
-        was_warning_in_client_environment || may_change_its_variables
+        if self.environment(warning_guard) == self.environment(guard) {
+            return true;
+        }
+
+        // The warning went to another environment, so it was normally someone else's. The exception is a client that
+        // changes a variable at every restart, and could otherwise never count as warned. This may be such a client if
+        // its variables also differ from those with which the write was made.
+        !self.has_same_env_vars(write, guard)
     }
 
     /// What a client learns if it reads this answer to its request. `Err` describes a bug in the guard.
@@ -98,12 +98,13 @@ impl Observer {
                     ResponseKind::OrdinaryError if !self.setup.safety.is_strict => {
                         learned.apparent_failures = WriteSet::only(write);
                     }
-                    // Any other response, such as "timed out", is a reason to retry. With `--strict`, every error is.
-                    _ => learned.unknown_outcomes = WriteSet::only(write),
+                    // Any other response, such as "timed out", leaves the write in doubt. With `--strict`, an ordinary
+                    // error does too.
+                    _ => learned.ever_in_doubt = WriteSet::only(write),
                 }
             }
-            // No response is stored, but a person has confirmed the effect. `label.call` is the write's entry in the
-            // journal.
+            // The guard has no response to replay, and reports that a person has confirmed the effect. A *call* is an
+            // entry in the journal, and usually has one write.
             ReplyContent::Replay(label, None) => learned.successes = self.writes_of_call(label.call),
             ReplyContent::WithheldWithWarning(blocking_calls) => {
                 let arguments_index = self.requests[request].arguments_index;
@@ -119,7 +120,7 @@ impl Observer {
             | ReplyContent::RefusedUntilResolved(_)
             | ReplyContent::EndedElsewhereAndDeleted
             | ReplyContent::JournalUnavailable(_) => {
-                learned.unknown_outcomes = identical;
+                learned.ever_in_doubt = identical;
             }
         }
         Ok(learned)

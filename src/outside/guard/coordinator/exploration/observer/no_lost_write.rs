@@ -5,15 +5,18 @@
 //! the third request, the light would stay off. A result that must no longer answer a new request is *outdated*.
 //!
 //! In the checker, a *write* is one execution of the tool, and a *call* is its entry in the guard's journal.
+//!
+//! A warning or a refusal can also contain old results. It quotes its *blocking calls*, the earlier calls because of
+//! which the request was not sent.
 
 use super::{Observer, PromiseResult, ResponseKind, WriteSet};
 use crate::guard::coordinator::{BlockingCall, ReplyContent};
 use crate::guard::decision::RelationToEarlierCall;
 
 impl Observer {
-    /// Fails if the answer reports a success, although the requested write may not be in effect.
-    pub(super) fn check_no_lost_write(&self, request_index: usize, answer: &ReplyContent) -> PromiseResult {
-        let answering_call = match answer {
+    /// Fails if the reply reports a success, although the requested write may not be in effect.
+    pub(super) fn check_no_lost_write(&self, request_index: usize, reply: &ReplyContent) -> PromiseResult {
+        let answering_call = match reply {
             // The server's response to this request, to a running call that it waited for, or to a finished call.
             ReplyContent::ServerResponse(text)
             | ReplyContent::JoinedCallResponse(_, text)
@@ -42,9 +45,9 @@ impl Observer {
         // The guard has reused the success of an earlier call. That is right only if the call has an identical write,
         // whose result was not yet outdated when the client made this request. If the call ran more than once, any of
         // its writes will do, because the journal keeps one result for the whole call.
-        let justifies_answer =
-            |write| self.is_identical(write, request) && !request.outdated_writes_when_made.contains(write);
-        if self.writes_of_call(answering_call).any(justifies_answer) {
+        let justifies_reply =
+            |write| self.is_identical(write, request) && !request.writes_already_outdated.contains(write);
+        if self.writes_of_call(answering_call).any(justifies_reply) {
             return Ok(());
         }
         Err("a write was lost, because another call's result answered it")
@@ -55,9 +58,9 @@ impl Observer {
     pub(super) fn check_no_result_from_other_environment(
         &self,
         request_index: usize,
-        answer: &ReplyContent,
+        reply: &ReplyContent,
     ) -> PromiseResult {
-        for blocking in blocking_calls(answer) {
+        for blocking in blocking_calls(reply) {
             let quotes_response = blocking.payload.response.is_some();
             if quotes_response && self.is_from_other_environment(blocking, request_index) {
                 return Err("a result from another environment was quoted");
@@ -67,9 +70,9 @@ impl Observer {
     }
 
     /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded".
-    pub(super) fn results_quoted_in_warning(&self, request_index: usize, answer: &ReplyContent) -> WriteSet {
+    pub(super) fn results_quoted_in_warning(&self, request_index: usize, reply: &ReplyContent) -> WriteSet {
         let mut quoted = WriteSet::NONE;
-        for blocking in blocking_calls(answer) {
+        for blocking in blocking_calls(reply) {
             // The guard also hides a result from another working directory, which may belong to another project.
             let is_from_other_directory = blocking.reason.relation == RelationToEarlierCall::RepeatInOtherDirectory;
             let is_result_hidden = is_from_other_directory || self.is_from_other_environment(blocking, request_index);
@@ -82,12 +85,12 @@ impl Observer {
 
     fn is_from_other_environment(&self, blocking: &BlockingCall, request_index: usize) -> bool {
         let guard = self.requests[request_index].guard;
-        self.writes_of_call(blocking.earlier.record.id).any(|write| !self.is_same_environment(write, guard))
+        self.writes_of_call(blocking.earlier.record.id).any(|write| !self.has_same_env_vars(write, guard))
     }
 }
 
-fn blocking_calls(answer: &ReplyContent) -> &[BlockingCall] {
-    match answer {
+fn blocking_calls(reply: &ReplyContent) -> &[BlockingCall] {
+    match reply {
         ReplyContent::WithheldWithWarning(blocking_calls) => blocking_calls,
         ReplyContent::RefusedUntilResolved(blocking) => std::slice::from_ref(blocking.as_ref()),
         _ => &[],

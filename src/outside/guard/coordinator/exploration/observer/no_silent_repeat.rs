@@ -1,21 +1,30 @@
 //! The guard promises not to run a tool again unless the client has had the earlier result or a warning. The guard's
 //! model checker, a test with simulated clients, checks that promise whenever the tool is about to run.
 //!
-//! A *write* is one execution of the tool. Suppose that write 0 emails "Hello". A later request is a *repeat* if it has
-//! the same arguments. It is a *possible retry*, whatever its arguments, if the client was left without an outcome:
+//! There are up to two clients, each with its own guard. They may differ in their working directory, as for two
+//! projects. Independently, they may differ in their environment variables, as for two databases.
 //!
-//! | The client got | It now asks for | The request is | The tool normally may run |
+//! A *write* is one execution of the tool. A new request can duplicate an earlier write in two ways. Each has its own
+//! check, and a request that fits both descriptions must pass both:
+//!
+//! - A *repeat* has the same arguments and the same directory as the write.
+//! - A *possible retry* follows a write that was left in doubt, as by a timeout. It has the same directory or the same
+//!   arguments, or both.
+//!
+//! Suppose that write 0 emails "Hello":
+//!
+//! | The client got | The new request | It is | The tool normally may run |
 //! |---|---|---|---|
 //! | "sent" | Anything | A new operation | At once |
 //! | "no such contact" | "Hi" | A new operation | At once |
 //! | "no such contact" | "Hello" | A repeat | After a warning |
 //! | A timeout | "Hi" | A possible retry | After a warning |
-//! | A timeout | "Hello" | A repeat and a possible retry | Not even after a warning: `may_send_repeat` forbids it |
+//! | A timeout | "Hello" | A repeat and a possible retry | Not even after a warning |
+//! | A timeout | "Hello", from another directory | A possible retry | After a warning |
+//! | A timeout | "Hi", from another directory | A new operation | At once |
 //!
-//! There are up to two clients, each with its own guard. They may differ in their working directory, as for two
-//! projects, or in their environment variables, as for two databases.
-//!
-//! Below, `write` is always the earlier write, and `request` is the new request for which the tool is about to run.
+//! Below, `write` is always the earlier write, and `request` is the new request. `request.known_when_made` holds the
+//! outcomes that either client had got before that request, and the warnings that its own client may have got.
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 
@@ -50,13 +59,14 @@ impl Observer {
         if known.successes.contains(write) {
             return false;
         }
-        if self.is_same_environment(write, request.guard) {
+        if self.has_same_env_vars(write, request.guard) {
             return true;
         }
 
-        // A write from another environment is normally someone else's. But if it went wrong, and nobody waits for it
-        // any more, its client may have restarted with other variables, and be retrying now.
-        let went_wrong = known.unknown_outcomes.contains(write) || known.apparent_failures.contains(write);
+        // A write with other environment variables is normally someone else's. The exception is a client that has
+        // restarted with new variables, and is now retrying. That is possible if the write went wrong, and nobody still
+        // waits for it.
+        let went_wrong = known.ever_in_doubt.contains(write) || known.apparent_failures.contains(write);
         let is_awaited =
             self.requests.iter().any(|other| other.status == RequestStatus::Waiting && self.is_identical(write, other));
         went_wrong && !is_awaited
@@ -66,7 +76,7 @@ impl Observer {
         self.has_arguments(write, request.arguments_index) && self.is_same_directory(write, request.guard)
     }
 
-    /// A write counts as over once a person has checked its effect, or has pressed Stop in the client.
+    /// Whether the server has yet to respond, and no person has ended the wait by checking the effect or pressing Stop.
     fn is_still_running(&self, write: usize) -> bool {
         self.running_writes.contains(write)
             && !self.has_person_checked(write)
@@ -87,11 +97,11 @@ impl Observer {
         known.warned_about_on_repeat.contains(write) && self.is_warning_enough_for_repeat(write, request)
     }
 
-    /// The guard should answer a repeat with the write's result. This lists the cases in which that result is of no
-    /// use, so that the guard may warn the client and then run the tool again.
+    /// Whether the tool may run again for a repeat whose client has been warned. It may only if the guard cannot
+    /// usefully answer with the earlier write's result.
     fn is_warning_enough_for_repeat(&self, write: usize, request: &Request) -> bool {
         // The client cannot be given the write's result, which may be for another database.
-        if !self.is_same_environment(write, request.guard) {
+        if !self.has_same_env_vars(write, request.guard) {
             return true;
         }
         // The result is out of date, for example because a later write may have undone the effect.
@@ -112,7 +122,7 @@ impl Observer {
     }
 
     fn is_possible_retry(&self, write: usize, request: &Request) -> bool {
-        if !request.known_when_made.unknown_outcomes.contains(write) {
+        if !request.known_when_made.ever_in_doubt.contains(write) {
             return false;
         }
         // In the write's directory, any arguments are suspected. In another directory, only identical ones are.
@@ -124,7 +134,8 @@ impl Observer {
         if self.must_wait_for_person(write) {
             return false;
         }
-        // The client timed out, but has since got a result, such as "no such contact". Its request may be a correction.
+        // The write was in doubt, but a result such as "no such contact" has arrived since. The request may be a
+        // correction, so this check demands no warning.
         if known.apparent_failures.contains(write) {
             return true;
         }

@@ -1,18 +1,23 @@
 //! The guard's model checker is a test with simulated clients. This file follows each of their requests, and notes what
-//! the guard may assume that the client knows about the *writes*, which are the executions of the tool.
+//! the client learns from it. The checker later uses those notes to judge the guard's decisions.
 //!
 //! For example, a client asks for an email. Its request is `Waiting`, then `JustAnswered` while the reply is on its
-//! way, and then `Done`. The write is added to one of the sets in [`ClientKnowledge`]:
+//! way, and then `Done`. If the client gives up without telling the guard, the request is `TimedOut`, and any reply to
+//! it is *late*.
 //!
-//! | The client | Set | Without a warning, the guard may then send |
+//! A *write* is one execution of the tool. [`ClientKnowledge`] consists of sets of writes:
+//!
+//! | The client | The write is added to | Without a further warning, the guard may then send |
 //! |---|---|---|
 //! | reads "sent" | `successes` | Any email |
-//! | reads "no such contact" | `apparent_failures` | Only a different email |
-//! | times out | `unknown_outcomes` | No email, as even a different one may be a reworded retry |
+//! | reads "no such contact", or gets a late result | `apparent_failures` | A different email |
+//! | gets a warning about the write | `warned_about` | A different email |
+//! | times out | `ever_in_doubt` | No email, as even a different one may be a reworded retry |
 //!
-//! If the client gives up without telling the guard, its request is `TimedOut`, and any reply to it is *late*.
+//! A write can be in several sets, as after a timeout and then a late result. The first matching row then applies.
 //!
-//! The guard may ask a person to check a write only after *trouble*, such as a timeout or a crash.
+//! This file also notes two other things. A write is *outdated* once the guard must no longer reuse its result.
+//! *Trouble* is an event such as a timeout or a crash, without which the guard must not ask a person to check a write.
 
 use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, WriteSet};
 use crate::guard::coordinator::ReplyContent;
@@ -29,7 +34,7 @@ impl Observer {
             made_at,
             status: RequestStatus::Waiting,
             known_when_made,
-            outdated_writes_when_made: self.outdated_writes,
+            writes_already_outdated: self.outdated_writes,
             has_executed: false,
             knowledge_gained: ClientKnowledge::default(),
         });
@@ -55,7 +60,7 @@ impl Observer {
                 request.knowledge_gained = conveyed;
                 request.status = RequestStatus::JustAnswered;
             }
-            // By default, the guard only guesses when the client times out, so a late reply still counts in part.
+            // By default, the guard does not know the client's real timeout, and may assume that a late reply is read.
             RequestStatus::TimedOut if self.setup.assumes_late_replies_are_read => {
                 request.learn_from_late_reply(conveyed);
             }
@@ -121,10 +126,10 @@ impl Observer {
         let Request { known_when_made, knowledge_gained, .. } = &mut self.requests[index];
         // The client cannot tell which write was made for this request. So every identical write now has an unknown
         // outcome, unless the client had seen that write succeed before it made the request.
-        knowledge_gained.unknown_outcomes = identical.filter(|write| !known_when_made.successes.contains(write));
+        knowledge_gained.ever_in_doubt = identical.filter(|write| !known_when_made.successes.contains(write));
 
-        // If a result was on its way, the client drops it. Warnings are not erased: a guard that has sent its warning
-        // before the timeout has kept its promise, even if the client drops that warning.
+        // If a result was on its way, the client drops it. `warned_about` stays as it is, because the guard only
+        // promises to send its warning before the timeout.
         knowledge_gained.successes = WriteSet::NONE;
         knowledge_gained.apparent_failures = WriteSet::NONE;
     }
@@ -133,14 +138,15 @@ impl Observer {
     /// again, so that more states are equal, and the model checker has fewer to visit.
     pub(in super::super) fn forget_unneeded_knowledge(&mut self, unanswered_requests: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
-            // Keep the failures. A waiting request may still run the tool, and the observer reads them at that point.
+            // Keep the failures. If a waiting request still runs the tool, the observer notes which failures that write
+            // may fix.
             request.knowledge_gained = ClientKnowledge {
                 apparent_failures: request.knowledge_gained.apparent_failures,
                 ..ClientKnowledge::default()
             };
             if !unanswered_requests.contains(&index) {
                 request.known_when_made = ClientKnowledge::default();
-                request.outdated_writes_when_made = WriteSet::NONE;
+                request.writes_already_outdated = WriteSet::NONE;
                 request.has_executed = false;
             }
         }
@@ -148,18 +154,17 @@ impl Observer {
 }
 
 impl Request {
-    /// Notes a reply that came after the client's timeout. A late result lets a different email through, but the same
-    /// email still needs a warning.
+    /// Notes a reply that came after the client's timeout.
     fn learn_from_late_reply(&mut self, reply: ClientKnowledge) {
         // The reply does not erase the timeout, which the client may already have reported to its model.
-        let mut unknown_outcomes = self.knowledge_gained.unknown_outcomes;
-        unknown_outcomes.extend(reply.unknown_outcomes);
+        let mut ever_in_doubt = self.knowledge_gained.ever_in_doubt;
+        ever_in_doubt.extend(reply.ever_in_doubt);
 
-        // `apparent_failures` is the set that lets only a different email through, so even a late "sent" goes there.
+        // Even a late "sent" may look like a failure, because the model may have seen only the timeout.
         let mut apparent_failures = reply.apparent_failures;
         apparent_failures.extend(reply.successes);
 
-        // A late warning is not recorded. The client may have missed it, and must be warned again.
-        self.knowledge_gained = ClientKnowledge { apparent_failures, unknown_outcomes, ..ClientKnowledge::default() };
+        // `warned_about` stays empty. The client may have missed a late warning, and must be warned again.
+        self.knowledge_gained = ClientKnowledge { apparent_failures, ever_in_doubt, ..ClientKnowledge::default() };
     }
 }
