@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::evidence::secrets::Masker;
 use crate::lab::engine::Engine;
-use crate::lab::options::Options;
+use crate::lab::options::{MatchOption, Options};
 
 /// The settings of the command line that [`Options`] keeps private. The default is what a user of the library gets.
 #[derive(Clone, Debug, Default)]
@@ -39,8 +39,11 @@ impl CommandOptions {
     pub fn apply_to(self, options: &mut Options) {
         options.at_most_once = self.at_most_once;
         options.error_body = self.error_body;
-        options.has_default_match = self.has_match_option == Some(false);
-        options.has_explicit_match = self.has_match_option == Some(true);
+        options.match_option = match self.has_match_option {
+            Some(true) => MatchOption::Passed,
+            Some(false) => MatchOption::Omitted,
+            None => MatchOption::NoCommandLine,
+        };
         options.has_default_contract = self.contract == ContractChoice::Omitted;
         options.has_explicit_keyed_contract = self.contract == ContractChoice::Keyed;
     }

@@ -305,9 +305,9 @@ impl Engine {
     /// Records the client's reported status.
     pub fn report(&self, report: Report) {
         self.update(|state| {
-            // Suppose that a fault delays a request by 90 s, and the client polls for its effect for up to 120 s. The
-            // client then never has to decide whether to resend, so the run tests too little. A sign of this is that no
-            // request is in flight at the time of the report.
+            // This flag matters only after a delay. Suppose that a fault delays a request by 90 s, and the client polls
+            // for its effect for up to 120 s. The request then arrives before the report, so the client never has to
+            // decide whether to resend, and the run tests too little.
             let is_request_in_flight = state.simulator.last_request_due().is_some();
             state.current_run.had_all_requests_arrived_at_report = !is_request_in_flight;
             state.simulator.report(AgentId::default(), report);
@@ -352,10 +352,11 @@ impl Engine {
         self.reset(Some(setup));
     }
 
-    /// Call this when starting the client's command.
+    /// Makes the lab check this run for missing writes, if an earlier run had a write. Call this when starting the
+    /// client's command.
     ///
     /// A client may remember that it placed its order in an earlier run, and not send the order again. The new run
-    /// would then test nothing. So if an earlier run had a write, the lab checks this run for missing writes.
+    /// would then test nothing.
     pub(super) fn expect_earlier_writes_again(&self) {
         let mut state = self.lock();
         state.current_run.expects_earlier_writes_again = state.has_write_in_earlier_run;

@@ -52,7 +52,8 @@ impl Proxy {
         let options = engine.options();
         let upstream_client = Client::new(&upstream.address, options.ca_cert.as_deref())?;
 
-        // There are three ways to count the upstream's effects. The first that the user has configured applies.
+        // The upstream's effects are counted by an HTTP query, a shell command or an MCP tool. The first of these that
+        // the user has configured applies.
         let query_counter = upstream.count.map(|query| Counter::http(upstream_client.clone(), query));
         let command_counter = options.count_command.as_ref().map(|command| Counter::command(command, &options.pointer));
         let tool_counter = options.mcp.count_tool.clone().map(ToolCounter::new);
@@ -62,6 +63,7 @@ impl Proxy {
         let meter = EffectMeter::new(engine.clone(), counter, IN_FLIGHT_TIMEOUT);
         let forwarder = Forwarder { upstream_client, engine };
         Ok(Self {
+            // `struck` is the released name for the patterns of `--match`.
             match_patterns: upstream.struck,
             mcp: Arc::new(McpProxy::new(forwarder.clone(), Arc::clone(&meter), tool_counter)),
             http: Arc::new(HttpProxy { forwarder: forwarder.clone(), meter }),
@@ -83,22 +85,14 @@ impl Proxy {
             let message = "CONNECT is not supported; use the lab's URL as the service's base URL";
             return Ok(into_reply(format.response(&ApiError::other(StatusCode::NOT_IMPLEMENTED, message))));
         }
+        // A fault can end a client's MCP session. Later requests in that session are then refused.
         if let Some(reply) = self.mcp.refuse_ended_session(&head) {
             return Ok(reply);
         }
 
         let matches_route = self.patterns_for_route(&head).next().is_some();
         if !matches_route || headers::is_websocket(&head.headers) {
-            if self.is_overlooked_write(&head) {
-                self.forwarder.engine.record_unmatched_put_patch_or_delete();
-            }
-            let possible_retry = self.forwarder.engine.check_for_retry_on_wrong_path(&head);
-            let reply = self.forwarder.pass_through(&head, body).await?;
-            if let Some(retry) = possible_retry {
-                self.forwarder.engine.end_unmatched_retry(&retry, &reply);
-            }
-            // An MCP client may fetch the result of an earlier tool call with a GET, which also passes through here.
-            return Ok(self.mcp.watch_for_tool_results(&head, reply));
+            return self.pass_unmatched_through(&head, body).await;
         }
 
         // `attempt` records the request, so that the engine can compare a retry with its first attempt.
@@ -107,13 +101,32 @@ impl Proxy {
         attempt.end(reply)
     }
 
+    /// Streams a request to the upstream without a fault, and records any sign that it should have been tested.
+    async fn pass_unmatched_through(&self, head: &Parts, body: Incoming) -> io::Result<Reply> {
+        let engine = &self.forwarder.engine;
+        if self.is_overlooked_write(head) {
+            engine.record_unmatched_put_patch_or_delete();
+        }
+
+        // After `POST /orders` fails, a client may fall back to `POST /backup/orders`. If `--match` leaves that route
+        // out, this *unmatched retry* could make a duplicate that the lab does not see.
+        let unmatched_retry = engine.record_if_unmatched_retry(head);
+        let reply = self.forwarder.pass_through(head, body).await?;
+        if let Some(retry) = unmatched_retry {
+            // The retry was harmless if the upstream rejected it, or replayed an earlier response.
+            engine.dismiss_unmatched_retry_if_harmless(&retry, &reply);
+        }
+
+        // An MCP client may fetch the result of an earlier tool call with a GET, which also passes through here.
+        Ok(self.mcp.watch_for_tool_results(head, reply))
+    }
+
     /// Buffers a request whose route matches, and passes it to the proxy for its protocol.
     async fn buffer_and_route(&self, head: Parts, body: Incoming, attempt: &mut AttemptHandle) -> io::Result<Reply> {
         let format = ErrorFormat::for_path(head.uri.path());
-        let request = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
+        let request = match self.buffer.read(body, |bytes| attempt.set_bytes_received(bytes)).await {
             Ok((body, space)) => HeldRequest { head, body, _buffer_reservation: space },
             Err(error) => {
-                // The report treats every unreadable body alike, whether it was too large, too slow or cut short.
                 self.forwarder.engine.record_unreadable_write(&error.message);
                 return Ok(into_reply(closing(format.response(&error))));
             }
@@ -132,7 +145,8 @@ impl Proxy {
             return self.forwarder.pass_through(&request.head, Full::new(request.body)).await;
         }
 
-        // With `--match "POST /orders"`, the user says that this request writes. `POST /*` says nothing about it.
+        // With `--match "POST /orders"`, the user declares that this request writes. A *catch-all* pattern, such as the
+        // default `POST /*`, declares nothing, because it also matches a login.
         let declares_write = |pattern: &Pattern| !pattern.is_catch_all() && pattern.matches_body(&decoded);
         let is_declared_write = self.patterns_for_route(&request.head).any(declares_write);
         // A fault may hold the request for a long time, so free this copy of its body first.
@@ -140,8 +154,8 @@ impl Proxy {
         self.http.intercept(request, is_declared_write).await
     }
 
-    /// Whether to warn that an unmatched request probably writes. There is no warning if the user has chosen specific
-    /// routes with `--match`, because the request was then left out on purpose.
+    /// Whether an unmatched request probably writes, and the user did not leave it out on purpose. An example is `PUT
+    /// /orders/7` when the user has not passed `--match`.
     fn is_overlooked_write(&self, head: &Parts) -> bool {
         // By default, every POST is matched already.
         let has_write_method = matches!(head.method, Method::PUT | Method::PATCH | Method::DELETE);

@@ -70,7 +70,7 @@ pub struct Session {
     closing: Option<io::Result<JoinHandle<LabResult>>>,
     /// Set to kill the client without a grace period.
     kill_now: Arc<AtomicBool>,
-    /// Alive for as long as the closing thread is stopping the client.
+    /// The closing thread holds the `Arc` until it has stopped the client. `wait_for_client_exit` waits for that.
     stopping_client: Weak<()>,
     /// The result, once the run has ended.
     result: Option<LabResult>,
@@ -133,6 +133,7 @@ impl Session {
         self.started = Instant::now();
         self.closing = None;
         self.result = None;
+        // Replace the flag instead of clearing it, because the old closing thread shares it.
         self.kill_now = Arc::default();
         // `trouble` is not cleared, because an earlier error in saving the record still applies.
         if let Err(error) = self.start_client() {

@@ -21,7 +21,7 @@ pub(super) const REPLAY_RETRIES: usize = 3;
 /// The moments at which `disconnect` hangs up and retries at once, in percent of the response time. If a response
 /// takes 200 ms, 10 means a hang-up after 20 ms.
 ///
-/// The check may stop after the first two moments, so those two are far apart.
+/// `Retry-After` may make the check stop after the first two moments, so those two are far apart.
 pub(super) const HANG_UP_PERCENTS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
 /// `disconnect` skips the rest of the list above once `Retry-After` has made it wait this many times.
 pub(super) const DISCONNECT_WAITS_MAX: usize = 2;

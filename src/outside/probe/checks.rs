@@ -168,7 +168,7 @@ impl Runner<'_> {
 /// Steps that the checks in the submodules share.
 impl Runner<'_> {
     /// Sends a trial's first request. If the request succeeds, waits for its effect.
-    async fn send_first_request(&mut self, request: &Request) {
+    async fn send_first_and_await_effect(&mut self, request: &Request) {
         self.send(Role::First, request).await;
         if self.current_trial.first_request_succeeded() {
             self.await_effect_or_distrust_count().await;

@@ -146,7 +146,8 @@ impl ResponseComparison {
         let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.has_different_object_id(next));
 
         // If a retry changes the object id but keeps a distinguishing field, the id belongs to the response and not to
-        // the order. For example, `/receipts/a` becomes `/receipts/b`, while `order_number` stays 7.
+        // the order. For example, `/receipts/a` becomes `/receipts/b`, while `order_number` stays 7. By
+        // definition, a retry keeps every distinguishing field.
         let retry_keeps_distinguishing_field = !distinguishing.is_empty();
         let object_id_is_per_response = retry_changes_object_id && retry_keeps_distinguishing_field;
         Self { distinguishing, changed_by_retry, has_unique_object_ids, object_id_is_per_response }

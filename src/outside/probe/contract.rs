@@ -25,6 +25,7 @@ impl Report {
         let assumptions = self.assumptions(&measured);
         let source = Source { address: Text::new(&self.target), read: measured_on, unsaid: assumptions };
         let contract = Contract { name: Text::new("probed"), source: Some(source), ..measured };
+        // This request supplies the scenario's task.
         let very_first_request = self.observations.trials_of(Check::Replay)[0].first();
         Scenario { contract, ..record::scenario("probed service", very_first_request) }
     }
@@ -62,7 +63,8 @@ impl Report {
             contract.mismatch = Mismatch::Answer;
         }
         if self.found_defect(Check::Retention, Defect::Duplicate) {
-            contract.retention = Retention::For(self.retention.unwrap_or_default());
+            let tested_wait = self.retention.unwrap_or_default();
+            contract.retention = Retention::For(tested_wait);
         }
 
         // A retry right after a hang-up can overlap the first request, so its duplicate may also mean that both ran.

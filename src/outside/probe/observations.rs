@@ -134,7 +134,7 @@ impl Observations {
         // The `replay` check retried a completed request. If its last retry was refused for good, that response is how
         // this service says "already done".
         let Some(usual_retry_response) = replay_trial.last().reply() else { return false };
-        is_final_refusal(usual_retry_response, usual_success) && matches_usual_refusal(reply, usual_retry_response)
+        is_lasting_refusal(usual_retry_response, usual_success) && matches_usual_refusal(reply, usual_retry_response)
     }
 }
 
@@ -160,7 +160,7 @@ pub(super) fn is_interim(reply: &Reply, usual: &Reply) -> bool {
 }
 
 /// Whether `reply` refuses a repeat of `original` for good, and not because the key is still locked.
-pub(super) fn is_final_refusal(reply: &Reply, original: &Reply) -> bool {
+pub(super) fn is_lasting_refusal(reply: &Reply, original: &Reply) -> bool {
     if !reply.is_refusal() {
         return false;
     }
@@ -169,7 +169,7 @@ pub(super) fn is_final_refusal(reply: &Reply, original: &Reply) -> bool {
     }
 
     // A word such as "processing" makes an error look temporary. But a 409 may contain the stored order, and the word
-    // may only be that order's status. Such a refusal is final, unless it has a `Retry-After` header.
+    // may only be that order's status. Such a refusal is lasting, unless it has a `Retry-After` header.
     let has_result = reply.has_same_content(original) || reply.has_same_object_id(original);
     has_result && reply.retry_after.is_none()
 }

@@ -34,7 +34,7 @@ pub(super) struct Reply {
     pub(super) fields: FieldFingerprints,
     /// Whether it answers an MCP tool call, with a 2xx status or over stdio. Only the body then shows a failure.
     pub(super) is_tool_result: bool,
-    /// Whether it has a header such as `Idempotent-Replayed: true`.
+    /// Whether it has a header such as `Idempotent-Replayed: true`, or the same mark in MCP's `_meta`.
     pub(super) is_marked_replay: bool,
     /// Whether the body has words such as "in progress".
     pub(super) says_in_progress: bool,
@@ -204,7 +204,7 @@ impl Reply {
 
     /// Whether the ids differ. Without ids, whether the words are the same and the numbers differ, as in "order 1" and
     /// "order 2".
-    pub(super) fn differs_in_id_or_only_in_numbers(&self, other: &Self) -> bool {
+    pub(super) fn has_different_id_or_number(&self, other: &Self) -> bool {
         self.evidence.is_distinct_from(&other.evidence)
     }
 
@@ -214,7 +214,7 @@ impl Reply {
             return false;
         }
         // Accept equal bodies, bodies with different ids, or texts such as "order 1 exists" and "order 2 exists".
-        self.has_same_content(other) || self.differs_in_id_or_only_in_numbers(other)
+        self.has_same_content(other) || self.has_different_id_or_number(other)
     }
 
     /// The kind of response, for use in a sentence.

@@ -187,7 +187,7 @@ fn is_judged_only_by_counts(run: &Trace) -> bool {
 }
 
 /// Advice for the first failed file with a *wrong* outcome, which is a duplicate or a false report. If there is none,
-/// the advice is for the first file that fails because of a stored error.
+/// the advice is for the first file that fails because the service stored an error, and replays it to every retry.
 pub(crate) fn advice(checked: &[CheckResult], length: ReportLength) -> Option<String> {
     let failed: Vec<&CheckResult> = checked.iter().filter(|checked| may_need_fix(checked)).collect();
     if let Some(wrong) = failed.iter().find(|checked| is_wrong(checked.run.worst())) {

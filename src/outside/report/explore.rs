@@ -9,9 +9,12 @@
 //! | Verdict | Condition | Followed by |
 //! |---|---|---|
 //! | `FAIL` | A run ends in an outcome that the user has ruled out with `--forbid`. | An example run and a fix |
-//! | `FAIL` | Every request is rejected, and `--forbid` has both `duplicate` and `false-success`. | The same |
+//! | `FAIL` | The service rejects every request, so the client never works. | The same |
 //! | `UNKNOWN` | No run has failed, but the search is incomplete. | The counts so far |
 //! | `pass` | Otherwise | The counts, which are labelled as a *certificate* |
+//!
+//! The second row applies by default. It does not apply if the user forbids less than the default, as with
+//! `--forbid duplicate`. That user asks only about duplicates, and not whether the client works.
 
 use retryscope_core::internal::assumption::{Assumptions, PERSON_MUST_WAIT_SENTENCE, describe_harm};
 use retryscope_core::internal::coverage::{
@@ -65,7 +68,7 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
     let summary = summary_line(search);
     if let Some(failure) = &failure {
         report.add_to_full_report_only([summary, format!("Forbidden: {}.", describe_forbidden_runs(search, failure))]);
-    } else if first_gap(search).is_none() {
+    } else if first_coverage_gap(search).is_none() {
         report.add_line(format!("Certificate: {summary}"));
     } else {
         report.add_line(summary);
@@ -101,7 +104,7 @@ enum CoverageGap {
 
 const SHORTER_RUNS_HINT: &str = "For a verdict, lower maxAttempts or list fewer agents in others.";
 
-fn first_gap(search: &Exploration<'_>) -> Option<CoverageGap> {
+fn first_coverage_gap(search: &Exploration<'_>) -> Option<CoverageGap> {
     if !search.is_done() {
         return Some(CoverageGap::Interrupted);
     }
@@ -128,21 +131,22 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
         };
         report.add_line(format!("FAIL {subject}: {problem}."));
         assumptions::add_failed(report, &assumed);
-        if search.bounds().faults == 0 {
+        let has_searched_without_faults = search.bounds().faults == 0;
+        if has_searched_without_faults {
             report.add_line(FAILS_WITHOUT_FAULT);
         }
         return;
     }
 
     let forbidden = forbidden_outcomes(search).join(" or ");
-    if first_gap(search).is_some() {
+    if first_coverage_gap(search).is_some() {
         let verdict = format!("UNKNOWN {subject}: no plan so far ends in {forbidden}, but the search is incomplete.");
         report.add_line(verdict);
         if search.extra_runs().is_partial() {
             report.add_line(SHORTER_RUNS_HINT);
         }
     } else if assumed.is_always_rejected() {
-        // With only `--forbid duplicate`, for example, this client passes. Warn that it achieves nothing.
+        // The user forbids less than the default, so this client passes. Warn that it achieves nothing.
         report.add_line(format!("pass {subject}: no plan ends in {forbidden}, but {NEVER_TAKES_EFFECT}."));
     } else {
         let claim = format!("pass {subject}: within the bounds below, no plan ends in {forbidden}");
@@ -156,6 +160,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, fa
 
 #[derive(PartialEq, Eq)]
 enum FailureKind {
+    /// These are the outcomes that `is_wrong` calls *wrong*.
     DuplicateOrFalseReport,
     /// The service rejects every request, for example because a required key is missing.
     AlwaysRejected,
@@ -167,13 +172,15 @@ fn failure_kind(failure: &Failure) -> FailureKind {
     if is_wrong(failure.counterexample.kind) {
         FailureKind::DuplicateOrFalseReport
     } else if failure.trigger == Trigger::Witness {
-        // The search records a rejected client as a witness run, in which the agent truthfully reports "failed".
+        // A witness is an extra run that breaks an assumption. Here, the assumption is that the service accepts the
+        // client's requests. The agent truthfully reports "failed", so the outcome was not caught as wrong above.
         FailureKind::AlwaysRejected
     } else {
         FailureKind::ForbiddenButHonest
     }
 }
 
+/// Returns whether the client needs a fix, which decides what the report's footer suggests.
 fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> ClientFix {
     excerpt::add_example(report, failure);
     if failure_kind(failure) == FailureKind::ForbiddenButHonest {
@@ -182,7 +189,8 @@ fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: 
 
     let changes = Changes::to_pass_safety_check(search.spec());
     let client_fix = fix::add_changes(report, &changes, vec![fix::sufficiency_remark(&changes, failure.spec())]);
-    if !search.scenario().contract.stores_keys() && search.bounds().kinds.contains(&FaultKind::Copied) {
+    let can_network_copy_requests = search.bounds().kinds.contains(&FaultKind::Copied);
+    if can_network_copy_requests && !search.scenario().contract.stores_keys() {
         report.add_line(NO_COPIES_HINT);
     }
     report.add_lines(failure.hint());
@@ -191,13 +199,14 @@ fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: 
 
 fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
     let findings = search.findings();
+    let redundant_plans = findings.idle;
     let extra = search.extra_runs();
     report.add_line(format!("Bounds: {}.", describe_bounds(search.spec(), search.bounds(), extra)));
     report.add_line(format!("Not tested: {}.", describe_untested(search.spec(), search.bounds(), extra)));
     report.add_to_full_report_only(describe_ordinary_events(search.spec(), extra));
     report.add_to_full_report_only([
         "Each plan is one combination of faults, such as a lost response and then a late request.".to_owned(),
-        format!("Skipped: {} redundant plans, in which a fault has no effect.", thousands(findings.idle)),
+        format!("Skipped: {} redundant plans, in which a fault has no effect.", thousands(redundant_plans)),
     ]);
 
     if !search.is_done() {
@@ -286,7 +295,7 @@ pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
             Found::Failure(NEVER_TAKES_EFFECT.to_owned())
         }
         Some(failure) => Found::Failure(format!("{}: {}", failure.counterexample.kind, failure.describe())),
-        None => match first_gap(search) {
+        None => match first_coverage_gap(search) {
             Some(CoverageGap::Interrupted) => Found::Error("interrupted before all plans were searched".to_owned()),
             Some(CoverageGap::RunsTooLong { plans }) => {
                 Found::Error(format!("{} plans have runs with too many events", thousands(plans)))
@@ -339,7 +348,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
         "missing": findings.missing.all(),
         "forbidden": forbidden_count,
         "extraRuns": extra_runs_json(search),
-        "certificate": first_gap(search).is_none() && failure.is_none(),
+        "certificate": first_coverage_gap(search).is_none() && failure.is_none(),
         "assumptions": assumptions::json(&Assumptions::of_exploration(search)),
         "counterexample": failure.as_ref().map(counterexample_json),
     });

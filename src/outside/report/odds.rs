@@ -60,7 +60,7 @@ impl Row {
     pub fn exact(strategy: &Strategy, odds: Odds) -> Self {
         Self {
             strategy: strategy.name.clone(),
-            policy: policy(strategy),
+            policy: describe_strategy(strategy),
             kinds: odds.kinds.map(|share| Interval {
                 share,
                 low: (share - odds.error).max(0.0),
@@ -80,7 +80,7 @@ impl Row {
         let runs = sample.counts.all();
         Self {
             strategy: strategy.name.clone(),
-            policy: policy(strategy),
+            policy: describe_strategy(strategy),
             kinds: OutcomeKind::ALL.map(|kind| sample.of(kind)),
             reported_after_ms: sample.reported_after_ms as f64 / runs.max(1) as f64,
             calls: None,
@@ -97,11 +97,11 @@ impl Row {
 }
 
 /// A strategy's `key` and `verify`, as a scenario file spells them.
-fn policy(strategy: &Strategy) -> String {
+fn describe_strategy(strategy: &Strategy) -> String {
     key_and_lookup(&json!(strategy.key), strategy)
 }
 
-/// Like [`policy`], but also for hashed and pinned keys, which only a `RunSpec` can describe.
+/// Like [`describe_strategy`], but also for hashed and pinned keys, which only a `RunSpec` can describe.
 pub(crate) fn policy_of(spec: &RunSpec) -> String {
     key_and_lookup(&spec.to_expanded_json()["strategy"]["key"], &spec.settings().strategy)
 }

@@ -91,8 +91,8 @@ pub(super) fn setup_lines(runs: &[Trace]) -> Vec<String> {
     let contract = &run.scenario().contract;
     let mut lines = Vec::new();
     if *contract != Contract::default() {
-        let promise = run.scenario().task.effect().substitute_nouns(&stable_wording::contract(contract));
-        lines.push(format!("Contract {}: {promise}.", contract.name));
+        let description = run.scenario().task.effect().substitute_nouns(&stable_wording::contract(contract));
+        lines.push(format!("Contract {}: {description}.", contract.name));
     }
     if let Some(source) = &contract.source {
         let date_read = &source.read;

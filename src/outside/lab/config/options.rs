@@ -50,14 +50,26 @@ pub struct Options {
     /// an idempotency key, even if it is an ordinary field such as `order_id`.
     pub(crate) has_explicit_keyed_contract: bool,
 
-    // The remaining fields record what the user typed, so that the lab's advice can fit the command line. They are all
-    // false if the lab is used as a library.
-    /// The command line had no `--match`.
-    pub(crate) has_default_match: bool,
-    /// The command line had `--match`.
-    pub(crate) has_explicit_match: bool,
+    // The remaining fields record what the user typed, so that the lab's advice can fit the command line.
+    pub(crate) match_option: MatchOption,
     /// The command line left the choice of the mock's contract to the lab.
     pub(crate) has_default_contract: bool,
+}
+
+/// Whether the command line had `--match`.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) enum MatchOption {
+    Passed,
+    Omitted,
+    /// The lab is used as a library.
+    #[default]
+    NoCommandLine,
+}
+
+impl MatchOption {
+    pub(crate) const fn is_passed(self) -> bool {
+        matches!(self, Self::Passed)
+    }
 }
 
 impl Options {
@@ -67,7 +79,7 @@ impl Options {
     }
 
     /// Whether the user has selected the writes of `--any-path` with `--match`.
-    pub(crate) const fn has_any_path_match(&self) -> bool {
+    pub(crate) const fn has_user_selected_mock_writes(&self) -> bool {
         !self.any_path_writes.is_empty()
     }
 

@@ -24,7 +24,7 @@ pub(super) enum WriteDetection {
     /// A write raises the count.
     Count,
     /// The lab knows only the writes that the user names with `--match`.
-    OnlyMatchOption,
+    NoEvidence,
 }
 
 #[derive(Debug, Default)]

@@ -34,7 +34,7 @@ pub(super) struct RecentAttempts {
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
     /// A retry without a known idempotency key may still repeat an ID, such as the field `$insert_id`. That ID could be
-    /// the vendor's own kind of key. This lists the places of those IDs, for the first retry that had any.
+    /// the vendor's own kind of key. These are the headers or fields that held such IDs, in the first such retry.
     pub repeated_id_places: Vec<KeyPlace>,
 }
 
@@ -50,10 +50,9 @@ impl RecentAttempts {
 
     /// Links the latest HTTP request to the call that the engine has just accepted. The latest is the right one,
     /// because the server has one thread, and submits each write as soon as it has read the body.
-    pub(super) fn assign_call(&mut self, call: usize) {
+    pub(super) fn link_latest_to_call(&mut self, call: usize) {
         let Some(entry) = self.entries.last_mut() else { return };
-        // The engine also calls this for MCP calls, which have no entries. Any entry is then an older HTTP request, and
-        // must be left alone.
+        // An MCP call has no entry, so the last entry may be an older HTTP request, which must be left alone.
         let is_new_write = entry.is_write && !entry.is_resolved && entry.ending.is_none() && entry.call.is_none();
         if is_new_write {
             entry.call = Some(call);

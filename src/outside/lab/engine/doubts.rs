@@ -16,7 +16,7 @@ pub(super) fn doubt_warning(doubt: Doubt, options: &Options) -> String {
             "The responses report more writes than were counted. Check that --count covers every row; if the service \
              writes in the background, raise --settle."
         }
-        Doubt::UncountedWrite if options.has_explicit_match => {
+        Doubt::UncountedWrite if options.match_option.is_passed() => {
             "A write that never changed the count may have been lost or repeated. Widen the count to cover it, or narrow \
              --match to exclude it."
         }

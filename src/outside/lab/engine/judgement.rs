@@ -101,7 +101,7 @@ impl Engine {
     pub(crate) fn judgement(&self) -> Option<Judgement> {
         let mut state = self.lock();
         let EngineState { ledger_state, simulator, setup, current_run, .. } = &mut *state;
-        let ledger_facts = ledger_state.as_mut()?.facts(simulator, &current_run.attempts, setup, self.options());
+        let ledger_facts = ledger_state.as_mut()?.facts(simulator, &current_run.http_requests, setup, self.options());
         Some(state.judge(ledger_facts, self.options()))
     }
 }

@@ -26,7 +26,7 @@ pub(crate) struct RepeatedEffect {
     pub second: Entry,
     /// Whether the two requests agree in the field that identifies a task, such as `order_id` if the user passed `--key
     /// order_id`. `None` if either request lacks that field, or has an idempotency key.
-    pub name_comparison: Option<OperationIdComparison>,
+    pub operation_id_comparison: Option<OperationIdComparison>,
     pub has_same_caller: bool,
 }
 
@@ -72,7 +72,7 @@ impl Repeats {
             RepeatedEffect {
                 first: *first,
                 second: *second,
-                name_comparison: ledger.compare_operation_ids(both_calls),
+                operation_id_comparison: ledger.compare_operation_ids(both_calls),
                 has_same_caller: ledger.have_same_caller(both_calls),
             }
         });

@@ -64,8 +64,8 @@ impl SentRequest {
         let body = compare_bodies(self, later);
 
         // A client may use one key for `POST /orders` and for its next step, `POST /payments`. That step lacks the
-        // order's fields, and would look like a defective retry. It shows itself by adding an *identifying* field: one
-        // that can tell tasks apart, such as an amount.
+        // order's fields, and would look like a defective retry. The lab recognises the step because it adds an
+        // *identifying* field: one that can tell tasks apart, such as an amount.
         if pairing == Pairing::SameKeyOnAnotherPath && body.differences.has_new_identifying_field {
             return None;
         }

@@ -1,8 +1,9 @@
 //! Decides whether a run tested anything. A *shortfall* is a reason why it tested less than its fault promises.
 //!
 //! Suppose that a client sends `POST /login` and then `POST /orders`. The order is *the write*: the request that the
-//! user wants to test. But by default the lab takes every POST for a call, so the login can get the fault, and may even
-//! be counted as an effect. A run with one effect therefore proves little, unless all of these hold:
+//! user wants to test. But unless the user selects it with `--match`, the lab treats every POST as a write. So the
+//! login can get the fault, and may even be counted as an effect. A run with one effect therefore proves little, unless
+//! all of these hold:
 //!
 //! - The client works without a fault. The *baseline* is an earlier run that shows whether it does.
 //! - The fault hit the write, and not just the login.
@@ -72,49 +73,57 @@ enum FailureCause {
 }
 
 impl EngineState {
-    /// `None` if the run tested what it was meant to.
+    /// `None` if the run tested what it was meant to. `assessment` holds the verdict, and the facts behind it.
     pub(super) fn shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
-        let client_shortfall = if !self.has_client_failed() {
-            None
-        } else if self.is_any_path {
-            self.failed_client_shortfall_on_any_path(assessment, options)
-        } else {
-            self.failed_client_shortfall(assessment, options)
-        };
-        client_shortfall.or_else(|| self.fault_shortfall(assessment))
+        self.client_shortfall(assessment, options).or_else(|| self.fault_shortfall(assessment))
     }
 
-    /// A client that fails by itself may never have reached its write, so its run must not pass.
-    fn failed_client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
-        // A shortfall is needed only if the run could otherwise pass. It could if the login was counted as its one
-        // effect, or if `--at-most-once` allows it to have no effect.
+    /// Checks whether the client may have failed before it reached its write.
+    fn client_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
+        if !self.has_client_failed() {
+            return None;
+        }
+        if self.is_any_path {
+            return self.client_shortfall_with_made_up_responses(assessment, options);
+        }
+
+        // A client that fails by itself must not pass. It could pass if its login was counted as the one effect, or if
+        // `--at-most-once` allows it to have no effect.
         let could_pass = assessment.verdict == Some(Verdict::ExactlyOnce) || options.at_most_once;
         let fails_by_itself = self.simulator.calls() > 0 && self.failure_cause() == FailureCause::Client;
         if could_pass && fails_by_itself { Some(TestShortfall::FailsWithoutFault) } else { None }
     }
 
-    /// Under `--any-path`, a failed client may not have reached its write in three cases: it fails by itself, it failed
-    /// after receiving only successes, or it gave up at a possible login.
-    fn failed_client_shortfall_on_any_path(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
-        // `--match` selects the requests that become calls. Any other request is *unmatched*.
+    /// Explains a client's failure under `--any-path`. That mock makes up its responses, so it can itself break the
+    /// client, for example by answering a login without a token. The report needs to say so even if the run fails
+    /// anyway, so this method does not ask whether the run could pass.
+    fn client_shortfall_with_made_up_responses(
+        &self,
+        assessment: &Assessment,
+        options: &Options,
+    ) -> Option<TestShortfall> {
+        // A request that `--match` leaves out is not a call, but it gets a made-up response too.
         let has_sent_request = self.simulator.calls() > 0 || self.has_unmatched_request();
         if !has_sent_request {
             return None;
         }
         match self.failure_cause() {
             FailureCause::Client => return Some(TestShortfall::FailsWithoutFault),
+            // The baseline has shown that the client can use the mock's responses.
             FailureCause::Fault => return None,
             FailureCause::Unknown => {}
         }
 
-        // Every task succeeded, so the client may have failed on a made-up response, such as a login without a token.
+        // Only a deprecated mode runs without a ledger.
         let ledger = &self.ledger_state.as_ref()?.ledger;
+
+        // If every task got a success and the client still failed, it probably could not use a response.
         if ledger.has_success_for_every_task() {
             return Some(TestShortfall::FailsAfterSuccess);
         }
 
-        // Unless the user has named the write with `--match`, the one effect that the mock counted may be a login.
-        let may_be_login = assessment.verdict == Some(Verdict::ExactlyOnce) && !options.has_any_path_match();
+        // Unless the user has selected the write with `--match`, the one effect that the mock counted may be a login.
+        let may_be_login = assessment.verdict == Some(Verdict::ExactlyOnce) && !options.has_user_selected_mock_writes();
         if may_be_login { Some(TestShortfall::WriteNotIdentified) } else { None }
     }
 
@@ -134,7 +143,7 @@ impl EngineState {
         let simulator = &self.simulator;
         let plan = &self.setup.scenario.fault.plan;
         let Some(first_faulted_call) = simulator.faulted_calls().next() else {
-            // A fault can also be planned for, say, the second lookup. It has hit if the client sent at least two.
+            // No call got a fault, but a lookup may have. A fault for lookup 2 has hit if the client sent two or more.
             let has_hit_lookup = plan.lookups.iter().any(|fault| fault.lookup.get() as usize <= simulator.lookups());
             if plan.is_empty() || has_hit_lookup {
                 return None;
@@ -150,7 +159,7 @@ impl EngineState {
         self.longest_outlasted_delay(ledger).map(TestShortfall::ClientOutlastedDelay)
     }
 
-    /// In both examples below, the fault has hit the login.
+    /// Whether the fault hit only requests that wrote nothing. Suppose that it hit the login, which leaves two cases.
     fn fault_missed_write(&self, assessment: &Assessment, ledger: &Ledger) -> bool {
         // Case 1: the client recovers and places its order. The number of effects is right, but the fault did not hit
         // the order.

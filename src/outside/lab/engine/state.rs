@@ -34,7 +34,7 @@ use super::upstream::{StartedDelivery, UpstreamLink};
 use super::{Baseline, Dispatch, EVENTS_KEPT, InvalidRequests, LookupResponse, Setup};
 use crate::evidence::{Counting, Fingerprint, Ledger};
 use crate::lab::config::faults::{LostResponseSubstitute, lost_response_substitute, with_overlapping_copies};
-use crate::lab::config::options::Options;
+use crate::lab::config::options::{MatchOption, Options};
 
 /// `simulator`, `ledger_state` and `current_run` hold the current run. The other fields outlast it.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
@@ -63,7 +63,7 @@ pub(super) struct EngineState {
     /// Whether the user passed `--any-path`, so that the mock accepts requests to every path.
     pub is_any_path: bool,
     /// Whether the user left out `--match`, the option that selects which requests are writes.
-    pub has_default_match: bool,
+    pub is_match_option_omitted: bool,
     /// Whether any earlier run had a write request.
     pub has_write_in_earlier_run: bool,
     pub streaming: Streaming,
@@ -109,7 +109,8 @@ pub(super) struct RunState {
     // For judging whether the fault tested anything.
     /// What the same client did without a fault, if that is known.
     pub earlier_baseline: Option<Baseline>,
-    /// Whether the client's command wrote in an earlier run, so that a missing write in this run is suspicious.
+    /// Whether a missing write is suspicious. This is copied from `has_write_in_earlier_run`, but only when the lab
+    /// itself starts the client's command.
     pub expects_earlier_writes_again: bool,
     /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.
     pub request_kinds_taken_for_writes: HashSet<Fingerprint>,
@@ -124,7 +125,7 @@ pub(super) struct RunState {
 
     // For explaining the result in the report.
     /// The recent HTTP requests, with which each retry is compared.
-    pub attempts: RecentAttempts,
+    pub http_requests: RecentAttempts,
     /// Whether the client has called an MCP tool.
     pub has_tool_call: bool,
     /// The headers and fields in which the client sent its idempotency keys.
@@ -159,7 +160,7 @@ impl EngineState {
             armed_substitute: None,
             default_expected_effects: options.expect,
             is_any_path: options.any_path.is_some(),
-            has_default_match: options.has_default_match,
+            is_match_option_omitted: matches!(options.match_option, MatchOption::Omitted),
             has_write_in_earlier_run: false,
             streaming: Streaming::Unused,
         };
@@ -176,6 +177,7 @@ impl EngineState {
         self.has_write_in_earlier_run |= self.simulator.calls() > 0;
         self.current_run = RunState::default();
         if let Some(upstream) = &mut self.upstream {
+            // The lab remembers how late an effect can show in the count. One overestimate must not slow every run.
             upstream.cap_effect_lag();
         }
         self.ledger_state = self.ledger_state.take().map(|old| LedgerState::new(old.ledger.next_run()));

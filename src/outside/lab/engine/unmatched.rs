@@ -53,7 +53,7 @@ impl EngineState {
         if unmatched == 0 || has_matched_request {
             return None;
         }
-        let reason = if !self.has_default_match {
+        let reason = if !self.is_match_option_omitted {
             "none matched --match"
         } else if self.is_any_path {
             // The mock of `--any-path` also takes a PATCH for a write by default.

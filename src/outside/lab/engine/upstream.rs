@@ -54,7 +54,8 @@ pub(super) struct UpstreamLink {
 }
 
 impl UpstreamLink {
-    /// Call this between runs. The quiet period grows with the lag, so one overestimate would slow every later run.
+    /// Limits the lag that is remembered for the next run. The quiet period grows with the lag, so one overestimate
+    /// would slow every later run.
     pub(super) fn cap_effect_lag(&mut self) {
         self.longest_effect_lag = self.longest_effect_lag.min(LONGEST_DEFAULT_QUIET_PERIOD);
     }
@@ -110,6 +111,7 @@ impl Engine {
 
             let service_needs_more_input = response.outcome == Outcome::Interim;
             if service_needs_more_input {
+                // The client still gets this response, and will send the input in a new call.
                 state.end_call_without_success(dispatch.call);
             }
 
@@ -206,7 +208,7 @@ fn outcome_in_trace(
 ) -> UpstreamOutcome {
     match response.outcome {
         Outcome::Rejected => UpstreamOutcome::Refused(refusal(response)),
-        // `Failed` would appear in the trace as a 500, so a 503 is shown as this refusal. The ledger still treats the
+        // `Failed` always appears in the trace as a 500. To show a 503, use `Refused`. The ledger still treats the
         // response as ambiguous.
         Outcome::Ambiguous if response.status == Some(503) => UpstreamOutcome::Refused(Refusal::Unavailable),
         Outcome::Ambiguous => UpstreamOutcome::Failed,

@@ -42,7 +42,7 @@ impl AnyPathMock {
     }
 
     async fn respond(&self, head: &Parts, body: Incoming, attempt: &mut AttemptHandle) -> io::Result<Reply> {
-        let (body, buffer_space) = match self.buffer.read(body, |bytes| attempt.set_progress(bytes)).await {
+        let (body, buffer_space) = match self.buffer.read(body, |bytes| attempt.set_bytes_received(bytes)).await {
             Ok(read) => read,
             Err(error) => {
                 // The body was too large, too slow or cut short, or the lab's buffer is full. The report treats all
@@ -52,15 +52,14 @@ impl AnyPathMock {
             }
         };
 
-        if !self.is_write(head, &body) {
+        let is_write = self.is_write(head, &body);
+        if !is_write {
             self.record_non_write(head);
-            let is_write = false;
             attempt.set_body(&body, is_write);
             return Ok(into_reply(self.success(None)));
         }
 
         let call = self.describe_write(head, &body);
-        let is_write = true;
         attempt.set_body(&body, is_write);
         // A vendor may have rules for its keys, such as a maximum length.
         if let Some(vendor) = VendorRule::for_contract(&self.engine.setup().scenario.contract)
@@ -76,7 +75,7 @@ impl AnyPathMock {
     }
 
     async fn submit(&self, call: Call) -> io::Result<Reply> {
-        let injected = |error: ApiError| ErrorFormat::ProblemJson.injected_error(&error, self.engine.options());
+        let error_response = |error: ApiError| ErrorFormat::ProblemJson.injected_error(&error, self.engine.options());
         let response = match self.engine.submit(call, CallHooks::default()).await {
             Ok(CallEnd::Responded { response: trace::Response::Success { charge, replayed }, .. }) => {
                 let mut response = self.success(charge);
@@ -85,9 +84,9 @@ impl AnyPathMock {
                 }
                 response
             }
-            Ok(CallEnd::Responded { response: failure, .. }) => injected(ApiError::from_service(failure)),
+            Ok(CallEnd::Responded { response: failure, .. }) => error_response(ApiError::from_service(failure)),
             Ok(CallEnd::ResetConnection) => return Err(reset()),
-            Err(error) => injected(error.into()),
+            Err(error) => error_response(error.into()),
         };
         Ok(into_reply(response))
     }
@@ -106,7 +105,8 @@ impl AnyPathMock {
 
     /// The report may warn about requests that were not treated as writes.
     fn record_non_write(&self, head: &Parts) {
-        if !self.engine.options().has_any_path_match() && matches!(head.method, Method::PUT | Method::DELETE) {
+        if !self.engine.options().has_user_selected_mock_writes() && matches!(head.method, Method::PUT | Method::DELETE)
+        {
             // A PUT or DELETE changes data but is not tested by default, so it gets a warning of its own. A PATCH never
             // gets here, because this mock treats it as a write by default.
             self.engine.record_unmatched_put_patch_or_delete();
@@ -119,7 +119,7 @@ impl AnyPathMock {
         let key_rule = KeyRule::for_lab(options, &self.engine.setup().scenario.contract);
         let mut call = Call::http(head, body, options.task_field(), &key_rule);
         // With `--match`, the user has declared that this request writes. Otherwise that is a guess from its method.
-        call.identity = call.identity.with_declared_write(options.has_any_path_match());
+        call.identity = call.identity.with_declared_write(options.has_user_selected_mock_writes());
         // If `--match` selects a PUT, the engine must know that repeating the PUT only overwrites, and adds no effect.
         call.url_write = Some(UrlWrite::of(head, body));
 

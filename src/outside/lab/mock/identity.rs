@@ -3,14 +3,16 @@
 //! Two charges for one task are a duplicate, so the [`Engine`] must know which requests belong to the same task. This
 //! file only collects the clues, in an [`Identity`]. The strongest clue comes first:
 //!
-//! 1. The value of the *task field*, if the user has named one, as with `--key order_id`.
-//! 2. The customer.
-//! 3. The idempotency key and the other arguments.
+//! 1. The operation ID, if the user has named a task field, as with `--key order_id`.
+//! 2. The customer's stable name, such as an email address.
+//! 3. The idempotency key and the arguments.
+//!
+//! The mock speaks two APIs: the lab's own, and an imitation of Stripe's.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::task::Args;
 use retryscope_core::trace::Response;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use crate::evidence::{Identity, fields, payload};
 use crate::lab::engine::call::Call;
@@ -18,9 +20,6 @@ use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeRespon
 
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
-
-/// [`Identity`] lets a retry change the value of a field with this name, as it would change a single-use card token.
-const FIELD_THAT_RETRY_MAY_CHANGE: &str = "card_token";
 
 /// Who pays for a charge.
 ///
@@ -35,6 +34,7 @@ pub(super) enum Payer {
     },
     /// A customer that the Stripe mock has created, but cannot recognise in a retry.
     CustomerWithoutEmail,
+    /// The request names no customer, so only its card can show who pays.
     NoCustomer,
 }
 
@@ -63,32 +63,31 @@ pub(super) fn charge_call(
     let customer = if let Payer::Customer { stable_name } = payer { Some(stable_name.as_str()) } else { None };
     let identity = Identity::new("charge", &comparable_payload(&args, payer))
         .with_key(idempotency_key.as_deref())
+        // `with_name` is the released name of the setter for the operation ID.
         .with_name(operation_id.as_deref())
         .with_customer(customer);
     Call::mock_charge(idempotency_key, args, identity)
 }
 
-/// The arguments, in the form in which a retry is compared with its first attempt.
+/// Prepares the arguments for clue 3, so that a retry still matches if the client has repeated its whole checkout.
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     let mut payload = args.map().clone();
-    // A retried checkout may create a new payment intent, so its ID is never compared.
+    // A payment intent is Stripe's object for one checkout. A retry may create a new one, so its ID is never compared.
     payload.remove("payment_intent");
 
-    // A retried checkout may also change the payer's ID from `cus_1` to `cus_2`. The ID is still kept as a weak clue,
-    // because a new ID can also mean another person.
-    let payer_id = take_payer_id(&mut payload, payer);
-    payload.insert(FIELD_THAT_RETRY_MAY_CHANGE.to_owned(), payer_id);
-    payload.into()
-}
-
-/// Removes the customer and the card from the payload. Returns the customer's ID, or the card if there is no customer.
-fn take_payer_id(payload: &mut Map<String, Value>, payer: &Payer) -> Value {
+    // One value says who pays. A customer is the same payer with any card, so the card counts only without a customer.
     let customer_id = payload.remove("customer").unwrap_or_default();
-    let card_values: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
-    match payer {
+    let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
+    let payer_id = match payer {
         Payer::Customer { .. } | Payer::CustomerWithoutEmail => customer_id,
-        Payer::NoCustomer => card_values,
-    }
+        Payer::NoCustomer => card,
+    };
+
+    // If nothing but this value differs, as with `cus_1` and `cus_2`, the idempotency key should decide: the same key
+    // means a retry, and otherwise it is another payer's task. `Identity` already has that rule for single-use card
+    // tokens, so store the value under their field name.
+    payload.insert("card_token".to_owned(), payer_id);
+    payload.into()
 }
 
 /// The value of the task field, such as "A-17" under `--key order_id`. Headers are searched before arguments.
@@ -98,7 +97,7 @@ fn find_operation_id(
     idempotency_key: Option<&str>,
     args: &Args,
 ) -> Option<String> {
-    // With `--key Idempotency-Key`, the key itself names the task.
+    // With `--key Idempotency-Key`, the idempotency key also serves as the operation ID.
     if fields::is_key(task_field) && idempotency_key.is_some() {
         return idempotency_key.map(str::to_owned);
     }

@@ -157,7 +157,8 @@ impl Problem {
                 "This API has no idempotency keys, so every retry may repeat the write.",
                 Fix::client(&[NEVER_RESEND, REPORT_UNKNOWN, &context.at_most_once_hint()]),
             ),
-            // `--any-path` mocks any API. `--at-most-once` is for APIs without keys, so by default it turns them off.
+            // `--any-path` mocks any API. `--at-most-once` is for APIs without keys, so by default that mock then
+            // ignores keys.
             Self::KeysTurnedOff => (
                 "The client resent under the same key, but with --at-most-once the mock of --any-path ignores keys.",
                 Fix::other(&[
@@ -172,11 +173,11 @@ impl Problem {
             ),
             Self::SameOperationId => (
                 "The request has no idempotency key, and the mock does not deduplicate by the --key field.",
-                Fix::client(&[PIN_KEY, context.deduplicate_by_name_hint(), &context.keyless_api_hint()]),
+                Fix::client(&[PIN_KEY, context.deduplicate_by_operation_id_hint(), &context.keyless_api_hint()]),
             ),
             Self::NewOperationId => (
                 "The client sends a new value in the --key field with its retry, so the retry looks like a new task.",
-                Fix::client(&[PIN_KEY, context.deduplicate_by_name_hint(), &context.keyless_api_hint()]),
+                Fix::client(&[PIN_KEY, context.deduplicate_by_operation_id_hint(), &context.keyless_api_hint()]),
             ),
             Self::CallerChanged => (
                 "The retry has the same key but other credentials, and a service may keep separate keys for each caller.",

@@ -10,8 +10,11 @@
 //! Two options matter here. `--at-most-once` lets a task stay undone if the client's report is true. `--any-path`
 //! replaces the mock payment API with a mock that accepts any request.
 //!
-//! The facts come from two sources. The [`RunSummary`] is the run's report, and includes a [`LabResult`] with the
-//! counts and the verdict. The [`Judgement`] has the engine's further observations.
+//! The facts come from three values:
+//!
+//! - `result` has the verdict and the totals, such as the number of attempts.
+//! - `summary` is the report for the user. It contains `result`, and adds findings such as the doubts.
+//! - `judgement` has the engine's working notes, such as whether the last response was an error.
 
 mod duplicate;
 
@@ -48,7 +51,7 @@ pub(super) enum Problem {
     SameOperationId,
     /// The retry has a new operation ID, and no idempotency key.
     NewOperationId,
-    /// The retry has the same key or name, but other credentials.
+    /// The retry has the same key or operation ID, but other credentials.
     CallerChanged,
     /// The key is not where the service reads it, such as in the body instead of a header.
     MisplacedKey,
@@ -137,6 +140,12 @@ const fn has_fault_missed_write(judgement: &Judgement) -> bool {
     matches!(judgement.shortfall, Some(TestShortfall::FaultMissedWrite { .. } | TestShortfall::WriteNotIdentified))
 }
 
+/// Whether the lab itself refused a request, such as one with an unreadable body. That is blamed if it prevented the
+/// whole test (step 3 below), or else if an effect is missing (step 5).
+const fn has_lab_refused_a_request(result: &LabResult) -> bool {
+    result.refused.requests > 0
+}
+
 impl Problem {
     /// Returns `None` if the run has no problem. The order of precedence is:
     ///
@@ -146,8 +155,8 @@ impl Problem {
     /// 4. The write was not sent, or the fault missed it.
     /// 5. The write was tested, but its outcome is wrong or proves too little.
     pub(super) fn of(summary: &RunSummary, judgement: &Judgement, simulator: &Live, options: &Options) -> Option<Self> {
-        // First rule out that the lab's proxy made the client fail. The proxy holds up each write while it counts the
-        // effects, which can cause a timeout. It also replaces the Host header, which can break a signature.
+        // Step 1. The proxy holds up each write while it counts the effects, which can cause a timeout. It also
+        // replaces the Host header, which can break a signature.
         if judgement.harmful_count_delay.is_some() {
             return Some(Self::Unknown(Some(Doubt::SlowCount)));
         }
@@ -155,6 +164,7 @@ impl Problem {
             return Some(Self::Unknown(Some(Doubt::HostRewritten)));
         }
 
+        // Step 2.
         if let Some(defect) = summary.request_facts.retry_defect() {
             return Some(Self::DefectiveRetry(defect.kind()));
         }
@@ -175,7 +185,7 @@ impl Problem {
 
         let was_client_stopped = result.cut_off;
         if was_client_stopped {
-            // The client was not waiting for a response if all its tasks had succeeded, or its latest call had failed.
+            // The client had its response if all its tasks had succeeded, or its latest call had got an error.
             let has_response = judgement.has_success_for_every_task || judgement.last_response_was_error;
             return Some(if has_response { Self::StillRunning } else { Self::StoppedDuringWrite });
         }
@@ -183,7 +193,7 @@ impl Problem {
             return Some(Self::TimeoutBelowLatency);
         }
 
-        if is_caused_by_lab_refusal(summary, judgement) {
+        if has_lab_refusal_prevented_test(summary, judgement) {
             return Some(Self::RefusedByLab);
         }
         // A client can recover after the mock refuses its key, so blame that refusal only if something went wrong.
@@ -197,11 +207,11 @@ impl Problem {
         }
 
         // A count that reads only one page of a list stays at 100, say, and so misses the write. If there is also a
-        // doubt about something other than the count, leave the advice to that doubt.
-        let doubts_only_count =
+        // doubt about something other than the count, a later step explains the run instead.
+        let are_all_doubts_about_count =
             summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
         let may_lack_effect = matches!(result.verdict, None | Some(Verdict::Missing));
-        if judgement.count_stuck_at_page_size.is_some() && doubts_only_count && may_lack_effect {
+        if judgement.count_stuck_at_page_size.is_some() && are_all_doubts_about_count && may_lack_effect {
             return Some(Self::CountStuckAtPageSize);
         }
         None
@@ -210,7 +220,7 @@ impl Problem {
     /// Step 4: finds out why the client did not send its write, or the fault did not hit it.
     fn of_unsent_or_missed_write(result: &LabResult, judgement: &Judgement, options: &Options) -> Option<Self> {
         // A write that the lab refused also looks skipped, although the client did send it.
-        if judgement.has_skipped_write && result.refused.requests == 0 {
+        if judgement.has_skipped_write && !has_lab_refused_a_request(result) {
             return Some(Self::WriteSkipped);
         }
         // The mock of `--any-path` does not know the real API, so its response may lack a field that the client needs.
@@ -235,7 +245,7 @@ impl Problem {
             return Some(Self::Unknown(summary.doubts.first().copied()));
         }
 
-        // A client can receive a success, repeat the request anyway, and end with an error.
+        // Blame the client for ignoring a success only if no error came after that success.
         let has_ended_with_success = judgement.has_success_for_every_task && !judgement.last_response_was_error;
         match summary.at_most_once_violation {
             Some(AtMostOnceViolation::FailedWithEffect) if has_ended_with_success => return Some(Self::SuccessIgnored),
@@ -265,8 +275,7 @@ impl Problem {
         let got_response_of_other_task = judgement.assessment.remarks.contains(&Remark::ForeignReplay);
         if got_response_of_other_task {
             Self::SharedKey
-        } else if result.refused.requests > 0 {
-            // The lab refused only some of the writes. Step 3 has handled a run in which it refused all of them.
+        } else if has_lab_refused_a_request(result) {
             Self::RefusedByLab
         } else if judgement.has_reused_completed_key {
             Self::ReusedCompletedKey
@@ -289,29 +298,37 @@ impl Problem {
 /// A *path change* is a retry that goes to another path: `POST /v1/charges` fails, and its retry goes to `/charges`.
 /// The path change is blamed if the run went wrong, and nothing else explains why.
 fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool {
-    // `Doubt::Refused` may come from the path change, because the mock payment API refuses an unknown path. Any other
-    // doubt has its own advice.
-    let has_other_doubt = summary.doubts.iter().any(|doubt| *doubt != Doubt::Refused);
-    let has_other_cause = has_other_doubt || summary.result.cut_off || has_failed_regardless_of_fault(judgement);
-    let has_wrong_result = summary.result.verdict != Some(Verdict::ExactlyOnce)
-        || is_misreported(summary)
-        || has_fault_missed_write(judgement);
-    judgement.has_path_change && has_wrong_result && !has_other_cause
+    if !judgement.has_path_change {
+        return false;
+    }
+
+    // A client that was stopped, or that fails regardless of the fault, has a more basic problem.
+    let was_client_stopped = summary.result.cut_off;
+    if was_client_stopped || has_failed_regardless_of_fault(judgement) {
+        return false;
+    }
+    // A path change can explain only one doubt: that the mock refused a request, because it did not know the new path.
+    let has_unrelated_doubt = summary.doubts.iter().any(|doubt| *doubt != Doubt::Refused);
+    if has_unrelated_doubt {
+        return false;
+    }
+
+    // If the fault hit `/v1/charges` and only `/charges` took effect, the fault seems to have missed the write.
+    if has_fault_missed_write(judgement) {
+        return true;
+    }
+    summary.result.verdict != Some(Verdict::ExactlyOnce) || is_misreported(summary)
 }
 
-/// Whether the run failed because the lab refused a request, such as one with an unreadable body.
-fn is_caused_by_lab_refusal(summary: &RunSummary, judgement: &Judgement) -> bool {
+/// Whether a refusal by the lab left the run without a verdict, without a write, or without a working client.
+fn has_lab_refusal_prevented_test(summary: &RunSummary, judgement: &Judgement) -> bool {
     let result = &summary.result;
-    // The refusal is a reason why the verdict is unknown.
     if result.verdict.is_none() && summary.doubts.contains(&Doubt::Refused) {
         return true;
     }
-    if result.refused.requests == 0 {
-        return false;
-    }
     // A refused request does not count as an attempt.
-    let was_every_write_refused = result.attempts == 0;
-    was_every_write_refused || has_failed_regardless_of_fault(judgement)
+    let has_no_accepted_write = result.attempts == 0;
+    has_lab_refused_a_request(result) && (has_no_accepted_write || has_failed_regardless_of_fault(judgement))
 }
 
 /// Whether the client's report is wrong in a run whose number of effects is acceptable.
@@ -328,7 +345,7 @@ fn is_misreported(summary: &RunSummary) -> bool {
 fn lacks_required_effect(summary: &RunSummary, options: &Options) -> bool {
     // `--at-most-once` lets a client give up after a fault. But if the lab refused a request as invalid, the effect may
     // be missing only because of that refusal.
-    let is_excused = options.at_most_once && summary.result.refused.requests == 0;
+    let is_excused = options.at_most_once && !has_lab_refused_a_request(&summary.result);
     summary.result.verdict == Some(Verdict::Missing) && !is_excused
 }
 

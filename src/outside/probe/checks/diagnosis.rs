@@ -23,7 +23,7 @@ impl Runner<'_> {
         }
 
         let request = self.target.template.new_request();
-        self.send_first_request(&request).await;
+        self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
             tokio::time::sleep(super::TIME_TO_STORE_RESPONSE).await;
             for _ in 0..DIAGNOSIS_BURSTS {
@@ -36,7 +36,7 @@ impl Runner<'_> {
             }
         }
 
-        // `send_first_request` has already waited for the only effect that is due.
+        // `send_first_and_await_effect` has already waited for the only effect that is due.
         let effects_to_await = 0;
         self.observations.diagnosis_trial = Some(self.take_settled_trial(effects_to_await).await);
     }

@@ -6,9 +6,12 @@
 //! Such an experiment is a *trial*. `self.current_trial` collects its requests, responses and counts, until
 //! `finish_single_operation_trial` stores it for judging and starts an empty one.
 //!
-//! A service *locks* a key while it handles a request, so a retry may get "409, in progress" at first.
-//! `retry_until_final` therefore resends for a limited time, until it gets the order or the service's *usual refusal*
-//! of a repeat, such as "409, already done". The probe learns that refusal from `replay`, which runs first.
+//! A service *locks* a key while it handles a request, so a retry may get "409, in progress" at first. The probe
+//! therefore resends for a limited time. Two terms say when it stops:
+//!
+//! - A *lasting refusal* is one that waiting will not change, such as "409, already done" or "422, wrong payload".
+//! - The *usual answer* to a repeat is the order itself, or the particular lasting refusal that this service gave in
+//!   `replay`. That check runs first, so all the others can use `retry_until_usual_answer`.
 //!
 //! A [`Template`] builds the requests. A check that needs another URL or body has its own, in `self.target.variants`.
 
@@ -16,7 +19,7 @@ use tokio::time::sleep;
 
 use super::TIME_TO_STORE_RESPONSE;
 use crate::probe::catalog::{CONCURRENT_ROUNDS, COPIES_PER_ROUND, REPLAY_RETRIES, SECOND_INSTANCE_ROUNDS};
-use crate::probe::observations::{is_final_refusal, is_interim};
+use crate::probe::observations::{is_interim, is_lasting_refusal};
 use crate::probe::reorder::reorder;
 use crate::probe::reply::Reply;
 use crate::probe::runner::Runner;
@@ -47,17 +50,17 @@ impl Runner<'_> {
             return Err(Error::FirstRequest { response: first.result.to_string() });
         }
 
-        // Keep retrying after any refusal here, because the first request may still hold the lock.
-        self.retry_until(&request, |retry| got_result(retry, original)).await;
+        // Even a refusal that looks lasting may come from the lock this early, so stop only at the order itself.
+        self.retry_until(&request, |retry| got_order(retry, original)).await;
         self.count_now().await;
 
         // A service may recognise one retry and then forget the key. Retry a few more times, while all goes well.
         for _ in 1..REPLAY_RETRIES {
             let has_duplicate = self.current_trial_effects().is_some_and(|effects| effects > 1);
-            if has_duplicate || !got_result_or_lasting_refusal(self.current_trial.last(), original) {
+            if has_duplicate || !got_order_or_lasting_refusal(self.current_trial.last(), original) {
                 break;
             }
-            self.retry_until(&request, |retry| got_result_or_lasting_refusal(retry, original)).await;
+            self.retry_until(&request, |retry| got_order_or_lasting_refusal(retry, original)).await;
             self.count_now().await;
         }
 
@@ -73,8 +76,9 @@ impl Runner<'_> {
 
     /// Runs one trial in each round: simultaneous copies of a new request, and then a retry.
     ///
-    /// Half of the copies and the retry go to `second_instance`. To test a single instance, pass the main template.
-    async fn race(&mut self, check: Check, rounds: usize, second_instance: &Template) {
+    /// Half of the copies and the retry are built from `second_template`, which may address a second instance of the
+    /// service. To test a single instance, pass the main template.
+    async fn race(&mut self, check: Check, rounds: usize, second_template: &Template) {
         for round in 0..rounds {
             // Stop early under a rate limit, because each round then uses up a whole period of the limit.
             if round == ROUNDS_IF_RATE_LIMITED && self.rate_limited_responses > 0 {
@@ -86,7 +90,7 @@ impl Runner<'_> {
             let sync_point = if round.is_multiple_of(2) { SyncPoint::FirstByte } else { SyncPoint::LastByte };
             let operation = self.target.template.new_operation();
             let request = self.target.template.request(&operation);
-            let second_request = second_instance.request(&operation);
+            let second_request = second_template.request(&operation);
             let copies = [&request, &second_request].into_iter().cycle().take(COPIES_PER_ROUND).cloned().collect();
             self.send_copies(copies, sync_point).await;
 
@@ -96,7 +100,7 @@ impl Runner<'_> {
 
             // A service may wrongly free the key, or overwrite the stored response, when it refuses a copy. One more
             // retry reveals that mistake.
-            self.retry_until_final(&second_request).await;
+            self.retry_until_usual_answer(&second_request).await;
             self.finish_single_operation_trial(check).await;
             if self.has_failed_or_is_unknown(check) {
                 return;
@@ -120,9 +124,9 @@ impl Runner<'_> {
     pub(super) async fn volatile_headers(&mut self) {
         let template = &self.target.template;
         let operation = template.new_operation();
-        self.send_first_request(&template.request_with_new_trace_headers(&operation)).await;
+        self.send_first_and_await_effect(&template.request_with_new_trace_headers(&operation)).await;
         if self.current_trial.first_request_succeeded() {
-            self.retry_until_final(&template.request_with_new_trace_headers(&operation).in_new_session()).await;
+            self.retry_until_usual_answer(&template.request_with_new_trace_headers(&operation).in_new_session()).await;
         }
         self.finish_single_operation_trial(Check::VolatileHeaders).await;
     }
@@ -130,16 +134,16 @@ impl Runner<'_> {
     /// Retries with the same JSON members in another order.
     pub(super) async fn reordered_json(&mut self) {
         let mut request = self.target.template.new_request();
-        self.send_first_request(&request).await;
+        self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
             // Give the service time to store its response and unlock the key. A refusal by the lock could otherwise be
             // mistaken for a refusal of the reordered JSON.
             sleep(TIME_TO_STORE_RESPONSE).await;
             *request.http.body_mut() = reorder(request.http.body());
 
-            // Also stop at a refusal other than the usual one, such as "422, the payload differs".
-            let is_refused_for_good = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
-            self.retry_until_final_or(&request, is_refused_for_good).await;
+            // The service may take the reordered JSON for another payload, and refuse it with a 422. Stop there too.
+            let is_payload_refused = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
+            self.retry_until_usual_answer_or(&request, is_payload_refused).await;
         }
         self.finish_single_operation_trial(Check::ReorderedJson).await;
     }
@@ -149,13 +153,13 @@ impl Runner<'_> {
         let check = Check::SecondInstance;
         let second = &self.target.variants[&check];
         let request = self.target.template.new_request();
-        self.send_first_request(&request).await;
+        self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
-            self.retry_until_final(&second.request(&request.operation)).await;
+            self.retry_until_usual_answer(&second.request(&request.operation)).await;
         }
         self.finish_single_operation_trial(check).await;
 
-        // A new key shows whether the second instance works at all, and whether its effects are counted.
+        // As a control, send a new order. It shows whether the second instance works, and whether its effects count.
         self.send(Role::Control, &second.new_request()).await;
         self.finish_single_operation_trial(check).await;
 
@@ -175,13 +179,7 @@ impl Runner<'_> {
             // The handler may have written before it failed. Wait for those writes, or the retry would get the blame.
             self.count_until_steady().await;
 
-            // An equal status is not enough. After "503, database down", a "503, in progress" comes from the lock.
-            let got_same_error = |retry: &Exchange| {
-                retry.status() == first.status()
-                    && retry.is_temporary_error() == first.is_temporary_error()
-                    && !retry.found_key_locked_after(&first)
-            };
-            self.retry_until_final_or(&request, got_same_error).await;
+            self.retry_until_usual_answer_or(&request, |retry| got_same_error(retry, &first)).await;
         }
         self.finish_single_operation_trial(Check::AfterError).await;
     }
@@ -189,22 +187,34 @@ impl Runner<'_> {
     /// Waits for `--retention` before the retry, to see whether the service still knows the key.
     pub(super) async fn retention(&mut self) {
         let request = self.target.template.new_request();
-        self.send_first_request(&request).await;
+        self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
             self.stay_idle(std_duration(self.target.options.retention.unwrap_or_default())).await;
-            self.retry_until_final(&request).await;
+            self.retry_until_usual_answer(&request).await;
         }
         self.finish_single_operation_trial(Check::Retention).await;
     }
 }
 
-/// Whether a retry got the original content, or any success that does not just ask it to wait.
-fn got_result(retry: &Exchange, original: &Reply) -> bool {
+/// Whether a retry got the content of the `original` response, or any success other than a "202, processing".
+fn got_order(retry: &Exchange, original: &Reply) -> bool {
     let Some(reply) = retry.reply() else { return false };
     reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
 }
 
-/// Whether a retry got the result, or any refusal that does not ask it to come back later.
-fn got_result_or_lasting_refusal(retry: &Exchange, original: &Reply) -> bool {
-    got_result(retry, original) || retry.reply().is_some_and(|reply| is_final_refusal(reply, original))
+fn got_order_or_lasting_refusal(retry: &Exchange, original: &Reply) -> bool {
+    got_order(retry, original) || retry.reply().is_some_and(|reply| is_lasting_refusal(reply, original))
+}
+
+/// Whether a retry got the same error as the `first` request. An equal status is not enough.
+fn got_same_error(retry: &Exchange, first: &Exchange) -> bool {
+    if retry.status() != first.status() {
+        return false;
+    }
+    // A 503 with `Retry-After` is temporary, and so differs from a plain 503.
+    if retry.is_temporary_error() != first.is_temporary_error() {
+        return false;
+    }
+    // Even if both have `Retry-After`, a "503, in progress" after "503, database down" comes from the lock.
+    !retry.found_key_locked_after(first)
 }

@@ -36,15 +36,21 @@ impl fmt::Display for RestartError {
 impl Runner<'_> {
     pub(super) async fn restart(&mut self) {
         let request = self.target.template.new_request();
-        self.send_first_request(&request).await;
+        self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
             // Effects are counted afresh after the restart, so late effects of earlier checks must be noticed now.
             self.verify_count_stays_still().await;
             // Retries end at a success, or at a refusal that waiting will not cure.
-            let is_final_refusal = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
+            let is_lasting_refusal = |retry: &Exchange| retry.is_refused() && !retry.is_temporary_error();
             match self.restart_service(&request).await {
                 Ok(()) => {
-                    self.retry_until_final_within(Role::Retry, &request, self.target.timeout(), is_final_refusal).await;
+                    self.retry_until_usual_answer_within(
+                        Role::Retry,
+                        &request,
+                        self.target.timeout(),
+                        is_lasting_refusal,
+                    )
+                    .await;
                 }
                 Err(error) => self.current_trial.problem = Some(format!("--restart-command {error}")),
             }

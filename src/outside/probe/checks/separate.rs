@@ -18,7 +18,7 @@ impl Runner<'_> {
     pub(super) async fn new_key(&mut self) {
         let template = &self.target.template;
         let request = template.new_request();
-        self.send_first_request(&request).await;
+        self.send_first_and_await_effect(&request).await;
         if self.current_trial.first_request_succeeded() {
             // The service may have been warming up when an earlier check measured its response time.
             self.observations.response_time_estimate =
@@ -58,7 +58,7 @@ impl Runner<'_> {
     pub(super) async fn reuse_key(&mut self, check: Check, role: Role) {
         let variant = &self.target.variants[&check];
         let request = self.target.template.new_request();
-        self.send_first_request(&request).await;
+        self.send_first_and_await_effect(&request).await;
         if !self.current_trial.first_request_succeeded() {
             return self.finish_single_operation_trial(check).await;
         }
@@ -78,7 +78,7 @@ impl Runner<'_> {
             _ => !exchange.is_temporary_error(),
         };
         let time_limit = self.lock_wait();
-        self.retry_until_final_within(role, &under_used_key, time_limit, should_stop).await;
+        self.retry_until_usual_answer_within(role, &under_used_key, time_limit, should_stop).await;
         let expected_effects = self.current_trial.successes().filter(|reply| !reply.is_marked_replay).count() as u64;
         self.finish_variant_trial(check, role, expected_effects).await;
 

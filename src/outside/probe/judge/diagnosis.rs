@@ -5,9 +5,9 @@
 //! For example, a duplicate in the `disconnect` check suggests that a hang-up releases the key. That guess is checked
 //! in two ways:
 //!
-//! 1. `underlying` looks for a simpler check that failed alike. If even the plain retry of `replay` made a duplicate,
-//!    the hang-up is not to blame, and both checks get the cause of `replay`.
-//! 2. `plausibility` drops a cause that the observations do not support.
+//! 1. The module `underlying` looks for a simpler check that failed alike. If even the plain retry of the `replay`
+//!    check made a duplicate, the hang-up is not to blame, and both checks get the cause of `replay`.
+//! 2. The module `plausibility` drops a cause that the observations do not support.
 //!
 //! After a duplicate, the probe repeats one completed request many times. `experiments` sums up which repeats ran
 //! again, as a [`RepeatPattern`]. For example, `OncePerWorker` means that each worker process of the service ran the

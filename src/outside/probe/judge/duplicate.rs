@@ -11,7 +11,12 @@
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
 //! | No count | `{"id": 7}` | `{"id": 7}` | No duplicate |
 //!
-//! `compare_results` says whether two results describe the same order: `ProbablySame`, `Different` or `Unclear`.
+//! `compare_results` says whether two results describe the same order: `ProbablySame`, `Different` or `Unclear`. It
+//! learns from the probe's first retries to ignore values that a retry changes, such as a timestamp. So its answer for
+//! "Created order 7" and "Created order 8" depends on the service:
+//!
+//! - If those first retries kept their order number, the answer is `Different`.
+//! - If they made new orders too, it has wrongly learned to ignore the number, and the answer is `Unclear`.
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
@@ -43,35 +48,34 @@ impl Judge<'_> {
         self.any_two_results(|one, other| self.comparison.compare_results(one, other) == ResultRelation::Different)
     }
 
-    /// Catches a service that makes a new order for every retry: "Created order 7", and then "Created order 8".
-    ///
-    /// `compare_results` returns `Unclear` for those two texts. It does not rely on any value that has changed on a
-    /// retry before, and here the order number is such a value. So this method compares the numbers itself.
+    /// Catches a service that makes a new order for every retry. Its results are `Unclear`, so this method compares
+    /// their numbers directly.
     fn unclear_results_show_two_effects(&self) -> bool {
-        // The responses must prove at least two effects. A response with `Idempotent-Replayed: true` does not prove a
-        // second effect, whatever number it has.
+        // `estimate` counts the different ids or numbers, so the orders 7, 8 and 8 are at least two effects. It does
+        // not add an effect for a marked replay (`Idempotent-Replayed: true`), whatever number that has.
         let responses = self.observations.final_successes(self.trial).map(|reply| &reply.evidence);
-        let proven_effects = evidence::estimate(responses).min;
-        if proven_effects < 2 {
+        let fewest_effects = evidence::estimate(responses).min;
+        if fewest_effects < 2 {
             return false;
         }
 
         self.any_two_results(|one, other| {
             self.comparison.compare_results(one, other) == ResultRelation::Unclear
-                && one.differs_in_id_or_only_in_numbers(other)
+                && one.has_different_id_or_number(other)
         })
     }
 
     /// Whether two results give different ids for the order.
     fn is_id_changed(&self, one: &Reply, other: &Reply) -> bool {
-        // `Different` alone is not enough, because a mere rewording can cause it: "Created order 7", and then "We
-        // already have order 7". So also require a changed id field, or texts that are equal apart from their numbers.
+        // The id is either a field, or a number in an otherwise equal text. A mere rewording does not count, such as
+        // "Created order 7" and then "We already have order 7".
         let id_field_differs = one.has_different_object_id(other);
         let are_equal_apart_from_numbers = one.evidence.same_wording(&other.evidence);
         (id_field_differs || are_equal_apart_from_numbers)
             && self.comparison.compare_results(one, other) == ResultRelation::Different
     }
 
+    /// Whether any pair of the results under this key satisfies `predicate`.
     fn any_two_results(&self, predicate: impl Fn(&Reply, &Reply) -> bool) -> bool {
         let results = || self.observations.final_successes(self.trial);
         results().enumerate().any(|(index, one)| results().take(index).any(|other| predicate(one, other)))

@@ -37,8 +37,7 @@ impl Judge<'_> {
 
     /// Warns about harmless differences between a replay and the original response.
     pub(super) fn ensure_same_response(&self, reply: &Reply, original: &Reply) -> RuleResult {
-        // `Reply::location` has its secrets masked, which can make two different headers look equal. So compare the
-        // fingerprints, which are hashes of the unmasked headers.
+        // Compare the fingerprints of the `Location` headers, because masking could make their texts look equal.
         let deviation =
             if original.location_fingerprint.is_some() && reply.location_fingerprint != original.location_fingerprint {
                 "lost the original Location header".to_owned()

@@ -1,4 +1,5 @@
-//! Checks in which a request is a separate operation, so it must not get an earlier one's response.
+//! Judges the probe's checks whose second request is a separate operation, and so must not get the first one's
+//! response.
 //!
 //! A *trial* is one experiment with two requests. The response to the first is the *original*. The second request
 //! differs in one part: the key, the payload, the user or the endpoint. A *control* sends that second request under a
@@ -29,14 +30,14 @@ impl Judge<'_> {
         if second.is_refused() {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
-        // Each request has a key of its own, so both are new operations and must succeed.
+        // Each request has a key of its own, so both must succeed. Otherwise, end with a finding about the failed one.
         let original = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
         let reply = second.success().ok_or_else(|| Self::finding_for_failed_operation(second))?;
 
         // For example, `{"id": 1}` and `{"id": 2}`, or "order 1" and "order 2".
-        let are_results_distinct = reply.differs_in_id_or_only_in_numbers(original);
+        let are_results_distinct = reply.has_different_id_or_number(original);
 
-        // With a URL such as `/orders/{{uuid}}`, each operation also has a path of its own.
+        // The message mentions paths if each operation has its own, as with the URL `/orders/{{uuid}}`.
         let keys = if self.observations.has_unique_paths { "2 keys and paths" } else { "2 keys" };
         Ok(match self.counted_effects {
             Some(2) => pass(format!("2 effects for one payload under {keys}")),
@@ -52,8 +53,11 @@ impl Judge<'_> {
         })
     }
 
-    /// Whether the service seems to deduplicate by payload instead of by key. There must be two signs: new keys have
-    /// stopped raising the count, and both keys got the same ids.
+    /// Whether the service seems to deduplicate by payload instead of by key.
+    ///
+    /// With such a service, the count rises for the very first order, and never again for the same payload. The probe
+    /// then distrusts the count (`StoppedRising`), which is why `counted_effects` is `None`. But if both keys also got
+    /// the same ids, the count was probably right.
     fn deduplicates_by_payload(&self, original: &Reply, reply: &Reply) -> bool {
         // A 202 (Accepted) only says that the work was queued, so its effect may be yet to come.
         if reply.status == Some(202) {
@@ -67,6 +71,7 @@ impl Judge<'_> {
         let second = self.trial.last();
         let original = self.ensure_first_succeeded()?;
         let option_in_messages = "--other-data";
+        // Find out whether the second request was executed, replayed or refused, or whether it failed.
         let handling = self.handling_of_second(original, option_in_messages, control)?;
         if handling == Handling::Executed {
             return Ok(fail(Defect::Duplicate, "a different payload under the same key was carried out too"));
@@ -75,9 +80,8 @@ impl Judge<'_> {
         if handling == Handling::Replayed
             && let Some(reply) = second.success()
         {
-            // If each order has its own path, a second `PUT /orders/7` may update the order. That adds no row, so it
-            // looks like a replay. Suspect an update if the response has changed more than it does on an ordinary
-            // retry.
+            // An update also looks like a replay, because a second `PUT /orders/7` does not raise the count. Suspect an
+            // update if the response has changed more than it does on an ordinary retry.
             let may_be_update = self.observations.has_unique_paths
                 && !reply.is_marked_replay
                 && !self.comparison.is_equal_ignoring_retry_changes(reply, original);
@@ -119,6 +123,7 @@ impl Judge<'_> {
     /// Whether `reply` shows the original's id, as a 409 does that quotes the first user's order `{"id": 1}`.
     fn reveals_id_of(&self, original: &Reply, reply: &Reply) -> bool {
         let is_about_same_order = self.comparison.compare_results(reply, original) == ResultRelation::ProbablySame;
+        // A response can be about the same order without showing its id, for example if only an invoice number agrees.
         is_about_same_order && (reply.has_same_object_id(original) || reply.has_same_content(original))
     }
 }

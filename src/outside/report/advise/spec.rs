@@ -2,6 +2,15 @@
 //!
 //! Each says whether the user's retry policy is safe, shows a run that breaks it, recommends a fix, and gives commands
 //! that test the fix in CI. `file` is always the name of the scenario file in those commands.
+//!
+//! The kind of fix is a [`Remedy`], in the field with the released name `mend`:
+//!
+//! | `Remedy` | Meaning | Recommended policy |
+//! |---|---|---|
+//! | `Unneeded` | The policy is already safe. | The current one |
+//! | `Policy` | A new policy is enough. | That new policy |
+//! | `Answers` | More must change, normally the service. | A *stopgap* for the service as it is today |
+//! | `None` | No safe fix was found. | A stopgap |
 
 use std::fmt::{self, Write};
 
@@ -31,6 +40,8 @@ pub fn text(advice: &SpecAdvice, file: &str, length: ReportLength) -> String {
     add_fix(&mut report, advice);
 
     report.add_blank_line();
+    // The bounds are the limits of the search for faults, such as 3 faults in 4 calls. If the scenario file has a fault
+    // of its own, that was tested too.
     let own_fault = if advice.spec().base_scenario().fault.plan.is_empty() { "" } else { ", and the file's own fault" };
     report.add_line(format!("Bounds: {}{own_fault}.", advice.describe_bounds()));
     // If a new policy is enough, the fix's instructions (`fix_outline`) have already said what was not tested.
@@ -78,7 +89,7 @@ fn add_fix(report: &mut Outline, advice: &SpecAdvice) {
     report.add_lines(failure.and_then(|failure| failure.hint()));
 }
 
-/// The checklist, the recipe if the policy needs it, and the answers, with a blank line around each.
+/// The lines that `--details` adds: a checklist of precautions, the recipe if the policy is unsafe, and the answers.
 fn details(advice: &SpecAdvice) -> Vec<String> {
     let mut lines = vec![String::new(), "Checklist:".to_owned()];
     lines.extend(advice.precautions().iter().map(|item| format!("[ ] {item}")));
@@ -204,11 +215,11 @@ pub fn json(advice: &SpecAdvice, file: &str, has_no_answers: bool) -> String {
             Remedy::Answers { .. } => "another-answer",
             Remedy::None => "nothing",
         },
-        // In this JSON format, "recipe" is the recommended scenario file. "scenario" is the closest plain `Scenario`,
-        // which cannot hold a pinned key's record.
+        // Both keys hold the recommended scenario. "recipe" is the complete file, despite its released name. "scenario"
+        // is the closest plain `Scenario`, which cannot hold a pinned key's record.
         "scenario": advice.recommended_scenario(),
         "recipe": advice.recommended_spec(),
-        // The steps of the fix, and then the precautions.
+        // Unlike the checklist of the text report, this has the steps of the fix before the precautions.
         "checklist": advice.checklist(),
         "ci": ci_line(advice, file),
     }))
@@ -233,16 +244,19 @@ fn shell_quoted(file: &str) -> String {
     if is_safe_unquoted { file.to_owned() } else { format!("'{}'", file.replace('\'', r"'\''")) }
 }
 
-/// The limits of the CI command, if the recommended policy is not safe.
+/// A warning about the CI commands. A stopgap policy is not safe, so they either fail or leave some faults out.
 fn ci_caveat(advice: &SpecAdvice, search: Option<&CiSearch>, file: &str) -> Option<String> {
-    // If the client cannot become safe on its own, `meanwhile` is the policy to use against today's service.
+    // `meanwhile` holds the stopgap policy, if one is needed.
     let is_stopgap_policy = advice.results().meanwhile.is_some();
     if !is_stopgap_policy {
         return None;
     }
 
-    let until = if matches!(advice.results().mend, Remedy::None) { "" } else { " until the service has changed" };
-    // Even the single run of `check` can fail, because an agent's crash is part of the scenario and needs no fault.
+    let has_no_fix = matches!(advice.results().mend, Remedy::None);
+    let until = if has_no_fix { "" } else { " until the service has changed" };
+
+    // `retryscope check` runs the recommended scenario once, without a fault. That can still fail, for example if the
+    // scenario crashes the agent.
     if advice.recommended_spec().simulate().is_ok_and(|run| !run.unmet_expectations().is_empty()) {
         return Some(format!("This check fails{until}: the outcome is wrong even without a fault."));
     }

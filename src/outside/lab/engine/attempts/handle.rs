@@ -56,7 +56,7 @@ impl Engine {
 
     /// Checks whether a request is a retry that went to the wrong path. This is the only check for a request that the
     /// proxy streams through, because the proxy does not read its body.
-    pub(crate) fn check_for_retry_on_wrong_path(&self, head: &Parts) -> Option<PendingRetry> {
+    pub(crate) fn record_if_unmatched_retry(&self, head: &Parts) -> Option<PendingRetry> {
         let run_number = self.run_number();
         let retry = self.update_attempts(run_number, |attempts, hints| {
             attempts.check_path_change(head, hints);
@@ -67,7 +67,7 @@ impl Engine {
     }
 
     /// Dismisses the retry if the head of its reply rules out a new effect.
-    pub(crate) fn end_unmatched_retry(&self, pending: &PendingRetry, reply: &Reply) {
+    pub(crate) fn dismiss_unmatched_retry_if_harmless(&self, pending: &PendingRetry, reply: &Reply) {
         let is_replay = header_pairs(reply.headers()).any(|(name, value)| fields::marks_replay(name, value));
         let is_rejected = Response::http(reply.status().as_u16(), [], None).outcome == Outcome::Rejected;
         if is_replay || is_rejected {
@@ -93,13 +93,13 @@ impl Engine {
         let state = &mut *self.lock();
         let task_count = state.task_count();
         let hints = TaskHints { options: self.options(), contract: &state.setup.scenario.contract, task_count };
-        (state.run_number == run_number).then(|| change(&mut state.current_run.attempts, &hints))
+        (state.run_number == run_number).then(|| change(&mut state.current_run.http_requests, &hints))
     }
 }
 
 impl AttemptHandle {
     /// Records how many bytes of the body have arrived.
-    pub(crate) const fn set_progress(&mut self, received: usize) {
+    pub(crate) const fn set_bytes_received(&mut self, received: usize) {
         if let Phase::Receiving { bytes, .. } = &mut self.phase {
             *bytes = received;
         }

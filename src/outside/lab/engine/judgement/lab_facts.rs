@@ -18,9 +18,9 @@ impl EngineState {
     pub(super) fn judge(&self, ledger: LedgerFacts, options: &Options) -> Judgement {
         let run = &self.current_run;
         let protocol = if run.has_tool_call { Protocol::Mcp } else { Protocol::Http };
-        let retry_difference = run.attempts.retry_difference(ledger.run_effects(&self.simulator));
+        let retry_difference = run.http_requests.retry_difference(ledger.run_effects(&self.simulator));
         let has_defective_retry = matches!(retry_difference, Some(RetryDifference::Defective(_)));
-        let has_path_change = run.attempts.path_change.is_some();
+        let has_path_change = run.http_requests.path_change.is_some();
 
         // The ledger may not recognise a retry that is defective, or that went to another path. The client then seems
         // to send a second kind of request, or never to retry. Neither is true, so neither is reported.
@@ -86,7 +86,7 @@ impl EngineState {
             has_repeated_put_with_query: self.has_repeated_put_with_query(),
             harmful_count_delay: run.diagnostics.harmful_count_delay,
             key_places: run.key_places.clone(),
-            repeated_id_places: run.attempts.repeated_id_places.clone(),
+            repeated_id_places: run.http_requests.repeated_id_places.clone(),
             key_refusal: run.key_refusal,
             last_response_was_error: run.last_error_call.is_some_and(is_last_call),
             gave_up_before_response_was_due: run.call_abandoned_before_response_was_due.is_some_and(is_last_call),

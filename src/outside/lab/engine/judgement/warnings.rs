@@ -51,15 +51,15 @@ impl EngineState {
         // `key_places` lists the headers and fields in which the client sent idempotency keys.
         warnings.extend(judgement.key_places.misplacement_warning(judgement.protocol));
         warnings.extend(self.unused_key_option_warning(options));
-        let is_generic_mock = options.any_path.is_some();
-        if is_generic_mock && self.simulator.replays() > 0 {
+        let mock_accepts_any_path = options.any_path.is_some();
+        if mock_accepts_any_path && self.simulator.replays() > 0 {
             let places = judgement.key_places.describe(Protocol::Http).join(" and ");
             warnings.push(format!(
                 "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
             ));
         }
         warnings.extend(self.overwrite_warning());
-        warnings.extend(self.current_run.attempts.path_change.as_ref().map(PathChange::warning));
+        warnings.extend(self.current_run.http_requests.path_change.as_ref().map(PathChange::warning));
         if let Some(RetryDifference::Defective(defect)) = &judgement.retry_difference {
             warnings.push(format!("{}.", capital(&defect.reason())));
         }
@@ -87,6 +87,7 @@ impl EngineState {
         if let Some(retry) = uncounted_retry {
             warnings.push(format!("{} is outside --match, and may have been a retry.", retry.route));
         } else {
+            // Both of these warnings assume that the client never retried.
             if self.should_suggest_reset(judgement) {
                 warnings.push(TRY_RESET.to_owned());
             }
@@ -166,7 +167,7 @@ pub(super) fn hidden_duplicate_warning(repeat: Option<&RepeatedEffect>) -> Strin
 
 fn several_kinds_warning(options: &Options) -> String {
     let remedy =
-        if options.has_explicit_match { "narrow --match to the write" } else { "select the write with --match" };
+        if options.match_option.is_passed() { "narrow --match to the write" } else { "select the write with --match" };
     format!("{SEVERAL_KINDS} If one is a login or a query, {remedy}.")
 }
 
@@ -177,7 +178,7 @@ fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options)
     let is_fault_recurring = setup.when != FaultSchedule::AsPlanned;
     let remedy = if is_fault_recurring {
         "Inject the fault more often, or use a scenario, to reach each task."
-    } else if options.has_explicit_match {
+    } else if options.match_option.is_passed() {
         "Use --every or a scenario to reach each task."
     } else {
         "Use --every, --match or a scenario to reach each task."

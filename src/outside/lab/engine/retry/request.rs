@@ -38,6 +38,7 @@ pub(in crate::lab::engine) struct SentRequest {
     pub body: Bytes,
     /// Few requests are ever compared, so the body is parsed only on first use.
     features: OnceCell<Features>,
+    /// IDs that may be idempotency keys under names that the lab does not know.
     candidate_ids: OnceCell<CandidateIds>,
 }
 
@@ -126,7 +127,7 @@ impl SentRequest {
     pub(in crate::lab::engine) fn path_change(&self, later: &Self, hints: &TaskHints<'_>) -> Option<PathChange> {
         let has_wrong_path = match self.pair_with(later, hints)? {
             Pairing::SameKeyOnAnotherPath => true,
-            // `pair_with` ignores a doubled base path, so check for it here.
+            // `pair_with` treats a doubled base path as the same path, so check for it here.
             Pairing::SamePathAndTask | Pairing::NoKeyOnSamePath => has_doubled_path_segments(self.path(), later.path()),
             // A new key suggests another task, and not a retry.
             Pairing::NewKeyOnSamePath => false,
@@ -179,7 +180,7 @@ impl SentRequest {
             return None;
         }
         let [first, retry] = [self, later].map(|request| request.features(hints));
-        // For names and keys, `None` means that one of the requests has none to compare.
+        // For operation IDs and keys, `None` means that one of the requests has none to compare.
         let has_same_operation_id = first.identity.has_same_operation_id(&retry.identity);
         let has_other_procedure = first.procedure.zip(retry.procedure).is_some_and(|(first, retry)| first != retry);
         if has_same_operation_id == Some(false) || has_other_procedure {

@@ -23,7 +23,7 @@ const UPSTREAM_BROKE_OFF_WARNING: &str =
 impl EngineState {
     /// Call this when a fault has lost the response to `call`.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
-        // Undo any `record_broken_upstream_response`: the fault also loses the part that the service did send.
+        // If a real service sent only a part of its response, the fault loses that part too.
         if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
             waiter.on_connection_break = OnConnectionBreak::Reset;
         }
@@ -74,8 +74,8 @@ impl EngineState {
         self.simulator.reset_connection(call);
     }
 
-    /// Call this if a real service broke off its own response, and then break the simulated connection. The client gets
-    /// the bytes that the lab's proxy has received from the service.
+    /// Records that a real service broke off its own response. The caller must then break the simulated connection. The
+    /// client gets the bytes that the lab's proxy has received from the service.
     pub(in crate::lab::engine) fn record_broken_upstream_response(&mut self, call: u32) {
         if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
             waiter.on_connection_break = OnConnectionBreak::RelayUpstreamBytes;

@@ -9,7 +9,8 @@
 //! 4. The call goes to the simulator, which injects the fault and records the trace.
 //! 5. The client is stored as a [`Waiter`], until the simulator delivers or loses its response.
 //!
-//! Only a deprecated mode runs without a ledger. It skips steps 2 and 3.
+//! Steps 2 and 3 use the lab's own `Ledger`, which tracks the calls and their tasks as well as the effects. Only a
+//! deprecated mode runs without it.
 
 use retryscope_core::internal::live::declare_next_write;
 use retryscope_core::model::AgentId;
@@ -23,7 +24,8 @@ use crate::lab::engine::call::Call;
 use crate::lab::engine::{CallHooks, Ticket, UrlWrite, call_index};
 
 impl EngineState {
-    /// Accepts a call, whose result is later sent through `responder`. `hooks` are callbacks for events on its way.
+    /// Accepts a call, whose result is later sent through `responder`. The mock or proxy that submits the call supplies
+    /// `hooks`: callbacks such as the one that forwards the request to a real service.
     ///
     /// Returns the call's ID, or `Full` if the run is ending or has reached a size limit.
     pub(in crate::lab::engine) fn add_call(
@@ -32,9 +34,9 @@ impl EngineState {
         hooks: CallHooks,
         responder: Responder,
     ) -> Result<Ticket, Full> {
-        // Some faults send the client a substitute for its lost response, such as a 502 page. Look that up before
-        // `send_to_simulator`, because the simulator forgets a pending fault once it has given it to a call.
-        let waiter = Waiter::new(responder, hooks, self.simulator.now(), self.next_substitute_response());
+        // Some faults replace the response, for example with a 502 page. Ask first, because step 4 uses the fault up.
+        let substitute_response = self.next_substitute_response();
+        let waiter = Waiter::new(responder, hooks, self.simulator.now(), substitute_response);
 
         self.mask_and_check_limits(&mut call)?;
         self.start_clock();
@@ -43,8 +45,8 @@ impl EngineState {
         self.aim_fault(&call);
         self.assign_task(&call);
         let number = self.send_to_simulator(call, &waiter.hooks)?;
-        // Link the call to the HTTP request that carried it, which is kept for comparison with later retries.
-        self.current_run.attempts.assign_call(call_index(number));
+        // The latest HTTP request is the one that carried this call. It is kept for comparison with later retries.
+        self.current_run.http_requests.link_latest_to_call(call_index(number));
 
         Ok(self.store_waiter(number, waiter))
     }
@@ -55,15 +57,14 @@ impl EngineState {
         }
 
         if self.is_payment_mock() {
-            // This mock echoes the arguments in its response, where the client must see its real values. So the
-            // originals are kept outside the trace, in a store that can fill up.
+            // The mock payment API echoes the arguments, and the client must get its real values back. So the originals
+            // are stored outside the trace. If that store is full, the call is refused.
             self.current_run.secrets.mask_payment(call).inspect_err(|_| self.record_refused_write())?;
         } else {
             self.current_run.secrets.mask_call(call);
         }
 
-        // The simulator holds a limited number of calls and keys. If a call has no key, the trace shows its operation
-        // ID instead, such as `42` with `--key order_id`. So the simulator stores that name as a key.
+        // The simulator holds a limited number of calls and keys. An operation ID counts as a key.
         if !self.simulator.accepts(call.key_or_operation_id.as_deref()) {
             self.record_refused_write();
             return Err(Full);
@@ -83,10 +84,10 @@ impl EngineState {
             self.current_run.key_places.add(key);
         }
 
-        // Without a count or `--match`, every POST is assumed to write, even `POST /login`. Collect these kinds of
-        // request, so that the report can warn if there are several.
+        // A request is only assumed to write if the lab has no evidence, and the user has not declared it a write with
+        // `--match`. The report warns if there are several kinds, such as `POST /login` and `POST /orders`.
         let is_only_assumed_to_write =
-            self.write_detection() == WriteDetection::OnlyMatchOption && !call.identity.is_declared_write();
+            self.write_detection() == WriteDetection::NoEvidence && !call.identity.is_declared_write();
         if is_only_assumed_to_write {
             self.current_run.request_kinds_taken_for_writes.insert(call.identity.request_kind());
         }
@@ -108,6 +109,7 @@ impl EngineState {
         let task = ledger.add_call(&call.identity);
         // The simulator needs the task in order to mark a duplicate in the trace.
         self.simulator.assign_next_call(task);
+        // It also needs to know how many tasks may take effect. With `--expect 1`, any second effect is a duplicate.
         self.refresh_task_limit();
     }
 
@@ -118,7 +120,7 @@ impl EngineState {
             declare_next_write(&mut self.simulator, write);
         }
 
-        // This hook sends an MCP client a progress notification when its request reaches the service.
+        // An MCP client can ask for a progress notification when its request arrives. Its call then has this hook.
         let wants_progress = hooks.has_arrival_hook();
         let number = self.simulator.request(
             AgentId::default(),
@@ -137,7 +139,7 @@ impl EngineState {
 
     fn store_waiter(&mut self, number: u32, mut waiter: Waiter) -> Ticket {
         let ticket = Ticket { run: self.run_number, call: number };
-        // The endpoint that submitted the call reads this ID, in order to cancel or resume the call.
+        // The mock or proxy reads this ID, in order to cancel or resume the call.
         _ = waiter.hooks.ticket.set(ticket);
         // A delayed request must reach the service even after its client has left. So this hook outlives the waiter.
         if let Some(forwarder) = waiter.hooks.take_forwarder() {
@@ -154,7 +156,7 @@ impl EngineState {
         } else if self.upstream.as_ref().is_some_and(|upstream| upstream.counting == Counting::Total) {
             WriteDetection::Count
         } else {
-            WriteDetection::OnlyMatchOption
+            WriteDetection::NoEvidence
         }
     }
 

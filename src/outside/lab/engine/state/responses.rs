@@ -9,9 +9,6 @@
 //! 3. Once no further copy of the request can arrive, the simulator emits `Over`.
 //!
 //! Without a real service, the simulator itself plays a mock payment API, so there is no `Work`.
-//!
-//! The simulator stores each charge with the secrets in its arguments masked. `unmasked_charge` restores the original
-//! values for the client.
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::live::Outgoing;
@@ -33,8 +30,10 @@ impl EngineState {
                     let Some(client) = self.current_run.lookup_responders.remove(&lookup) else { continue };
                     // `found` is `None` if the mock answered with an error.
                     let response = found.map(|matches| {
+                        // The simulator masks the secrets in each charge, but the client needs the real values.
                         let first_page = matches.first.into_iter().filter_map(|id| self.unmasked_charge(id)).collect();
-                        (matches.count, first_page)
+                        let total_matches = matches.count;
+                        (total_matches, first_page)
                     });
                     _ = client.send(response);
                 }
@@ -64,18 +63,19 @@ impl EngineState {
 
     /// Passes a response to the mock or proxy that submitted the call, which then writes it to the real client.
     fn respond(&mut self, call: u32, simulated: Response) {
-        self.end_call_in_ledger(call, simulated);
+        self.record_call_result(call, simulated);
         let Some(waiter) = self.current_run.waiters.remove(&call) else { return };
         self.record_seen_by_client(call, simulated, waiter.sent_at);
 
-        // If the simulated connection broke, the real client gets either no response or an incomplete one.
+        // If the simulated connection broke, the waiter says how to show that to the real client.
         let response = match simulated {
             Response::Broken { .. } => match waiter.on_connection_break {
                 // Dropping the waiter without a response resets the client's connection.
                 OnConnectionBreak::Reset => return,
                 // The lab's HTTP server will cut this response off in the middle of its body.
                 OnConnectionBreak::SendTruncated(whole_response) => whole_response,
-                // The real service broke off its own response. `Broken` tells the proxy to relay the part that arrived.
+                // The real service broke off its own response, so the proxy relays the part that arrived. `refused` is
+                // false, because the service did accept the connection.
                 OnConnectionBreak::RelayUpstreamBytes => Response::Broken { refused: false },
             },
             intact => intact,
@@ -94,20 +94,24 @@ impl EngineState {
         _ = waiter.responder.send(Ok((response, charge)));
     }
 
-    fn end_call_in_ledger(&mut self, call: u32, simulated: Response) {
-        // The ledger keeps only the first ending of a call, so `end_call` below does not overwrite this rejection.
-        if let (Response::Refused(_), Some(ledger)) = (simulated, self.ledger()) {
-            ledger.reject_call(call_index(call));
-        }
+    /// Records whether the call was rejected, succeeded, or left its effect unknown. The lab's own `Ledger` tracks
+    /// calls as well as effects, because a request that follows a failure may be a retry.
+    fn record_call_result(&mut self, call: u32, simulated: Response) {
         // A run is closed once its client has finished. A success after that comes too late for the client to see.
         let succeeded = matches!(simulated, Response::Success { .. }) && !self.current_run.is_closed;
-        self.end_call(call, succeeded);
+        let Some(ledger) = self.ledger() else { return };
+        if matches!(simulated, Response::Refused(_)) {
+            ledger.reject_call(call_index(call));
+        } else {
+            ledger.end_call(call_index(call), succeeded);
+        }
     }
 
     /// Records that a response has reached a client that was still connected.
     fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
         match simulated {
-            // After a success, the fault may move on to another request, such as from a login to the order.
+            // The lab aims its fault at the first POST, which may only be a login. A success shows that the client has
+            // got past that request, so the lab may inject the fault again, into the order that follows.
             Response::Success { .. } => self.current_run.fault_aim.record_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(
@@ -116,7 +120,8 @@ impl EngineState {
             _ => {}
         }
 
-        // The client has waited out a delay instead of timing out, so the delay may have been too short to test it.
+        // If a fault delayed this call, record how long the client waited. The client did not time out, so the report
+        // may say that the delay was too short.
         if !self.current_run.is_closed && is_delayed(&self.simulator, call) {
             self.current_run.waits_for_delayed_responses.insert(call, self.simulator.now().since(sent_at));
         }

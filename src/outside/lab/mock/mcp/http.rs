@@ -103,14 +103,14 @@ fn session_for(server: &McpServer, message: &ValidatedMessage, headers: &HeaderM
     }
 
     refuse_unknown_version(message, headers)?;
-    // Look for a handshake first. A client may try the stateless revision, fall back to `initialize`, and leave
-    // 2026-07-28 in its version header.
+    // Look for a handshake before trusting the version header. A client may try the stateless revision, fall back to
+    // `initialize`, and leave 2026-07-28 in that header.
     let is_handshake = message.method == "initialize" && !headers.contains_key(SESSION_HEADER);
     if is_handshake {
         return Ok(Session::with_random_id());
     }
-    // Only the header says that this message is stateless. That is enough for a notification. A request must say so in
-    // its body too, so `single_use_session` rejects it.
+    // Only the header says that this message is stateless. `single_use_session` then accepts a notification, but
+    // rejects a request, which must say so in its body too.
     if has_stateless_version_header(headers) {
         return single_use_session(message, headers);
     }

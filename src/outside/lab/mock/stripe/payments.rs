@@ -67,7 +67,8 @@ impl Account {
             Err(error) if error.is_decline() => {
                 let id = self.intents.peek_next_id();
                 self.create_intent(params)?;
-                Err(self.record_decline(&id, error)?)
+                let decline_with_intent = self.record_decline(&id, error)?;
+                Err(decline_with_intent)
             }
             result => result,
         }
@@ -96,7 +97,10 @@ impl Account {
         match self.check_card_and_build_payment(CONFIRMATION, &params) {
             // The request is invalid, and the intent is also paid or cancelled. Report the state of the intent.
             Err(_) if !self.is_intent_open(id) => Err(StripeError::unexpected_state("confirm", intent_json)),
-            Err(error) if error.is_decline() => Err(self.record_decline(id, error)?),
+            Err(error) if error.is_decline() => {
+                let decline_with_intent = self.record_decline(id, error)?;
+                Err(decline_with_intent)
+            }
             result => result,
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! A *payment intent* is Stripe's object for one payment, and paying it creates a charge. The mock has two kinds:
 //!
-//! - An intent that was paid on creation exists only as its charge in the ledger.
+//! - An intent that was paid on creation (`confirm=true`) exists only as its charge in the ledger.
 //! - Any other intent is *stored* in a table of the account.
 //!
 //! Charges and payment intents are read through the engine, which simulates the ledger. Such a read is a *lookup*. A

@@ -97,7 +97,7 @@ impl StdioProxy {
             relays.spawn(Arc::clone(&proxy).relay_client(client.incoming));
             relays.spawn(Arc::clone(&proxy).relay_server(server.incoming));
 
-            // Take each count that the engine asks for, up to the one that ends the run. The call returns false if the
+            // Take each count that the engine asks for, up to the one that ends the run. The loop also ends if the
             // engine can never ask again.
             while proxy.interceptor.meter.serve_next_count_request().await {
                 if proxy.interceptor.engine.is_closing() {
@@ -180,7 +180,8 @@ impl StdioProxy {
         }
     }
 
-    /// Sends the call under the request id `id`, and waits for its response.
+    /// Sends the call under the request id `id`, and waits for its response. Each delivery has its own id, because the
+    /// server may get the call twice.
     async fn deliver_once(self: Arc<Self>, request: Arc<Message>, id: Value) -> DeliveryResult<String> {
         let pending = self.pending.register(id);
         self.send_to_server(request.with_id(&pending.id)).await;

@@ -17,11 +17,12 @@
 use retryscope_core::model::SimDuration;
 
 use super::context::{AdviceContext, ServiceKind};
+use crate::lab::config::options::MatchOption;
 use crate::lab::engine::key::Protocol;
 use crate::lab::engine::{LossMode, TestShortfall};
 use crate::lab::report::problem::Problem;
 
-/// Connecting the client to the service.
+/// Connecting the client to the service. The proxy replaces the client's `Host` header, unless `--keep-host` is set.
 impl AdviceContext<'_> {
     /// For a client that fails for a reason other than the injected fault.
     pub(super) const fn check_client_hint(&self) -> &'static str {
@@ -88,23 +89,22 @@ impl AdviceContext<'_> {
 
 /// Aiming and timing the fault. `--match` selects the requests that count as writes.
 ///
-/// `has_explicit_match` means that the command line had `--match`, and `has_default_match` that it did not. Both are
-/// false if the lab is used as a library.
+/// `--every` and `--probability` repeat the fault, for example on every third write.
 impl AdviceContext<'_> {
     /// For a run in which no request counted as a write.
     pub(super) const fn no_write_matched_hint(&self) -> &'static str {
         if matches!(self.service, ServiceKind::PaymentMock) {
-            ""
-        } else if self.options.has_default_match {
-            "If the write is not a POST, select it with --match."
-        } else {
-            "Check --match."
+            return "";
+        }
+        match self.options.match_option {
+            MatchOption::Omitted => "If the write is not a POST, select it with --match.",
+            MatchOption::Passed | MatchOption::NoCommandLine => "Check --match.",
         }
     }
 
     /// For a run in which another request, such as a login, may have been taken for the write.
     pub(super) const fn narrow_match_hint(&self) -> &'static str {
-        if self.options.has_explicit_match {
+        if self.options.match_option.is_passed() {
             "Narrow --match to the write, by its path or by text in its body."
         } else {
             "Select the write with --match."
@@ -117,7 +117,7 @@ impl AdviceContext<'_> {
         if self.has_fault_free_run {
             // That run has not helped, so only `--match` is left.
             self.narrow_match_hint()
-        } else if self.options.has_explicit_match {
+        } else if self.options.match_option.is_passed() {
             "Use --faults and include none, so that the lab learns which request writes."
         } else {
             "Use --faults and include none, so that the lab learns which request writes. Or select the write with \
@@ -129,7 +129,7 @@ impl AdviceContext<'_> {
     pub(super) const fn reach_other_tasks_hint(&self) -> &'static str {
         if self.has_custom_fault_schedule {
             "Inject the fault more often: lower --every, or raise --probability."
-        } else if self.options.has_explicit_match {
+        } else if self.options.match_option.is_passed() {
             "Narrow --match to one task, or repeat the fault with --every."
         } else {
             "Exclude other requests with --match, or repeat the fault with --every."
@@ -138,7 +138,7 @@ impl AdviceContext<'_> {
 
     /// For a run that ended before the request that was to get the fault.
     pub(super) const fn inject_sooner_hint(&self) -> &'static str {
-        if self.options.has_explicit_match {
+        if self.options.match_option.is_passed() {
             "Lower --every or the scenario's call number, raise --probability, or check that --match fits the write."
         } else {
             "Lower --every or the scenario's call number, raise --probability, or select the write with --match."
@@ -154,10 +154,11 @@ impl AdviceContext<'_> {
         let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // `--time-scale 1` also gives outages their full length, so most clients would give up and leave their task
-        // undone. That fails the test unless the user has passed `--at-most-once`.
+        // `--time-scale 0.1` shortens every fault to a tenth. Suggest the full length only if the client may give up,
+        // because few clients outlast the other faults, such as an outage, at their full length.
         let are_faults_shortened = self.time_scale < 1.0;
-        if are_faults_shortened && self.options.at_most_once {
+        let may_client_give_up = self.options.at_most_once;
+        if are_faults_shortened && may_client_give_up {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
             format!("Raise --time-scale until the delay is longer than the client waits. Or {shorten}.")
@@ -176,8 +177,8 @@ impl AdviceContext<'_> {
 
 /// Keys and operation IDs.
 ///
-/// `--key` has two uses. It selects the field with the operation ID, such as `order_id`. It can also tell the lab which
-/// header or field holds the idempotency key.
+/// `--key NAME` names the task field, which holds the operation ID. If the name suggests an idempotency key, the lab
+/// may also read the key from there. So `--key order_id` tells tasks apart, and `--key idempotency_key` does both.
 ///
 /// `--contract` says how a mock treats keys. With `--contract keyed`, the `AnyPath` mock honours keys, and also
 /// deduplicates by the operation ID. A *vendor's contract*, such as `square`, reads the key where that vendor's API
@@ -192,7 +193,7 @@ impl AdviceContext<'_> {
         }
     }
 
-    /// For a request that the lab took for a defective retry, but that may be a second task.
+    /// For a request that looks like a retry with a field missing, but that may be a second task.
     pub(super) const fn separate_tasks_hint(&self) -> &'static str {
         if self.options.key.is_some() {
             ""
@@ -202,7 +203,7 @@ impl AdviceContext<'_> {
     }
 
     /// For a duplicate that the real API might have prevented, by recognising the operation ID.
-    pub(super) const fn deduplicate_by_name_hint(&self) -> &'static str {
+    pub(super) const fn deduplicate_by_operation_id_hint(&self) -> &'static str {
         if matches!(self.service, ServiceKind::AnyPath) && self.options.has_default_contract {
             "If the real API does deduplicate by that field, pass --contract keyed."
         } else {
@@ -215,8 +216,8 @@ impl AdviceContext<'_> {
         self.misplaced_key_advice.as_deref().unwrap_or_default()
     }
 
-    /// Follows `move_key_hint`, which has just said where the client put its key. The client may be right, and `--key`
-    /// may name the wrong header or field.
+    /// The alternative to moving the key. If the client sends `Idempotency-Key`, and the user has passed `--key
+    /// X-Request-Id`, then the option may be wrong instead of the client.
     ///
     /// Changing `--key` cannot help with the mock payment API or with a vendor's contract, because each has its own
     /// rule for where the key belongs.
@@ -229,8 +230,8 @@ impl AdviceContext<'_> {
         }
     }
 
-    /// For a retry that has no key, but repeats an ID such as `$insert_id`. That ID may be a key under a name that the
-    /// lab does not know, so the hint suggests passing that name to `--key`.
+    /// For a retry that has no key, but repeats an ID, such as in the field `$insert_id`. That field may be an
+    /// idempotency key that the lab does not know, so the hint suggests passing its name to `--key`.
     pub(super) fn repeated_id_hint(&self, problem: Problem) -> Option<String> {
         let place = self.repeated_id_places.first()?;
         if !self.could_unknown_key_help(problem) {
@@ -286,8 +287,8 @@ impl AdviceContext<'_> {
     pub(super) fn accept_unknown_hint(&self) -> String {
         // Under `--at-most-once`, the `AnyPath` mock ignores keys by default. This client relies on its keys, so it
         // also needs `--contract keyed`.
-        let turns_keys_off = self.service == ServiceKind::AnyPath && self.options.has_default_contract;
-        let contract = if turns_keys_off { " --contract keyed" } else { "" };
+        let would_mock_ignore_keys = self.service == ServiceKind::AnyPath && self.options.has_default_contract;
+        let contract = if would_mock_ignore_keys { " --contract keyed" } else { "" };
         self.missing_at_most_once_options()
             .map(|options| format!("To accept that report, pass {options}{contract}."))
             .unwrap_or_default()
@@ -360,7 +361,7 @@ impl AdviceContext<'_> {
 
     /// For a run in which the count seems to have missed a write.
     pub(super) const fn complete_count_hint(&self) -> &'static str {
-        match (self.options.has_explicit_match, self.options.settle) {
+        match (self.options.match_option.is_passed(), self.options.settle) {
             (false, None) => "Count all rows, exclude other requests with --match, or pass --settle TIME.",
             (false, Some(_)) => "Count all rows, exclude other requests with --match, or raise --settle.",
             (true, None) => "Count all rows, narrow --match, or pass --settle TIME.",

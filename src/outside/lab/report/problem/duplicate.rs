@@ -38,7 +38,7 @@ impl Problem {
         }
 
         let problem = match &judgement.repeated_effect {
-            Some(effects) => Self::of_known_request_pair(effects, judgement, simulator, options),
+            Some(pair) => Self::of_known_request_pair(pair, judgement, simulator, options),
             None => Self::of_unknown_request_pair(judgement, simulator),
         };
 
@@ -51,12 +51,12 @@ impl Problem {
 
     /// Explains a duplicate by the keys of the two requests that took effect.
     fn of_known_request_pair(
-        effects: &RepeatedEffect,
+        pair: &RepeatedEffect,
         judgement: &Judgement,
         simulator: &Live,
         options: &Options,
     ) -> Self {
-        let RepeatedEffect { first, second, name_comparison, has_same_caller } = effects;
+        let RepeatedEffect { first, second, operation_id_comparison, has_same_caller } = pair;
         let have_same_key = first.key.is_some() && first.key == second.key;
         // The client sent one request, and the network delivered it twice.
         let are_copies = first.call == second.call;
@@ -64,27 +64,28 @@ impl Problem {
         let were_simultaneous =
             are_copies && simulator.longest_request_delay() <= simulator.trace().scenario().network.latency;
 
-        // A real service may keep separate keys for each caller.
+        // A real service may keep separate keys for each caller, and so miss a retry that has other credentials.
         if !is_mock(simulator) && have_same_key && !has_same_caller {
             return Self::CallerChanged;
         }
 
         // This is `Some` only if both requests have an operation ID, and neither has an idempotency key.
-        if let Some(name_comparison) = name_comparison {
-            return match name_comparison {
-                // A new name looks like a new task. But if any request followed a failure or repeated a task, the
-                // client may have renamed a retry.
+        if let Some(operation_id_comparison) = operation_id_comparison {
+            return match operation_id_comparison {
+                // A new operation ID looks like a new task. But if the run may contain a retry, such as a request after
+                // a timeout, the client may have given that retry a new ID.
                 OperationIdComparison::Different if judgement.has_possible_retry => Self::NewOperationId,
                 OperationIdComparison::Different => Self::UnexplainedEffects,
-                // A real service may use the operation ID as its key.
+                // A real service may deduplicate by the operation ID, but fail to do so for copies that arrive
+                // together.
                 OperationIdComparison::Same if were_simultaneous && !is_mock(simulator) => Self::KeyNotLocked,
                 OperationIdComparison::Same => Self::SameOperationId,
             };
         }
 
         if is_keyless_mock(simulator) {
-            // `--at-most-once` turns the mock's keys off, unless `--contract` is given. With keys on, this repeated key
-            // would have prevented the duplicate.
+            // The repeated key would have prevented the duplicate. The mock ignored it only because the user passed
+            // `--at-most-once`, which tests an API without keys, and did not choose a `--contract`.
             if have_same_key && options.at_most_once && options.has_default_contract {
                 return Self::KeysTurnedOff;
             }
@@ -128,8 +129,8 @@ impl Problem {
         if !judgement.has_possible_retry {
             return Self::UnexplainedEffects;
         }
-        // If a request has no idempotency key, the simulator stores its operation ID in that place. The rules below
-        // would then mistake the order number 7 for an idempotency key.
+        // The rules below compare the keys that the simulator has stored. If the client sent no keys, the simulator has
+        // stored the operation IDs instead, so those rules do not apply.
         if judgement.assessment.has_operation_ids_but_no_keys {
             return Self::UnexplainedEffects;
         }
@@ -140,12 +141,15 @@ impl Problem {
         let key_by_call: BTreeMap<_, _> = simulator.charges().iter().map(|entry| (entry.call, entry.key)).collect();
         let are_all_keyed = key_by_call.values().all(Option::is_some);
         let distinct_key_count = simulator.keys();
-        let has_each_call_own_key = distinct_key_count == simulator.calls_keyed();
-        if key_by_call.len() < 2 {
+        let keyed_call_count = simulator.calls_keyed();
+        let each_call_has_own_key = distinct_key_count == keyed_call_count;
+        let calls_with_effect = key_by_call.len();
+        if calls_with_effect < 2 {
+            // There is no second call whose key could be compared.
             Self::UnexplainedEffects
         } else if key_by_call.values().all(Option::is_none) {
             Self::NoKey
-        } else if are_all_keyed && has_each_call_own_key {
+        } else if are_all_keyed && each_call_has_own_key {
             Self::NewKey
         } else if are_all_keyed && distinct_key_count == 1 {
             Self::KeyIgnored
@@ -155,6 +159,7 @@ impl Problem {
     }
 }
 
+/// Whether the service is a mock that does not support idempotency keys.
 fn is_keyless_mock(simulator: &Live) -> bool {
     is_mock(simulator) && matches!(simulator.trace().scenario().contract.keys, Keys::Ignored | Keys::Refused)
 }

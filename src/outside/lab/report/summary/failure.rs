@@ -12,8 +12,14 @@
 //! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
 //! passes with `--at-most-once`.
 //!
-//! `--strict` also requires that a fault touched every task. And a scenario file can `expect` an outcome, even a
-//! duplicate, which the run must then have.
+//! `--strict` also requires that a fault touched every task. And a scenario file can demand an outcome, even a
+//! duplicate. That demand is passed in as `scenario_expect`.
+//!
+//! Two kinds of finding are already in the summary:
+//!
+//! - A *violation* breaks a rule of `--at-most-once`. Each "Fails" in that column is a violation, and so is a false
+//!   "completed".
+//! - A *shortfall* is a reason why the run tested too little, such as a fault that only hit a login.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
@@ -23,27 +29,8 @@ use super::RunSummary;
 use crate::lab::report::result::LabResult;
 
 impl RunSummary {
-    /// Sets `passes_at_most_once`, while the summary is built. To pass, a run needs at most one effect per task, and no
-    /// other problem. Two such problems are:
-    ///
-    /// - A *violation*: a broken rule that only `--at-most-once` has, such as that the client's report must be true.
-    /// - A *shortfall*: a reason why the run tested too little, such as a fault that only hit a login.
-    pub(super) fn judge_at_most_once(&mut self) {
-        let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
-        let has_allowed_verdict = match verdict {
-            Some(Verdict::ExactlyOnce) => true,
-            // An empty ledger proves nothing if the client sent no request, or the lab refused one as invalid.
-            Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
-            Some(Verdict::Duplicate) | None => false,
-        };
-        let has_other_problem = *was_client_stopped
-            || self.request_facts.retry_defect().is_some()
-            || self.shortfall.is_some()
-            || self.at_most_once_violation.is_some();
-        self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
-    }
-
-    /// Why the run fails, if it does. If a test suite drives the lab, the suite's result counts instead.
+    /// Why the run fails, or `None` if it passes. If the user's own test suite drives the lab through several runs,
+    /// this returns the failure of the whole suite.
     pub fn failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
         if let Some(suite) = &self.suite {
             return suite.failure.clone();
@@ -53,9 +40,9 @@ impl RunSummary {
 
     /// The first reason that applies: a defective retry, a violation, a wrong result, a shortfall, or `--strict`.
     pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        // If a defective retry comes with an unexpected duplicate, skip the defect, so that the duplicate is reported.
-        let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
-        if !is_unexpected_duplicate && let Some(defect) = self.request_facts.retry_defect() {
+        // Report a defective retry, unless an unexpected duplicate takes priority. `result_failure` then reports that.
+        let duplicate_takes_priority = self.is_duplicate() && scenario_expect.is_none();
+        if !duplicate_takes_priority && let Some(defect) = self.request_facts.retry_defect() {
             return Some(defect.reason());
         }
         if let Some(violation) = self.at_most_once_violation {
@@ -74,12 +61,30 @@ impl RunSummary {
             return result_failure;
         }
 
+        // Every shortfall fails here, except a delay that provoked no retry. That delay did at least hit the write.
         if let Some(shortfall) = self.shortfall
             && shortfall.may_leave_write_untested()
         {
             return Some(shortfall.reason());
         }
         self.strict_failure(scenario_expect)
+    }
+
+    /// Sets `passes_at_most_once`, while the summary is built. `failure` uses that flag only to excuse a missing
+    /// effect. The excuse requires that nothing else is wrong.
+    pub(super) fn judge_at_most_once(&mut self) {
+        let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
+        let has_allowed_verdict = match verdict {
+            Some(Verdict::ExactlyOnce) => true,
+            // An empty ledger proves nothing if the client sent no request, or the lab refused one as invalid.
+            Some(Verdict::Missing) => *attempts > 0 && refused.requests == 0,
+            Some(Verdict::Duplicate) | None => false,
+        };
+        let has_other_problem = *was_client_stopped
+            || self.request_facts.retry_defect().is_some()
+            || self.shortfall.is_some()
+            || self.at_most_once_violation.is_some();
+        self.passes_at_most_once = Some(has_allowed_verdict && !has_other_problem);
     }
 
     pub(super) fn is_duplicate(&self) -> bool {

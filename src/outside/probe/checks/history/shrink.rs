@@ -132,7 +132,7 @@ impl Runner<'_> {
             self.send(Role::First, request).await;
         }
         self.count_until_effects_reach(OPERATION_COUNT as u64).await;
-        self.retry_until_final(&requests[0]).await;
+        self.retry_until_usual_answer(&requests[0]).await;
         self.finish_trial(Check::History, OPERATION_COUNT as u64).await;
         self.keep_if_reproduced(previous, defect)
     }

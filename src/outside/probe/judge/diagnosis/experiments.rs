@@ -119,8 +119,8 @@ fn any_result_differs_from_first(trial: &Trial, comparison: &ResponseComparison)
         .is_some_and(|first| trial.successes().any(|reply| are_probably_different(comparison, reply, first)))
 }
 
-/// Whether every repeat got a result that clearly differs from the first. Even a replay may differ a little, so
-/// `Unclear` is too weak here. A copy that was told to come back later has no result, and is skipped.
+/// Whether every repeat got a result that clearly differs from the first. A probable difference is not enough, because
+/// even a replay may differ a little. A copy that was told to come back later has no result, and is skipped.
 fn is_first_result_replaced(trial: &Trial, comparison: &ResponseComparison) -> bool {
     let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
     let is_deferred_copy = |repeat: &Exchange| repeat.role == Role::Copy && repeat.is_temporary_error();
@@ -155,7 +155,8 @@ fn are_probably_different(comparison: &ResponseComparison, one: &Reply, other: &
     match comparison.compare_results(one, other) {
         ResultRelation::ProbablySame => false,
         ResultRelation::Different => true,
-        ResultRelation::Unclear => one.differs_in_id_or_only_in_numbers(other),
+        // For example, "Created order 1" and "Created order 2".
+        ResultRelation::Unclear => one.has_different_id_or_number(other),
     }
 }
 

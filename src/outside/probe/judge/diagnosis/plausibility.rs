@@ -17,13 +17,15 @@ impl Diagnosis<'_> {
         self.fits_repeats(cause, defect) && self.fits_responses(cause, check, defect)
     }
 
+    /// Whether the cause could have produced the pattern of the plain repeats.
     fn fits_repeats(&self, cause: Cause, defect: Defect) -> bool {
         // An unknown pattern contradicts no cause.
         let Some(pattern) = self.repeat_pattern else { return true };
         match cause {
-            // If the service ignored the key, every repeat would run, unless a lock turned it away.
+            // If the service ignored the key, every repeat would run. A service that forgets the key after each request
+            // also fits, although it refuses a repeat while that request is still running.
             Cause::KeyIgnored => matches!(pattern, RepeatPattern::AllRun | RepeatPattern::AllRunUnlessLocked),
-            // If each replay deleted the key, every second repeat would run.
+            // If replaying a response deleted the key, repeat 1 would be replayed, repeat 2 would run, and so on.
             Cause::ReplayDeletesKey => pattern == RepeatPattern::KeyLostRepeatedly,
             // If the service made an order even when it replays a response, at least one repeat would run.
             Cause::HandlerRunsOnReplay => pattern != RepeatPattern::NoneRuns,
@@ -36,6 +38,7 @@ impl Diagnosis<'_> {
         }
     }
 
+    /// Whether the cause could have produced the responses of the trial in which `check` failed.
     fn fits_responses(&self, cause: Cause, check: Check, defect: Defect) -> bool {
         let Some(trial) = self.failed_trial(check) else { return false };
         let last_request = trial.last();
@@ -44,18 +47,22 @@ impl Diagnosis<'_> {
             Cause::RefusalFreesOrOverwritesKey => {
                 trial.exchanges.iter().filter_map(Exchange::reply).any(|reply| !reply.is_success())
             }
-            // This cause is an order that was made despite a refusal. A 500 or a timeout is not a refusal.
+            // If the service made an order while refusing a request, the last request would have been refused. A 500 or
+            // a timeout is not a refusal.
             Cause::HandlerRunsOnRefusal => last_request.is_refused(),
-            // The service may mistake a retry with new headers or reordered JSON for a different request. That explains
-            // a wrong response, but it cannot explain a timeout or a broken connection.
+            // The service's own hash of a request may change with new headers or reordered JSON. That explains a wrong
+            // response to the retry, but it cannot explain a timeout or a broken connection.
             Cause::VolatileFingerprint | Cause::RawFingerprint => last_request.reply().is_some(),
             // If a restart had erased the key, the retry would have made a second order, or got a different result.
             Cause::KeysHeldInMemory => matches!(defect, Defect::Duplicate | Defect::OtherResult),
-            // A response that was only partly stored explains a success with a different result.
-            Cause::ResponseIncomplete if defect == Defect::OtherResult => true,
-            // Otherwise the retry has failed, so any reply is an error. Blame the stored response only in `replay`,
-            // which retries at once. After a wait or a restart, an expired login could have caused the error.
-            Cause::ResponseIncomplete => check == Check::Replay && last_request.reply().is_some(),
+            // A partly stored response can give the retry a different result, or make it fail with an error.
+            Cause::ResponseIncomplete => {
+                let got_different_result = defect == Defect::OtherResult;
+                // An error counts only in the check named `replay`, which retries at once. After a wait or a restart,
+                // the error could come from an expired login instead.
+                let got_error_at_once = check == Check::Replay && last_request.reply().is_some();
+                got_different_result || got_error_at_once
+            }
             // If the service recognised repeats by their payload, different payloads would get different orders.
             Cause::KeyedByPayload => !self.different_payloads_got_same_order(),
             _ => true,

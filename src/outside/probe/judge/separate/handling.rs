@@ -153,7 +153,7 @@ fn differs_in_shape_or_words(reply: &Reply, original: &Reply) -> bool {
     }
     // A replay may have a new id that belongs to the response and not to the order. It may also have a new number, as
     // in "Sent at 12" after "Sent at 11".
-    if reply.differs_in_id_or_only_in_numbers(original) {
+    if reply.has_different_id_or_number(original) {
         return false;
     }
     // Any other change counts, such as "Sent to Bob" after "Sent to Ann".
