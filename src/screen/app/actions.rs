@@ -13,31 +13,34 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        // PgDn can undo the Esc that opened a lesson page's run, but only until the speaker uses that run.
-        self.cancel_escape_undo_if_run_is_used(action);
+        // On a lesson page, Esc leaves the lesson and shows that page's run. In case that was an accident, PgDn leads
+        // back to the page. This way back ends once the speaker uses the run, for example by picking another fault.
+        self.forget_way_back_if_run_is_used(action);
 
-        // Some keys differ in a run from `retryscope lab`. For example, `End` follows the live traffic.
-        if self.act_on_observed(action) {
+        // An *observed* run comes from a real client, and has some keys of its own. For example, in `retryscope lab`,
+        // `End` follows the live traffic.
+        let is_handled_by_observed_run = self.act_on_observed(action);
+        if is_handled_by_observed_run {
             return;
         }
         if action == Action::Close {
             return self.handle_escape();
         }
 
-        // Selecting a run needs the summary's cursor, which appears only once the runs have finished playing.
-        let selects_run = matches!(action, Action::Move(_) | Action::Nth(_) | Action::Open);
-        if self.shows_summary() && selects_run {
+        // The summary hides its cursor while its runs play. So an arrow, a digit or Enter first skips to their end.
+        let needs_cursor = matches!(action, Action::Move(_) | Action::Nth(_) | Action::Open);
+        if self.shows_summary() && needs_cursor {
             self.finish_playback();
         }
 
-        // The screen gets the action first. If it is the game, the action may advance the game's time.
         let game_time_before = self.current_game().map(Game::now);
-        let is_handled = self.offer_to_layer(Layer::Screen(self.active_view()), action);
-        if !is_handled {
+        let screen = Layer::Screen(self.active_view());
+        let is_handled_by_screen = self.offer_to_layer(screen, action);
+        if !is_handled_by_screen {
             return self.apply_shared_action(action);
         }
 
-        // If a move has taken the game from 0 s to 30 s, play those 30 s as an animation.
+        // In the game, a player's move can let time pass, for example from 0 s to 30 s. Play that time as an animation.
         let may_be_game_move = matches!(action, Action::Open | Action::Nth(_) | Action::JumpToEvent(_));
         if may_be_game_move && let Some(start) = game_time_before {
             self.animate_game_move(start);
@@ -70,8 +73,10 @@ impl App {
             Action::Contract(direction) => self.cycle_contract(direction),
             Action::ResetContract => self.switch_contract(self.grid().scenario_as_opened().contract.clone()),
             Action::Theme => self.look.theme = self.look.theme.next(),
+            // Shows or hides the presenter's notes.
             Action::Notes => self.notes = !self.notes,
             Action::LargeType => self.toggle_letter_size(),
+            // The event loop then writes the run as an HTML page.
             Action::Save => self.save_request = Some(SaveRequest::Page),
 
             // An action such as `WhatIf` opens its screen. Any other action does nothing.

@@ -48,7 +48,7 @@ impl App {
     }
 
     /// A speaker who starts exploring the run has pressed Esc on purpose, so `PgDn` and `PgUp` stop leading back.
-    pub(super) fn cancel_escape_undo_if_run_is_used(&mut self, action: Action) {
+    pub(super) fn forget_way_back_if_run_is_used(&mut self, action: Action) {
         // An arrow steps the run's clock, but in the middle of a talk the speaker probably meant to turn the page.
         let may_mean_page_turn = matches!(action, Action::StepClock(_)) && self.is_mid_talk();
         if self.place.origin.is_escape_from_page() && action.explores_run() && !may_mean_page_turn {

@@ -13,13 +13,13 @@ use crate::keys::{Action, ControlFlow};
 use crate::lesson::state::PageKind;
 use crate::runs::grid::Cell;
 use crate::screens::reply::{NavigationTarget, ScreenReply};
-use crate::screens::{audience_questions, details, menu};
+use crate::screens::{audience_questions as prepared_answers, details, menu};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Command {
-    /// The key has no meaning of its own right now. It only does what any key does: it stops autoplay, and closes the
-    /// blank screen or the *join screen*, which shows the address for phones.
-    NoAction,
+    /// The key has no meaning of its own right now. It only does what any key does: it stops *autoplay*, in which
+    /// the pages turn by themselves, and closes the blank screen or the *join screen*, which has the phones' address.
+    AnyKey,
     /// Removes a prompt, a message or the presenter's notes.
     DismissNotice,
     /// An action that stays within a popup, such as moving down the menu.
@@ -30,9 +30,10 @@ pub(super) enum Command {
     OpenTarget(NavigationTarget),
     /// Closes the screens that were opened over a lesson page.
     ReturnToLesson,
-    /// Clears the answers of the open lesson or quiz, but only after the prompt "Press Home again".
+    /// Clears the answers of the open lesson or quiz. The app first asks "Press Home again", and runs this command only
+    /// when it arrives in reply to that prompt.
     RestartOnceConfirmed,
-    /// Discards a workshop that has just resumed.
+    /// Starts a workshop afresh, instead of continuing the saved session that it has just resumed.
     DiscardWorkshop,
     /// Saves the quizzes of a workshop.
     SaveResults,
@@ -41,7 +42,8 @@ pub(super) enum Command {
 }
 
 impl Command {
-    /// The action that this command amounts to, if any. For example, opening a chapter counts as opening the lesson.
+    /// The action whose rules apply to this command, if any. For example, if `Action::Lesson` is refused, so is
+    /// opening one of the lesson's chapters.
     pub(super) const fn action(self) -> Option<Action> {
         match self {
             Self::Perform(action) | Self::OpenTarget(NavigationTarget::Screen(action)) => Some(action),
@@ -56,20 +58,21 @@ impl App {
     ///
     /// The only side effect is that a popup may close, to make way for the action.
     pub(super) fn resolve_command(&mut self, action: Option<Action>) -> Command {
-        let Some(action) = action else { return Command::NoAction };
+        let Some(action) = action else { return Command::AnyKey };
         // Quitting, interrupting and suspending work under any popup, and during autoplay.
-        if action.control_flow() != ControlFlow::Continue {
+        let leaves_app = action.control_flow() != ControlFlow::Continue;
+        if leaves_app {
             return Command::Perform(action);
         }
         if action == Action::Close && self.escape_only_dismisses_notice() {
             return Command::DismissNotice;
         }
         if self.is_autoplaying() {
-            return Command::NoAction;
+            return Command::AnyKey;
         }
 
         match self.top_layer() {
-            Layer::Blank => Command::NoAction,
+            Layer::Blank => Command::AnyKey,
             Layer::Join => self.resolve_on_join_screen(action),
             Layer::Screen(PlaceView::LessonPage) => match self.meaning_on_lesson_page(action) {
                 Action::FirstPage => self.resolve_home_key(),
@@ -82,27 +85,33 @@ impl App {
 
     fn resolve_on_join_screen(&mut self, action: Action) -> Command {
         match action {
+            // In a workshop, the join screen closes to make way for the menu.
             Action::Menu if self.workshop.is_some() => {
                 self.overlay = None;
                 Command::Perform(action)
             }
-            // The key that opened this screen now switches to another address.
+            // If this computer has several addresses, the key that opened this screen switches between them.
             Action::ShowJoinAddress if self.has_address_choice() => Command::Perform(action),
             // `r` usually replays a run. On the join screen of a resumed workshop, it means "start afresh".
             Action::Replay if self.has_workshop_just_resumed() => Command::DiscardWorkshop,
-            _ => Command::NoAction,
+            _ => Command::AnyKey,
         }
     }
 
-    /// Pressing Home twice restarts the lesson. The first press also jumps to the first page, unless that would disturb
-    /// an audience's vote.
+    /// Pressing Home twice restarts the lesson.
     fn resolve_home_key(&self) -> Command {
-        let is_first_press = !self.is_awaiting_confirmation_of(Command::RestartOnceConfirmed);
-        if is_first_press && !self.jump_to_first_page_disturbs_vote() {
-            // This action jumps, and then waits for the second press.
-            Command::Perform(Action::FirstPage)
-        } else {
+        let is_second_press = self.is_awaiting_confirmation_of(Command::RestartOnceConfirmed);
+        if is_second_press {
+            return Command::RestartOnceConfirmed;
+        }
+
+        // A first press opens a prompt for the second one, and usually also jumps to the first page.
+        if self.jump_to_first_page_disturbs_vote() {
+            // Stay on this page. The restart is not confirmed yet, so the app only shows the prompt.
             Command::RestartOnceConfirmed
+        } else {
+            // This action jumps, and opens the same prompt itself.
+            Command::Perform(Action::FirstPage)
         }
     }
 
@@ -120,8 +129,9 @@ impl App {
         }
     }
 
-    /// Tries the action on a copy of the popup, and turns the reply into a command. In the menu, `↓` becomes `InPopup`,
-    /// and Enter becomes `OpenTarget`. The real menu's selection moves only when the command is executed.
+    /// The command for an action while a popup is open. In the menu, `↓` is `InPopup`, and Enter is `OpenTarget`.
+    ///
+    /// To find out which, this tries the action on `popup`. That is only a copy, so the real selection does not move.
     fn resolve_in_popup(&mut self, popup: Layer, action: Action) -> Command {
         let reply = match popup {
             Layer::Details { mut first_paragraph } => {
@@ -132,7 +142,7 @@ impl App {
             }
             // This popup lists the optional chapters that answer an audience's questions.
             Layer::Modal(Modal::PreparedAnswers { mut selected }) => {
-                audience_questions::actions::act(&mut selected, action, &self.lesson_or_quiz)
+                prepared_answers::actions::act(&mut selected, action, &self.lesson_or_quiz)
             }
             // The only other popup that gets here is the help, which passes no action on.
             _ => ScreenReply::Handled,

@@ -106,7 +106,7 @@ impl App {
                 self.show_hint("The quiz keeps its votes. The menu (m) leads back to it.");
             }
             Some(EscapeEffect::Back(_)) => self.close_screen(),
-            Some(EscapeEffect::ExplorePage) => self.open_page_as_screen(),
+            Some(EscapeEffect::ExplorePage) => self.explore_page(),
             // The list of findings handles that Esc itself, by closing this app.
             Some(EscapeEffect::BackToFindings) | None => {}
         }

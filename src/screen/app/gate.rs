@@ -1,9 +1,9 @@
 //! Decides whether a command may run. Every key press, click and tap passes this gate.
 //!
 //! The gate protects a talk from accidental input. A key may be held down for too long. A speaker may also hit the
-//! start button of a *clicker*, a remote control for presentations. That button sends F5 and Esc in turn, and F5 means
-//! "back to the lesson". For more protection, a speaker can *lock* the lesson with Ctrl-L, so that only the keys for
-//! presenting work.
+//! start button of a *clicker*, a remote control for presentations. That button sends F5 and Esc on alternate presses,
+//! and F5 means "back to the lesson". For more protection, a speaker can *lock* the lesson with Ctrl-L, so that only
+//! the keys for presenting work.
 //!
 //! The first row that applies decides:
 //!
@@ -98,7 +98,7 @@ pub(super) enum ConfirmationTiming {
     /// | Time | Input | Result |
     /// |---|---|---|
     /// | 0 ms | The press | The prompt opens. |
-    /// | 500 ms | The first repeat | This is neither a double press nor a pause, so the rule becomes `AfterPause`. |
+    /// | 500 ms | The first repeat | This is neither a double press nor a pause, so `SayTooSoon` switches to `AfterPause`. |
     /// | 530 ms, 560 ms, … | Fast repeats | `AfterPause` rejects them. |
     DoublePressOrPause,
     /// Only a press after a pause confirms, which gives the user time to read the prompt.
@@ -154,8 +154,8 @@ impl App {
         self.is_awaiting_confirmation_of(Command::Perform(Action::Quit))
     }
 
-    /// Makes the open prompt accept only a press after a pause, and tells the user to wait.
-    pub(super) fn require_pause_before_confirming(&mut self) {
+    /// Carries out `SayTooSoon`: tells the user to wait, and makes the open prompt accept only a press after a pause.
+    pub(super) fn say_too_soon_and_require_pause(&mut self) {
         let Some(prompt) = &mut self.prompt else { return };
         if prompt.has_shown_reminder {
             return;
@@ -186,7 +186,7 @@ impl App {
             }
             // A step past the end of a run opens another screen, so a held key has to stop at that end.
             Command::Perform(Action::StepClock(Forward) | Action::JumpToEvent(Forward)) => {
-                is_held && self.context_ignoring_help() == Context::Run && self.clock_time() >= self.end_of_run()
+                is_held && self.working_context() == Context::Run && self.clock_time() >= self.end_of_run()
             }
             // Likewise, a held key stops before it closes the screen and returns to the lesson.
             Command::ReturnToLesson => is_held,
@@ -217,10 +217,14 @@ impl App {
             // `InPopup` is an action within the help, the details or a list.
             Command::Perform(action) | Command::InPopup(action) => action.works_while_locked(),
             Command::RestartOnceConfirmed | Command::OpenRun(_) => false,
-            // These are part of presenting.
-            Command::NoAction | Command::DismissNotice | Command::ReturnToLesson | Command::Seek(_)
-            // These are deliberate: picking from a list, starting a resumed workshop afresh, and pressing Ctrl-S.
-            | Command::OpenTarget(_) | Command::DiscardWorkshop | Command::SaveResults => true,
+            // These are either part of presenting, or too deliberate for a stray press, such as picking from a list.
+            Command::AnyKey
+            | Command::DismissNotice
+            | Command::ReturnToLesson
+            | Command::Seek(_)
+            | Command::OpenTarget(_)
+            | Command::DiscardWorkshop
+            | Command::SaveResults => true,
         }
     }
 

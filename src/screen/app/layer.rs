@@ -1,14 +1,20 @@
 //! Which layer of the screen is active. Keys, the key bar and drawing all take that from here.
 //!
-//! Up to three layers are open at once. From the top, they are an [`Overlay`], a [`Modal`] list, and the screen. For
-//! example, the help can cover the menu, which covers a lesson page. Overlays and modals are both *popups*.
+//! Up to three layers are open at once. From the top, they are:
 //!
-//! A [`Context`] names a set of key bindings. The keys that work are usually those that the key bar and the help list:
+//! 1. An [`Overlay`]: the help, a run's details, the blank screen or the join screen.
+//! 2. A [`Modal`], which is a list such as the menu.
+//! 3. The screen, such as a lesson page.
 //!
-//! | On screen | Keys that work (`context_for_input`) | Keys that are listed (`context_of_listed_keys`) |
-//! |---|---|---|
-//! | The menu | `Menu` | `Menu` |
-//! | The help, over the menu | `Help` | `Menu` |
+//! Overlays and modals are both *popups*.
+//!
+//! A [`Context`] names a set of key bindings. Three methods return one, and they usually agree:
+//!
+//! | Method | Says | Menu | Help over the menu | Title page |
+//! |---|---|---|---|---|
+//! | `working_context` | What the user is working with | `Menu` | `Menu` | `Lesson` |
+//! | `context_of_listed_keys` | Which keys the key bar and the help list | `Menu` | `Menu` | `FirstPage` |
+//! | `context_for_input` | Which keys work | `Menu` | `Help` | `FirstPage` |
 
 mod routes;
 
@@ -65,7 +71,12 @@ impl App {
         self.overlay.is_some() || self.modal.is_some()
     }
 
-    /// The context that the user is working in while `layer` is on top.
+    /// The context of the highest layer other than the help, the blank screen and the join screen.
+    pub(crate) fn working_context(&self) -> Context {
+        self.context_of(self.top_layer())
+    }
+
+    /// The working context while `layer` is on top.
     pub(super) fn context_of(&self, layer: Layer) -> Context {
         match layer {
             // These overlays only hide what the user is working with, so use the layer below them.
@@ -77,15 +88,11 @@ impl App {
         }
     }
 
-    /// The context of the top layer. If the help covers the menu, this is still `Menu`.
-    pub(crate) fn context_ignoring_help(&self) -> Context {
-        self.context_of(self.top_layer())
-    }
-
     /// The context whose keys appear in the key bar and the help.
     pub(super) fn context_of_listed_keys(&self) -> Context {
-        match self.context_ignoring_help() {
-            // The title page also offers the digits, which pick a strategy, unless the speaker has locked the keyboard.
+        match self.working_context() {
+            // `FirstPage` adds keys for the run that the title page shows, such as the digits that pick a strategy.
+            // They are left out if the speaker has locked the keyboard against stray presses.
             Context::Lesson if self.is_on_title_page_with_run() && !self.is_locked() => Context::FirstPage,
             context => context,
         }
@@ -95,7 +102,7 @@ impl App {
     pub(super) fn context_for_input(&self) -> Context {
         match self.top_layer() {
             Layer::Help { .. } => Context::Help,
-            // The join screen's keys, such as `k` for another address, are among the lesson's bindings.
+            // The join screen has no context of its own. Its keys are bound in the lesson's context.
             Layer::Join => Context::Lesson,
             _ => self.context_of_listed_keys(),
         }
@@ -107,16 +114,16 @@ impl App {
     }
 
     pub(super) fn open_modal(&mut self, modal: Modal) {
-        // Both modals list the lesson's chapters. If the user's scenario is about e-mails instead of charges, the
-        // lesson must be reworded before its chapters are listed.
+        // Both modals show the titles of the lesson's chapters, so the lesson needs its final wording now. If the
+        // program was started with a scenario about e-mails, the lesson talks about e-mails instead of charges.
         self.adapt_lesson_to_startup_task();
         self.pause_for_popup();
         self.modal = Some(modal);
     }
 
     fn pause_for_popup(&mut self) {
-        // Pause, so that the run does not play on when the popup closes. A lesson page should play on, so it is only
-        // held up while the popup is open.
+        // The clock never advances under a popup (see `advance_playback`). When the popup closes, a lesson page
+        // resumes by itself. Any other screen should wait for the user, so pause its playback.
         if !self.is_on_lesson_page() {
             self.player.pause();
         }

@@ -3,8 +3,8 @@
 //! A quiz has the same type as the lesson, and can open over the lesson. The field `lesson_or_quiz` then holds the
 //! quiz. `main_lesson()` returns the lesson below it.
 //!
-//! The talk goes through the lesson's main chapters. After those come the *advanced* chapters, which open only on
-//! request. Each advanced chapter is a *prepared answer* to a likely question from the audience.
+//! The talk goes through the lesson's main chapters. The lesson also has *advanced* chapters, each of which answers a
+//! likely question from the audience. The speaker can open one over the current page, as a *prepared answer*.
 //!
 //! Some pages show the *summary*, the table of all runs. A summary is *selectable* if it has a cursor for picking a
 //! run.
@@ -86,8 +86,7 @@ impl App {
         self.lesson_on_screen().is_some_and(LessonState::is_on_recipe)
     }
 
-    /// Whether `PgDn` and `PgUp` return to the lesson. This lets a speaker undo an accidental Esc with a *clicker*, a
-    /// remote control for presentations.
+    /// Whether `PgDn` and `PgUp` return to the lesson. They do so after Esc has left a page, perhaps by accident.
     pub fn page_keys_resume(&self) -> bool {
         self.place.origin.is_escape_from_page()
     }
@@ -99,30 +98,32 @@ impl App {
 
     /// Returns whether the page had a use for the action.
     pub(super) fn act_in_lesson(&mut self, action: Action) -> bool {
-        let is_text_withheld = self.is_page_text_withheld();
+        let are_options_withheld = self.is_page_text_withheld();
         let lesson = &mut self.lesson_or_quiz;
+        let votes_by_phone = lesson.phones;
         match action {
-            // The title page has no options, so a digit plays its run with that strategy, outside the lesson.
+            // On the title page, a digit picks a strategy. The page's run opens in Explore, and plays with it.
             Action::Nth(strategy) if lesson.is_title_page() => {
-                self.open_page_as_screen();
+                self.explore_page();
                 self.switch_run_and_rewind(Cell { strategy, ..self.grid().chosen });
                 self.start_or_resume_playback();
             }
             // The options are not on screen yet, so a digit only skips to the end of the page, where they appear.
-            Action::Nth(_) if is_text_withheld => self.seek_in_lesson(self.page_end_time()),
+            Action::Nth(_) if are_options_withheld => self.seek_in_lesson(self.page_end_time()),
             Action::Nth(n) if lesson.page().kind == PageKind::Question => lesson.pick(n),
             Action::Move(direction) => lesson.move_selection(direction.way()),
             Action::CountHand(step) => lesson.count_hand(step),
             Action::TypeCounts => lesson.start_typing_counts(),
+            // An audience can vote in two rounds, before and after a discussion.
             Action::SwitchVotingRound => lesson.switch_round(),
-            // If the audience votes by phone, this key shows or hides the votes.
-            Action::HandsOrVotes if lesson.phones => lesson.toggle_votes(),
+            Action::HandsOrVotes if votes_by_phone => lesson.toggle_votes(),
             Action::HandsOrVotes => lesson.toggle_hand_counting(),
             Action::LockKeyboard => lesson.locked = !lesson.locked,
 
             Action::PageForward => self.press_forward(),
             Action::PageBack => self.press_back(),
-            // In a terminal, the speaker picks an advanced chapter from a list. An export goes through them in order.
+            // At the end of the talk, "next chapter" lists the advanced chapters, and the page stays as it is. An
+            // export of the talk needs no list, because it goes through all chapters in order.
             Action::Chapter(StepDirection::Forward)
                 if lesson.leads_to_advanced_chapters() && self.medium == Medium::Terminal =>
             {
@@ -138,29 +139,32 @@ impl App {
             _ => return false,
         }
 
+        // A jump has only changed the page number. Load that page, with its run already at the end.
         let is_jump = matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary);
-        if is_jump || action == Action::Autoplay {
+        // Autoplay also starts from a finished page, which it turns after some time for reading.
+        let starts_autoplay = action == Action::Autoplay;
+        if is_jump || starts_autoplay {
             self.show_page_as_finished();
         }
+
+        // If the action has led from a prepared answer back to the main chapters, close the answer's screen.
         self.close_prepared_answer_if_exited(action);
         true
     }
 
-    /// What an action means on a page. Some clickers send arrows, so those turn the page unless there is something to
-    /// select.
+    /// What an action means on a page. Some speakers' remote controls send arrows, so an arrow turns the page unless
+    /// there is something to select.
     pub(super) fn meaning_on_lesson_page(&self, action: Action) -> Action {
         let lesson = &self.lesson_or_quiz;
         let selects_answer = lesson.has_open_question() && !self.is_page_text_withheld();
         let selects_run = self.is_on_selectable_summary() && !self.is_page_unfinished();
         let arrows_turn_page = !selects_answer && !selects_run;
-        let has_next_page = lesson.next_index().is_some();
+        let is_final_summary = self.is_on_selectable_summary() && lesson.next_index().is_none();
         match action {
             Action::Move(Direction::Down | Direction::Right) | Action::Open if arrows_turn_page => Action::PageForward,
             Action::Move(Direction::Up | Direction::Left) if arrows_turn_page => Action::PageBack,
-            // If the lesson ends on its summary, Space always plays that summary.
-            Action::Play if self.is_on_selectable_summary() && !has_next_page => Action::Play,
-            // Space turns any other page once the page has finished playing.
-            Action::Play if !self.has_more_to_play() => Action::PageForward,
+            // Space plays a page, and then turns it. If the page is the final summary, Space plays it again instead.
+            Action::Play if !is_final_summary && !self.has_more_to_play() => Action::PageForward,
             // Without an audience there are no hands to count, so the same keys change the speed.
             Action::CountHand(step) if !self.has_voting_audience() => Action::Speed(step),
             _ => action,
@@ -183,7 +187,9 @@ impl App {
             self.show_hint("All answers cleared.");
         }
         self.lesson_or_quiz.restart();
+        // The server for the phones keeps its own copy of the votes.
         self.forget_votes();
+        // Reset the talk timer, unless only a quiz within the talk is restarting.
         if !self.quiz_covers_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
@@ -212,10 +218,11 @@ impl App {
         self.was_lesson_ever_shown() && (has_left_first_page || shows_summary_of_talk)
     }
 
-    /// Whether the user has opened the lesson, at startup or later. If the program was started with a quiz, no lesson
-    /// is below that quiz, and `main_lesson()` is the quiz itself.
+    /// Whether the user has opened the lesson, at startup or later.
     fn was_lesson_ever_shown(&self) -> bool {
         let lesson = self.main_lesson();
-        lesson.begun && !lesson.is_quiz_in_any_phase()
+        // A program that was started with a quiz has no lesson, so `main_lesson()` returns the quiz.
+        let has_only_a_quiz = lesson.is_quiz_in_any_phase();
+        lesson.begun && !has_only_a_quiz
     }
 }

@@ -10,6 +10,11 @@ pub(super) fn key_bar_message(text: impl Into<String>) -> StatusMessage {
     StatusMessage::Elsewhere(text.into())
 }
 
+/// A message that replaces the run's caption.
+pub(super) fn caption_message(text: impl Into<String>) -> StatusMessage {
+    StatusMessage::News(text.into())
+}
+
 impl App {
     pub(super) const fn status_message(&self) -> Option<&StatusMessage> {
         self.told.as_ref()
@@ -29,7 +34,7 @@ impl App {
 
     /// Shows a confirmation in place of the run's caption. Without a caption, it replaces the key bar.
     pub(crate) fn show_in_caption(&mut self, text: impl Into<String>) {
-        self.show_message(StatusMessage::News(text.into()));
+        self.show_message(caption_message(text));
     }
 
     /// Shows an error in place of the run's caption. Without a caption, it replaces the key bar.

@@ -18,34 +18,33 @@ use crate::runs::grid::Grid;
 impl App {
     /// Opens the screen that `view` names, or returns to that screen if it is open already.
     pub(super) fn open_view(&mut self, view: PlaceView) {
-        let place = match view {
+        let new_place = match view {
             // Every place needs a grid. These two lists are not about the focused run, so any grid will do.
             PlaceView::Incidents | PlaceView::Levels => Place::new(view, self.grid().clone(), self.clock_time()),
             _ => self.new_place_for_focused_run(view),
         };
 
-        if let Some(depth) = self.depth_of_reusable_place(view, &place.grid) {
+        if let Some(depth) = self.depth_of_reusable_place(view, &new_place.grid) {
             return self.close_screens_above(depth);
         }
-        self.push_place(place);
+        self.push_place(new_place);
         self.prepare_screen_state();
     }
 
-    /// The stack index of a place that already shows this screen about the same run.
+    /// The stack index of an open place to return to, instead of opening `view` on the current run of `grid`.
     fn depth_of_reusable_place(&self, view: PlaceView, grid: &Grid) -> Option<usize> {
-        // These screens have one state for the whole app. Others, such as "Why", can be open twice, about two runs.
+        // These screens are reused whichever run they were opened from. Others, such as "Why", must show the same run.
         let is_same_for_any_run =
             matches!(view, PlaceView::Incidents | PlaceView::Levels | PlaceView::Search | PlaceView::Advice);
         let depth = self.places().rposition(|open| {
             open.view() == view && (is_same_for_any_run || open.grid.current_spec() == grid.current_spec())
         })?;
 
-        // The list of levels must never be open twice. The user has already agreed to lose any edits above it.
-        if view == PlaceView::Levels {
-            return Some(depth);
-        }
-        // Reusing a place closes the places above it, which would lose their edits.
-        if self.has_edits_above(depth) { None } else { Some(depth) }
+        // Returning to a place closes the places above it. If the user has edited a run there, open a second copy of
+        // the screen instead. Only the list of levels must never be open twice, so for that list, a prompt has already
+        // asked the user to give up the edits.
+        let can_open_twice = view != PlaceView::Levels;
+        if can_open_twice && self.has_edits_above(depth) { None } else { Some(depth) }
     }
 
     /// Opens a screen, or closes it if it is on top.
@@ -57,8 +56,8 @@ impl App {
     pub(super) fn open_run(&mut self, view: PlaceView, run: &RunSpec) {
         self.push_place(Place::new(view, self.grid().clone(), Time::ZERO));
 
-        // Reuse the current grid if it has the run, and the user has not switched its contract. After such a switch,
-        // the key "reset the contract" would lead to the old grid's contract instead of this run's.
+        // Keep the copied grid if it has the run, unless the user has switched that grid to another service contract.
+        // Pressing `0` restores a grid's original contract, and on the new screen that must be the contract of `run`.
         match self.grid().cell_of(run) {
             Some(cell) if !self.grid().is_contract_switched() => self.switch_run_keeping_clock(cell),
             _ => self.replace_grid_and_rewind(Grid::with_presets_adapted_to(run)),
@@ -73,10 +72,11 @@ impl App {
             return self.report_too_many_events();
         }
 
-        // The summary keeps the clock of the run that was open last. If the user left that run midway, at 30 s, it
-        // reopens at 30 s. Any other run of the summary restarts. "Compare" never restarts a run.
+        // A run from the summary opens at its start, unless the user is returning to a run that they left midway. A run
+        // from "Compare" keeps the time on the clock.
         let last_opened_cell = self.grid().chosen;
-        let was_left_midway = self.grid().cursor() == last_opened_cell && self.clock_time() < self.end_of_run();
+        let is_same_run_again = self.grid().cursor() == last_opened_cell;
+        let was_left_midway = is_same_run_again && self.clock_time() < self.end_of_run();
         let restarts = self.shows_summary() && !was_left_midway;
 
         self.push_place(self.new_place_for_focused_run(PlaceView::Run));
@@ -85,17 +85,17 @@ impl App {
         }
     }
 
-    /// Opens what the lesson page shows as a screen of its own:
+    /// Opens a screen on which the user can explore what the lesson page shows. Esc on a page does this.
     ///
-    /// | The page shows | The new screen shows |
+    /// | The page | The new screen shows |
     /// |---|---|
-    /// | A run | The same run |
+    /// | The title page | Its run, from the start |
+    /// | Another page with a run | That run, at the same time |
     /// | A summary without a cursor | The summary |
-    /// | A summary with a cursor | The run under the cursor |
-    pub(super) fn open_page_as_screen(&mut self) {
+    /// | A summary with a cursor | The run under the cursor, from the start |
+    pub(super) fn explore_page(&mut self) {
         let summary_has_cursor = self.is_on_selectable_summary();
         let opens_summary = self.shows_summary() && !summary_has_cursor;
-        // These two pages show finished runs. Rewind the run, so that the user can step through it.
         let restarts = self.lesson_or_quiz.is_title_page() || summary_has_cursor;
 
         let place = self.new_place_for_focused_run(if opens_summary { PlaceView::Summary } else { PlaceView::Run });

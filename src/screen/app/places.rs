@@ -180,6 +180,7 @@ impl App {
         // A question page hides the *future*, the events after its clock, which would give the answer away. A screen
         // that opens over a page must hide the same events. `close_screen` restores the setting that was saved above.
         if self.place.view == PlaceView::LessonPage {
+            // On a page, `shows_future()` follows the page's own setting, and ignores `self.future`.
             let page_shows_future = self.shows_future();
             self.future = page_shows_future;
         }

@@ -9,12 +9,12 @@
 //! |---|---|---|
 //! | `active_view()` | Which screen is open | `PlaceView::LessonPage` |
 //! | `drawn_view()` | What the screen looks like | `PlaceView::Run` |
-//! | `context_ignoring_help()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
+//! | `working_context()` | Which key bindings apply | `Context::Question`, or `Context::Menu` while the menu is open |
 
 mod spoilers;
 
 use super::command::Command;
-use super::message::key_bar_message;
+use super::message::{caption_message, key_bar_message};
 use super::{Analysis, App, PlaceView};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action::{
@@ -32,7 +32,8 @@ use crate::screens::why::actions as why;
 const NOTHING_TO_SELECT: &str = "There is nothing to select here.";
 
 impl App {
-    /// The message to show instead of running a command. Most reasons come from [`Self::refusal_reason`] of its action.
+    /// The message to show instead of running a command, or `None` if it may run. A *command* is what a key or a click
+    /// means right now. Most commands just perform an action, and [`Self::refusal_reason`] has the rules for those.
     pub(super) fn refusal_of_command(&self, command: Command) -> Option<StatusMessage> {
         let action = match command {
             // The action stays inside a popup, such as the help, so the rules of the covered screen do not apply.
@@ -43,6 +44,7 @@ impl App {
                 // audience cannot retake the first quiz once it has seen the lesson.
                 return Some(key_bar_message("To start this quiz again, first save it with Ctrl-S."));
             }
+            // A player in a seat who is watching a replay cannot click through to another run.
             Command::OpenRun(_) if self.is_watching_replay() => {
                 return Some(key_bar_message("This run can only be played."));
             }
@@ -50,15 +52,12 @@ impl App {
         };
 
         if let Some(reason) = self.refusal_reason(action) {
-            // The reason usually replaces the run's caption, as `News`. It goes in the key bar if a page or a popup
-            // must keep its text, or if the action is forbidden in a seat.
-            let goes_in_key_bar =
-                self.is_on_lesson_page() || self.has_popup() || self.refusal_of_seat(action).is_some();
-            return Some(if goes_in_key_bar {
-                key_bar_message(reason)
-            } else {
-                StatusMessage::News(reason.to_owned())
-            });
+            // The reason usually replaces the run's caption. But a lesson page and a popup must keep their text, so
+            // there it goes in the key bar. So does the reason why a seat forbids an action.
+            if self.is_on_lesson_page() || self.has_popup() || self.refusal_of_seat(action).is_some() {
+                return Some(key_bar_message(reason));
+            }
+            return Some(caption_message(reason));
         }
 
         // A digit must name an item: `5` is refused if there are four strategies.
@@ -75,11 +74,12 @@ impl App {
         if let Some(reason) = self.refusal_of_seat(action) {
             return Some(reason);
         }
-        if matches!(self.context_ignoring_help(), Context::Game | Context::GameOver)
+        if matches!(self.working_context(), Context::Game | Context::GameOver)
             && let Some(reason) = challenges::refusal_reason(self.challenges(), action)
         {
             return Some(reason);
         }
+        // A *spoiler* would give away the answer to a question or a challenge.
         if let Some(reason) = self.refusal_of_spoiler(action) {
             return Some(reason);
         }
@@ -92,16 +92,18 @@ impl App {
             PreparedAnswers if self.lesson_or_quiz.advanced_chapters().is_empty() => {
                 Some("This lesson has no prepared questions.")
             }
-            // The keys act on the list of prepared answers, so the rules for the covered page do not apply.
-            PageBack | PageForward if self.context_ignoring_help() == Context::PreparedAnswers => None,
+            // While the list of those answers is open, PgUp and PgDn act on the list, and are always allowed.
+            PageBack | PageForward if self.working_context() == Context::PreparedAnswers => None,
             // The arrows scroll the details.
-            Move(_) if self.context_ignoring_help() == Context::Details => None,
+            Move(_) if self.working_context() == Context::Details => None,
             Code if !self.has_code() => Some("This screen has no code to show."),
             // Phones can vote only on the lesson or the quizzes that the room started with. The menu cannot add a
             // quiz.
             Quiz if self.has_phone_voting() => Some("This room has no other quiz. retryscope --room has both quizzes."),
-            // In the menu, this key saves the results of a workshop's quizzes.
-            Save if self.context_ignoring_help() == Context::Menu => self.reason_not_to_save(),
+            // In the menu, Ctrl-S saves the results of a workshop's quizzes, if there are new ones.
+            Save if self.working_context() == Context::Menu => self.reason_not_to_save(),
+            // On a quiz, `Save` would write the page's run as HTML. Ctrl-S still saves the results there, because it
+            // arrives as `Command::SaveResults`, which is never refused.
             Save if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
             _ => match self.lesson_on_screen() {
                 Some(lesson) => self.refusal_on_page(lesson, action),
@@ -112,14 +114,14 @@ impl App {
 
     fn refusal_on_page(&self, lesson: &LessonState, action: Action) -> Option<&'static str> {
         match action {
-            // These keys move within the page's run, so they also work on the first and the last page. A
-            // *stop* is a time at which the page pauses its run.
+            // Before they turn a page, `→` finishes the page's run, and `←` may rewind it to a *stop*, a planned pause.
+            // Both are allowed even if there is no page to turn to.
             PageForward if self.is_page_unfinished() => None,
             PageBack if self.back_key_rewinds_to_stop() => None,
 
             Replay if !self.can_page_play() => Some("This page has no run to play."),
             StepClock(_) if self.slide().is_some() => Some("This page has no clock."),
-            // A quiz is exempt, because from its results this key goes on to the answers, or to the lesson.
+            // On the last page of a quiz, `→` still works. It goes on to the answers, or to the lesson.
             PageForward if lesson.next_index().is_none() && !lesson.is_taking_quiz() => Some("This is the last page."),
             Chapter(StepDirection::Forward) if lesson.beat().chapter + 1 == lesson.lesson.chapters.len() => {
                 Some("This is the last chapter.")
@@ -134,7 +136,7 @@ impl App {
     fn refusal_outside_lesson(&self, action: Action) -> Option<&'static str> {
         let drawn_view = self.drawn_view();
         match action {
-            // On the summary, the page keys return to the lesson.
+            // On the summary, PgUp and PgDn return to the lesson.
             PageBack | PageForward if drawn_view == PlaceView::Summary => {
                 if self.lesson_or_quiz.begun {
                     None
@@ -142,7 +144,7 @@ impl App {
                     Some("The lesson has not started. Press l to open it.")
                 }
             }
-            // On the summary, this key lists the prepared answers.
+            // On the summary, `]` lists the prepared answers.
             Chapter(StepDirection::Forward) if drawn_view == PlaceView::Summary => self.refusal_reason(PreparedAnswers),
             Chapter(_) | FirstPage | Autoplay | LockKeyboard => {
                 Some("That key works in the lesson. Press l to open it.")
@@ -151,7 +153,7 @@ impl App {
             Hint | Check if self.active_view() == PlaceView::Editor => {
                 Some("No challenge is open. Press j to pick one.")
             }
-            // The map plots the outcome against two settings. If all its cells are alike, a sentence replaces it.
+            // The heat map plots the outcome against two settings. If all its cells are alike, a sentence replaces it.
             Move(_) | MapResolution(_) if self.is_on_uniform_map() => {
                 Some("This map has only one outcome. X and Y vary other settings.")
             }
@@ -161,7 +163,7 @@ impl App {
             Notes | LargeType if !matches!(drawn_view, PlaceView::Run | PlaceView::Summary) => {
                 Some("Notes and the large view work in the lesson, a run and the summary.")
             }
-            Open if self.context_ignoring_help() == Context::Why => self.reason_not_to_play_fix(),
+            Open if self.working_context() == Context::Why => self.reason_not_to_play_fix(),
             Move(_) | Open => self.empty_list_reason(action),
             _ if self.is_observed() => self.refusal_on_observed_run(action),
             _ => None,
@@ -184,7 +186,7 @@ impl App {
     /// The reason if a list is empty, or has no other item to move to.
     fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
-        let item_count = match self.context_ignoring_help() {
+        let item_count = match self.working_context() {
             Context::Why => why::selectable_count(why.as_ref()?, action),
             Context::WhatIf => what_if.as_ref()?.alternative_count(),
             Context::Search | Context::Map if action == Open => {
@@ -202,13 +204,18 @@ impl App {
 
     /// The rules for the run of a real client, which was recorded earlier or is `live` in the lab.
     fn refusal_on_observed_run(&self, action: Action) -> Option<&'static str> {
-        let changes_run = action.resimulates_run() && self.context_ignoring_help() == Context::Recorded;
+        // On the run screen, a digit asks for another strategy. On other screens, such as "Why", it only selects an
+        // item. So refuse such keys only on the run screen of a recording. A live run has its own key bindings.
+        let is_on_recorded_run_screen = self.working_context() == Context::Recorded;
+        let changes_run = is_on_recorded_run_screen && action.resimulates_run();
         let needs_simulation =
             changes_run || matches!(action, PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_));
-        let opens_other_run =
-            matches!(action, Summary | Incidents | Lesson | Quiz | Notes | Compare | Challenges | Advise);
-        if self.live.is_some() && (needs_simulation || opens_other_run) {
-            // Another run would disconnect the view from the lab.
+
+        // Opening another run would disconnect the view from the lab. The lab offers no presenter's notes either.
+        let opens_other_run = matches!(action, Summary | Incidents | Lesson | Quiz | Compare | Challenges | Advise);
+        let is_unavailable_in_lab = needs_simulation || opens_other_run || action == Notes;
+
+        if self.live.is_some() && is_unavailable_in_lab {
             Some("Not available in the lab. Run retryscope without arguments to see it.")
         } else if needs_simulation {
             Some(
@@ -221,6 +228,6 @@ impl App {
     }
 
     fn is_on_uniform_map(&self) -> bool {
-        self.context_ignoring_help() == Context::Map && self.search_screen().heat.uniform_outcomes().is_some()
+        self.working_context() == Context::Map && self.search_screen().heat.uniform_outcomes().is_some()
     }
 }

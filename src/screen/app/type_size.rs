@@ -25,7 +25,7 @@ pub(super) enum LineSizes {
     NormalAndDouble,
 }
 
-/// The size of type that the user has asked for.
+/// The text size that the user has asked for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Preference {
     /// The user has not chosen a size.
@@ -35,7 +35,7 @@ enum Preference {
 }
 
 impl App {
-    const fn type_size_preference(&self) -> Preference {
+    const fn text_size_preference(&self) -> Preference {
         match self.big {
             None => Preference::Automatic,
             Some(true) => Preference::Largest,
@@ -43,14 +43,14 @@ impl App {
         }
     }
 
-    /// Whether the user has asked for large type. `_size` remains for API compatibility.
+    /// Whether the user has asked for large text. `_size` remains for API compatibility.
     pub fn is_large_on(&self, _size: Size) -> bool {
-        self.type_size_preference() == Preference::Largest
+        self.text_size_preference() == Preference::Largest
     }
 
     /// The size of the verdict's letters.
     pub(crate) const fn letter_size(&self, screen: Size) -> LetterSize {
-        match self.type_size_preference() {
+        match self.text_size_preference() {
             Preference::Largest => largest_letter_size(screen),
             Preference::Normal => LetterSize::Normal,
             Preference::Automatic => {
@@ -68,7 +68,7 @@ impl App {
     }
 
     pub(super) fn allows_double_headline(&self) -> bool {
-        self.line_sizes == LineSizes::NormalAndDouble && self.type_size_preference() != Preference::Normal
+        self.line_sizes == LineSizes::NormalAndDouble && self.text_size_preference() != Preference::Normal
     }
 
     /// Whether the headline is in double size now. That depends on its length, so this draws a frame off screen.
@@ -80,17 +80,17 @@ impl App {
         double_headline_row.is_some()
     }
 
-    /// Switches large type off if it appears to be on, and on otherwise. This goes by what is drawn, because
+    /// Switches large text off if it appears to be on, and on otherwise. This goes by what is drawn, because
     /// `Automatic` can give either large or normal text.
     pub(super) fn toggle_letter_size(&mut self) {
         let screen = self.terminal_size();
-        let looks_big = self.shows_double_headline(screen) || self.has_largest_verdict(screen);
-        self.big = Some(!looks_big);
+        let looks_large = self.shows_double_headline(screen) || self.has_largest_verdict(screen);
+        self.big = Some(!looks_large);
     }
 
     fn has_largest_verdict(&self, screen: Size) -> bool {
         // The run screen sometimes reduces the verdict to a status bar of ordinary text, whatever the letter size. It
-        // does so during an unfinished run, for example, unless the user has asked for large type.
+        // does so during an unfinished run, for example, unless the user has asked for large text.
         if self.drawn_view() == PlaceView::Run {
             let view_input = self.view_input(Rect::from((Position::ORIGIN, screen)));
             let page_input = self.page_input(&view_input);

@@ -48,7 +48,7 @@ pub trait WorkshopServer: Debug {
 #[derive(Debug)]
 pub(super) struct Workshop {
     pub(super) server: Box<dyn WorkshopServer>,
-    /// The quizzes that have been opened, and are not open now. The index is a [`WorkshopQuiz`].
+    /// The quizzes that the host has left, with their votes. The index is a [`WorkshopQuiz`].
     closed_quizzes: [Option<LessonState>; 2],
     last_broadcast: Broadcast,
     last_checkpoint: Checkpoint,
@@ -206,7 +206,7 @@ impl App {
         if second_quiz.page().kind == PageKind::Question {
             return None;
         }
-        // Later, the answers are hidden again whenever the lesson is, for example if the host reopens the first quiz.
+        // Hide the answers again whenever the lesson is withheld, for example if the host reopens the first quiz.
         if self.withholds_lesson_from_phones() {
             return None;
         }

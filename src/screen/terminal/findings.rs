@@ -68,7 +68,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> Program for FindingList<F> {
     fn key(&mut self, key: KeyEvent) -> ControlFlow {
         let Some(run) = &mut self.run else { return self.list_key(key) };
         let app = run.app_mut();
-        if app.returns_to_findings() && keys::action(app.context_ignoring_help(), &key) == Some(Action::Close) {
+        if app.returns_to_findings() && keys::action(app.working_context(), &key) == Some(Action::Close) {
             // Keep a theme that the user chose on the run screen.
             self.state.appearance = app.look;
             self.run = None;

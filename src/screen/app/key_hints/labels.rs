@@ -53,7 +53,7 @@ fn forward_label(app: &App, context: Context, default: Option<&'static str>) -> 
 fn chapter_label(app: &App, default: Option<&'static str>) -> Option<&'static str> {
     let leads_to_advanced_chapters = match app.lesson_on_screen() {
         Some(lesson) => lesson.leads_to_advanced_chapters(),
-        // On the summary screen, `]` always lists them.
+        // Outside the lesson, the summary screen also binds `]`, and there it always lists them.
         None => true,
     };
     if !leads_to_advanced_chapters {
@@ -97,9 +97,9 @@ fn screen_specific_label(
     default: Option<&'static str>,
 ) -> Option<&'static str> {
     match (context, action) {
-        // "What if" opens on a list of changes, such as a restart. Tab switches from that list to the run's messages.
+        // "What if" opens on a list of questions. Tab switches from that list to the run's messages.
         (Context::WhatIf, Action::Tab(Forward)) if app.question_list().is_some() => Some("messages"),
-        // `A` lists the advanced chapters, which the bar offers only in a talk.
+        // `A` lists the advanced chapters, as "prepared answers". The bar offers them only in a talk.
         (Context::WhatIf, Action::PreparedAnswers) if app.started_with_lesson() => Some("prepared answers"),
 
         // The menu lists screens on the left and chapters on the right. Show only the arrow to the other list.
@@ -131,6 +131,7 @@ fn submit_label(app: &App, default: Option<&'static str>) -> Option<&'static str
     if challenge.kind != Kind::Break {
         return default;
     }
-    // A player who breaks the strategy wins without submitting. Until then, `=` claims that nothing can break it.
+    // A `Break` challenge asks for a fault that breaks the strategy, and a player who finds one wins without
+    // submitting. Until then, `=` claims that nothing can break it.
     if progress.is_solved() { None } else { Some("impossible") }
 }

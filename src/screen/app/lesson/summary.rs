@@ -1,10 +1,10 @@
 //! Keyboard handling in the summary, the table of runs with a column for each strategy and a row for each fault.
 //!
-//! The table has a cursor in two places:
+//! Two screens show the table with a cursor:
 //!
 //! - The *summary screen*, which `s` opens.
-//! - A *selectable page* of the lesson. The talk's last summary is such a page, and so is the last summary of the
-//!   optional chapters after the talk. Earlier summaries are only pictures.
+//! - A *selectable page* of the lesson. A talk may show the table on several pages, but only the last of those is
+//!   selectable. The same goes for the optional chapters after the talk.
 //!
 //! Some speakers have a remote control that sends only arrows. So on a selectable page, the arrows must also be able
 //! to turn the page:
@@ -16,7 +16,8 @@
 //! | `↑` | back | is in a top corner |
 //! | `↓` | forward | is in the last row |
 //!
-//! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor.
+//! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor. In the built-in lesson, the cursor
+//! starts in an outer column, so pressing `↑` repeatedly reaches a corner, and then turns the page.
 
 use super::Progress;
 use crate::app::{App, Layer, Place, PlaceOrigin, PlaceView};
@@ -40,18 +41,23 @@ impl App {
         can_go_back && (is_unmoved || is_leftmost)
     }
 
+    /// `←` can lead from the summary screen back to a finished run, or back to a lesson page.
     fn can_left_arrow_close_summary_screen(&self) -> bool {
-        // `→` at the end of a run has opened the screen, so `←` returns to that run.
+        // Pressing `→` at the end of a run opens the summary, so `←` returns to that run.
         if matches!(self.place.origin, PlaceOrigin::EndOfRun) {
             return true;
         }
-        // `←` also returns to a lesson page, unless that page shows the same table with a cursor. In that case, the
-        // user seems never to have left the page.
+
         let covers_page = self.place_below().map(Place::view) == Some(PlaceView::LessonPage);
-        covers_page && !self.lesson_or_quiz.is_on_last_summary()
+        if !covers_page {
+            return false;
+        }
+        // Returning to a selectable page would show the table again, so the key would seem to do nothing.
+        let is_page_selectable = self.lesson_or_quiz.is_on_last_summary();
+        !is_page_selectable
     }
 
-    /// Handles an action on the summary screen, or one that the selectable page has passed on to its table.
+    /// Applies an action to the table itself, for example by moving its cursor. Both screens use this.
     pub(in crate::app) fn act_on_summary_table(&mut self, action: Action) -> ScreenReply {
         let is_summary_screen = !self.is_on_lesson_page();
         if action == Action::Move(Direction::Left) && is_summary_screen && self.left_arrow_leaves_summary() {
@@ -74,35 +80,43 @@ impl App {
 
         match action {
             Action::Move(Direction::Left) if self.left_arrow_leaves_summary() => {
-                // On a page that has played, `PageBack` may first rewind to a pause in the middle of the runs. Treat
-                // the page as opened at its end, so that `PageBack` turns the page at once.
-                self.place.page_progress = Progress::OpenedAtEnd;
-                self.act(Action::PageBack);
+                self.turn_page_back_without_rewinding();
             }
             Action::Move(Direction::Right) if has_next_page && (is_unmoved || is_rightmost) => {
                 self.act(Action::PageForward);
             }
-            // In the built-in lesson, the cursor starts in an outer column, so `↑` alone can reach a corner.
             Action::Move(Direction::Up) if is_in_top_corner => self.act(Action::PageBack),
             Action::Move(Direction::Down) if is_lowest && has_next_page => self.act(Action::PageForward),
 
-            // The table moves its cursor, in `act_on_summary_table`.
-            Action::Move(_) | Action::Nth(_) => return self.offer_to_layer(Layer::Screen(PlaceView::Summary), action),
+            // Any other arrow, or a digit, moves the cursor.
+            Action::Move(_) | Action::Nth(_) => return self.offer_to_summary_table(action),
             Action::Open => self.open_run_under_cursor(),
             // `s` leads to the talk's last summary, and the user is already there.
             Action::Summary if self.lesson_or_quiz.is_on_last_summary_of_talk() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");
             }
-            // More strategies, more faults or another contract would make the page's text wrong. So open the summary
-            // screen over the page, and change the table there.
+            // These keys add strategies or faults to the table, or switch its contract. That would make the page's
+            // text wrong, so open the summary screen over the page, and change the table there.
             Action::EveryStrategy | Action::EveryFault | Action::Contract(_) => {
                 self.push_place(Place::new(PlaceView::Summary, self.grid().clone(), self.clock_time()));
-                return self.offer_to_layer(Layer::Screen(PlaceView::Summary), action);
+                return self.offer_to_summary_table(action);
             }
             // The page's own contract never changes, so there is nothing to reset.
             Action::ResetContract => {}
             _ => return self.act_in_lesson(action),
         }
         true
+    }
+
+    /// Calls [`Self::act_on_summary_table`], and carries out its reply. Returns whether the action had a use.
+    fn offer_to_summary_table(&mut self, action: Action) -> bool {
+        self.offer_to_layer(Layer::Screen(PlaceView::Summary), action)
+    }
+
+    /// A page plays its runs as an animation. Afterwards, `PageBack` may rewind that animation instead of turning the
+    /// page. To prevent that, mark the page as having opened without its animation.
+    fn turn_page_back_without_rewinding(&mut self) {
+        self.place.page_progress = Progress::OpenedAtEnd;
+        self.act(Action::PageBack);
     }
 }

@@ -38,7 +38,7 @@ impl App {
                     self.open_summary(PlaceOrigin::Ordinary);
                 }
                 // From a lesson page, the user explores whatever that page shows.
-                Some(PlaceView::Run) if self.active_view() == PlaceView::LessonPage => self.open_page_as_screen(),
+                Some(PlaceView::Run) if self.active_view() == PlaceView::LessonPage => self.explore_page(),
                 // The levels are another part of the workshop, so they replace its quiz. The quiz's votes are kept.
                 Some(PlaceView::Levels) if self.lesson_or_quiz.workshop_quiz.is_some() => {
                     self.close_quiz();

@@ -92,7 +92,7 @@ fn is_available(app: &App, action: Action) -> bool {
 }
 
 fn escape_label(app: &App) -> Option<&'static str> {
-    if app.overlay.is_some() || app.context_ignoring_help() == Context::Typing {
+    if app.overlay.is_some() || app.working_context() == Context::Typing {
         return None;
     }
     match app.escape_effect()? {

@@ -15,7 +15,9 @@
 //! | An audience, whose hands the speaker counts | yes | no | From the start |
 //! | An audience with phones | yes | yes | With the answer, or on request |
 //!
-//! A beat's *premise*, `say`, is the text that sets the question up. A short screen drops text of low priority first.
+//! A beat's *premise*, `say`, is the text that sets the question up.
+//!
+//! A short screen drops text of low priority first.
 
 use ratatui::text::Line;
 use retryscope_core::lesson::{Choice, ResolvedQuestion};
@@ -49,7 +51,7 @@ pub(super) fn add_above_stage(
     // Some questions are asked on a page of text, and the stage appears only afterwards, to play the answer. Their
     // premise is too long to stay above the stage, so keep only its last sentence.
     let sentences = match &input.lesson.beat().say[..] {
-        [.., last_sentence] if input.lesson.question_hides_picture() => std::slice::from_ref(last_sentence),
+        [.., last_sentence] if input.lesson.is_asked_without_picture() => std::slice::from_ref(last_sentence),
         premise => premise,
     };
     add_sentences(text, input, sentences, StyleRole::Text, columns);

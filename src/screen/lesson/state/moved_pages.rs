@@ -1,11 +1,11 @@
 //! Finds the page and the votes of a saved workshop in a lesson whose pages have moved since. A *checkpoint* holds the
-//! saved page and the state of each question.
+//! saved page and the state of each question. Pages and beats count from 0.
 //!
 //! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, where that question now is.
 //!
 //! A question has two *rounds* of voting, before and after a discussion. Votes are stored under a *round number*, which
-//! is unique in the lesson, and is computed from the question's position. If the question moves, its rounds therefore
+//! is unique in the lesson, and is computed from the question's beat. If the question moves, its rounds therefore
 //! get new numbers.
 
 use std::collections::BTreeSet;
@@ -18,7 +18,7 @@ use crate::lesson::voting::{beat_of_round, round_number};
 /// The index of each question among the lesson's beats.
 ///
 /// A beat normally has one page, but a question has a second page for its answer. For example, questions at beats 2 and
-/// 5 are at the page indices 2 and 6, because the first answer lies between them.
+/// 5 are on pages 2 and 6, because the first answer lies between them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuestionBeats(pub Vec<usize>);
 
@@ -28,8 +28,8 @@ impl QuestionBeats {
         Self((0..beats.len()).filter(|beat| beats[*beat].question.is_some()).collect())
     }
 
-    /// Recovers the questions' positions from the round numbers of saved votes. This is for the oldest format of save
-    /// file, which does not list the positions. Votes in a quiz are ignored.
+    /// Recovers the questions' beats from the round numbers of saved votes. This is for the oldest format of save
+    /// file, which does not list the beats. Votes in a quiz are ignored.
     pub fn of_rounds(round_numbers: impl Iterator<Item = u32>) -> Self {
         let beats: BTreeSet<usize> = round_numbers.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
         Self(beats.into_iter().collect())
@@ -46,7 +46,8 @@ impl QuestionBeats {
             return true;
         }
 
-        // The asked questions are those with a revealed answer, plus one if a vote was in progress.
+        // Every question with a revealed answer was asked. If a vote may have been in progress, require its question
+        // too. Rejecting a good list is safer than giving votes to the wrong question.
         let revealed_count = checkpoint.revealed_question_count();
         let asked_count = if self.may_have_been_mid_vote(checkpoint) { revealed_count + 1 } else { revealed_count };
         beats.len() == asked_count
@@ -54,17 +55,20 @@ impl QuestionBeats {
 
     /// Whether the checkpoint may have been saved during the vote on the last listed question.
     ///
-    /// The only evidence is the saved page. A question at beat 5, after one revealed answer, is on page 6. So a
-    /// checkpoint on page 6 may be from that vote. A mistaken "yes" rejects a complete list, which is safer than
-    /// misplacing votes.
+    /// During that vote, all revealed answers would come before the question, and each adds one page. For example, the
+    /// list is `[2, 5]`, and one answer is revealed. The vote on beat 5 would then be on page 6, so this returns `true`
+    /// if the saved page is 6.
     fn may_have_been_mid_vote(&self, checkpoint: &LessonCheckpoint) -> bool {
-        let Some(last_beat) = self.0.last() else { return false };
-        let question_page = last_beat + checkpoint.revealed_question_count();
-        checkpoint.page == question_page
+        let Some(last_listed_beat) = self.0.last() else { return false };
+        let earlier_answer_pages = checkpoint.revealed_question_count();
+        let page_during_vote = last_listed_beat + earlier_answer_pages;
+        checkpoint.page == page_during_vote
     }
 
     /// A round's new number after the questions have moved from `self` to `new_beats`. `None` if either list lacks
     /// the round's question.
+    ///
+    /// For example, the questions move from `[2, 5]` to `[2, 4]`. The first round of beat 5 becomes that of beat 4.
     pub fn moved_round(&self, old_number: u32, new_beats: &Self) -> Option<u32> {
         // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
         let Some((old_beat, before_or_after_discussion)) = beat_of_round(old_number) else { return Some(old_number) };
@@ -74,20 +78,21 @@ impl QuestionBeats {
         Some(round_number(no_quiz, new_beat, before_or_after_discussion))
     }
 
-    /// The index of each question's page. Every earlier question adds the page of its answer.
+    /// The page of each question. Every earlier question adds the page of its answer.
     fn pages(&self) -> impl Iterator<Item = usize> {
         self.0.iter().enumerate().map(|(earlier_answers, beat)| beat.saturating_add(earlier_answers))
     }
 }
 
 impl LessonCheckpoint {
-    /// Moves the saved page to its place in the edited `lesson`. `saved` has the questions' positions before the edit.
+    /// Moves the saved page to its place in the edited `lesson`. `saved` has the questions' beats before the edit.
     pub(crate) fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
         let current = QuestionBeats::of(lesson);
 
-        // Keep the distance from the latest question, or from the first page if no question had been reached. If
-        // that question has moved from page 15 to page 14, a checkpoint on page 17 moves to page 16.
-        let reached_questions = saved.pages().zip(current.pages()).take_while(|(old_page, _)| *old_page <= self.page);
+        // The landmark is the last question that the talk had reached, or else page 0. The saved page moves with it: if
+        // the landmark has moved from page 15 to page 14, a checkpoint on page 17 moves to page 16.
+        let old_and_new_pages = saved.pages().zip(current.pages());
+        let reached_questions = old_and_new_pages.take_while(|(old_page, _)| *old_page <= self.page);
         let (old_landmark, new_landmark) = reached_questions.last().unwrap_or((0, 0));
         let moved_page = new_landmark.saturating_add(self.page - old_landmark);
 
@@ -127,8 +132,9 @@ mod tests {
 
     #[test]
     fn votes_that_could_belong_to_either_question_do_not_match() {
-        // If beat 2 is the first question, page 3 is its answer. But beat 2 may also be the second question, if nobody
-        // voted on the first. Page 3 is then that second question.
+        // One answer is revealed, and the saved page is 3. There are two explanations:
+        // - Beat 2 is the first question, and page 3 is its answer.
+        // - Beat 2 is the second question, on page 3. The first question is not listed, because nobody voted on it.
         assert!(!QuestionBeats(vec![2]).has_every_asked_question(&checkpoint(3, [true, false])));
     }
 }

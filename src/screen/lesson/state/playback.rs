@@ -29,6 +29,10 @@ impl LessonState {
         lesson::stop_of(self.staging()).map(|stop| &stop.headline)
     }
 
+    pub(crate) fn has_planned_stop(&self) -> bool {
+        self.stop_sentence().is_some()
+    }
+
     /// The page's stop. `runs` is needed only for a summary, which stops when the last of its agents has reported.
     pub(crate) fn speaker_stop(&self, runs: &[&Trace]) -> Option<SpeakerStop> {
         match lesson::stop_of(self.staging())?.point {
@@ -65,6 +69,7 @@ impl LessonState {
         let staging = self.staging();
         let shows_one_stage = self.beat().screen == View::Run && staging.versus.is_none() && staging.chat.is_none();
         let can_continue = shows_one_stage && previous_run == run && previous_end <= end;
+        // Only a summary needs its runs to find its stop, and a summary never continues.
         let no_summary_runs = [];
         let would_skip_stop = self.speaker_stop(&no_summary_runs).is_some_and(|stop| stop.at <= previous_end);
         if can_continue && !would_skip_stop { previous_end } else { Time::ZERO }
@@ -89,8 +94,8 @@ impl LessonState {
         let span = if is_still {
             Span::between(end, end)
         } else {
-            // Playback normally lingers at important events, such as a charge. If the page hides a column of the stage,
-            // such as the ledger, lingering would give the charge away. So linger only at events that the agent sees.
+            // Playback normally *holds*, or waits briefly, at events such as a charge. If the page hides a column,
+            // such as the ledger, a hold would give the charge away. So hold only at events that the agent sees.
             let hides_a_column = !staging.hide.is_empty();
             Span { start, end, holds_only_at_agent_events: hides_a_column, stop: self.speaker_stop(runs) }
         };

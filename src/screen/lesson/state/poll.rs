@@ -39,8 +39,9 @@ pub struct Poll {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Score {
-    /// How many questions were answered before their answer was seen.
+    /// How many questions a single user answered before seeing the answer. An audience's votes do not count.
     pub answered: usize,
+    /// How many of those answers were right.
     pub right: usize,
     /// How many questions were skipped.
     pub skipped: usize,
@@ -145,12 +146,12 @@ impl LessonState {
     /// [`Self::count_hand`].
     pub fn pick(&mut self, option: usize) {
         let has_audience = self.has_voting_audience();
-        let phones = self.phones;
+        let votes_by_phone = self.phones;
         let Some(poll) = self.asked_poll_mut() else { return };
         poll.choice = Some(option);
         if !has_audience {
             poll.pick_unless_closed(option);
-        } else if !phones {
+        } else if !votes_by_phone {
             self.count_hand(StepDirection::Forward);
         }
     }

@@ -44,12 +44,12 @@ impl LessonState {
         let kind = self.page().kind;
         // An export shows the text separately, so it draws the picture even if the question would hide it.
         let is_question_without_picture =
-            kind == PageKind::Question && !medium.is_export() && self.question_hides_picture();
+            kind == PageKind::Question && !medium.is_export() && self.is_asked_without_picture();
         is_question_without_picture || kind == PageKind::Results
     }
 
     /// Whether the current beat asks its question without a picture. The answer's page may still have a picture.
-    pub(crate) fn question_hides_picture(&self) -> bool {
+    pub(crate) fn is_asked_without_picture(&self) -> bool {
         let is_hidden = self.beat_stagings.get(self.page().beat).is_some_and(|beat| lesson::hides_picture(&beat.page));
         is_hidden && self.beat().question.is_some()
     }

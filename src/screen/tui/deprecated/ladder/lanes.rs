@@ -79,9 +79,8 @@ pub struct Lane {
 
 /// Picks which of a lane's items to draw, and returns their indices.
 ///
-/// A long run has more items than fit. [`Axis::thinned`] then divides the axis into buckets, here one for each column,
-/// and keeps a few items in each bucket. `count_until` must return the number of items up to a given time. That count
-/// tells where a bucket's items end, without a scan of all items.
+/// A long run has more items than fit, so this keeps a few for each column. `count_until` must return the number of
+/// items up to a given time.
 fn indices_to_draw(axis: &Axis, item_count: usize, count_until: impl Fn(Time) -> usize) -> Vec<usize> {
     // `thinned` measures in Braille dots, which are half a column wide.
     const BUCKET_WIDTH_IN_HALF_COLUMNS: usize = 2;
@@ -330,7 +329,7 @@ mod tests {
                 assert_eq!(lanes[0].marks[0].word, "1", "{columns}");
                 for lane in lanes {
                     assert!(lane.marks.iter().all(|mark| mark.end() <= columns), "{columns} {:?}", lane.marks);
-                    // Only marks of one column may be overlapped.
+                    // Only marks that are one column wide may be overlapped.
                     let words = lane.marks.iter().enumerate().filter(|(_, mark)| mark.width() > 1);
                     for (n, word) in words {
                         let later = &lane.marks[n + 1..];
