@@ -61,7 +61,7 @@ pub(super) fn is_for_tracing(name: &str) -> bool {
     let subject = letters.strip_suffix("id").unwrap_or(&letters);
     // `x_request_id` is the header `X-Request-Id`, copied into the body.
     let subject = subject.strip_prefix('x').unwrap_or(subject);
-    ["request", "req", "log", "trace", "span", "correlation"].contains(&subject)
+    ["request", "req", "trace", "span", "correlation"].contains(&subject)
 }
 
 /// Whether a field holds a remark that an agent may reword when it retries.

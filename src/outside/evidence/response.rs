@@ -96,7 +96,7 @@ struct BodyFingerprints {
     /// The primary id together with the further ids.
     candidate_ids: Fingerprint,
     has_several_ids: bool,
-    /// The candidates without *tracing ids* such as `logId`, which probably identify only the request. `None` if fewer
+    /// The candidates without *tracing ids* such as `reqId`, which probably identify only the request. `None` if fewer
     /// than two remain, since there is then no further id to compare.
     non_tracing_ids: Option<Fingerprint>,
     /// How many candidates are `null`, as in `"paymentId": null`.
@@ -195,7 +195,7 @@ impl Response {
     }
 
     /// A stricter `differs_only_in_further_id`, for suspecting a duplicate despite equal primary ids. A new `commentId`
-    /// counts. A new `logId` does not, because even a replay may have one.
+    /// counts. A new `reqId` does not, because even a replay may have one.
     pub(crate) fn suggests_second_object(&self, other: &Self) -> bool {
         let [ids, other_ids] = [self, other].map(|response| response.body?.non_tracing_ids);
         self.differs_only_in_further_id(other) && ids.zip(other_ids).is_some_and(|(ids, other_ids)| ids != other_ids)

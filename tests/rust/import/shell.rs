@@ -44,7 +44,7 @@ fn two_successes_that_differ_in_a_further_id_are_a_possible_duplicate() {
         (r#"{"data":{"id":7},"meta":{"reqId":1}}"#, r#"{"data":{"id":7},"meta":{"reqId":2}}"#, 0),
         (r#"{"order_id":7,"x_request_id":1}"#, r#"{"order_id":7,"x_request_id":2}"#, 0),
         (r#"{"orderId":7,"request":{"id":1}}"#, r#"{"orderId":7,"request":{"id":2}}"#, 0),
-        (r#"{"Id":7,"logId":1}"#, r#"{"Id":7,"logId":2}"#, 0),
+        (r#"{"Id":7,"logId":1}"#, r#"{"Id":7,"logId":2}"#, 1),
         (r#"{"logId":1}"#, r#"{"logId":2}"#, 1),
         (r#"{"authorId":7,"pullRequestId":1}"#, r#"{"authorId":7,"pullRequestId":2}"#, 1),
         (r#"{"authorId":7,"commentIds":[1]}"#, r#"{"authorId":7,"commentIds":[2]}"#, 1),
