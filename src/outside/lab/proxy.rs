@@ -114,7 +114,7 @@ impl Proxy {
         let reply = self.forwarder.pass_through(head, body).await?;
         if let Some(retry) = unmatched_retry {
             // The retry was harmless if the upstream rejected it, or replayed an earlier response.
-            engine.dismiss_unmatched_retry_if_harmless(&retry, &reply);
+            engine.record_reply_to_unmatched_retry(&retry, &reply);
         }
 
         // An MCP client may fetch the result of an earlier tool call with a GET, which also passes through here.

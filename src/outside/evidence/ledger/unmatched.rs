@@ -6,8 +6,8 @@ use super::Ledger;
 pub(crate) struct UnmatchedRetry {
     /// The method and path, with secrets masked.
     pub route: String,
-    /// Whether the original request had an idempotency key in a header, and this one has none.
-    pub lacks_key: bool,
+    /// Whether it lacks the original request's idempotency key header, and did not get 201 (Created).
+    pub may_be_lookup: bool,
 }
 
 impl Ledger {
@@ -22,6 +22,13 @@ impl Ledger {
         }
     }
 
+    /// Records that the retry got 201 (Created), so it was no lookup.
+    pub(crate) fn mark_unmatched_retry_as_write(&mut self, retry: &UnmatchedRetry) {
+        if let Some(recorded) = self.unmatched_retries.iter_mut().rfind(|other| *other == retry) {
+            recorded.may_be_lookup = false;
+        }
+    }
+
     /// The first such retry that leaves the number of effects open.
     pub(crate) fn uncounted_retry(&self) -> Option<&UnmatchedRetry> {
         if !self.infers_effects_from_responses() {
@@ -29,6 +36,6 @@ impl Ledger {
         }
         // If every task succeeded on its own route, a request without the key was probably a lookup or telemetry.
         let has_failed_task = self.task_indices().any(|task| self.failed_for_client(task));
-        self.unmatched_retries.iter().find(|retry| has_failed_task || !retry.lacks_key)
+        self.unmatched_retries.iter().find(|retry| has_failed_task || !retry.may_be_lookup)
     }
 }

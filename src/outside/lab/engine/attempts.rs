@@ -138,7 +138,7 @@ impl RecentAttempts {
             .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.ending.is_none()))
             .filter_map(|entry| entry.request.retry_outside_tested_routes(head, hints))
             // If several writes fit, prefer one whose key the request has not dropped (`false` sorts first).
-            .min_by_key(|retry| retry.lacks_key)
+            .min_by_key(|retry| retry.may_be_lookup)
     }
 
     /// Records how a request ended for its client.

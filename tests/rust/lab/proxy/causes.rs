@@ -239,9 +239,9 @@ fn without_a_count_a_retry_that_no_longer_matches_is_no_pass() {
 }
 
 #[test]
-fn a_keyless_request_outside_the_match_is_doubted_by_name_unless_the_write_is_resent() {
-    for is_resent in [false, true] {
-        let server = serve(|_, stream| respond(stream, 201, "", r#"{"id":1}"#));
+fn a_keyless_request_outside_the_match_is_doubted_by_name_unless_it_looks_like_a_lookup() {
+    for (status, is_resent, is_doubted) in [(200, false, true), (200, true, false), (201, true, true)] {
+        let server = serve(move |_, stream| respond(stream, status, "", r#"{"id":1}"#));
         let address = server.url().trim_start_matches("http://").parse().expect("an address");
         let lab = in_front_of(address, "POST /orders", None, setup("lost-ack"));
         assert!(order(&lab, Some("k")).is_err());
@@ -251,7 +251,7 @@ fn a_keyless_request_outside_the_match_is_doubted_by_name_unless_the_write_is_re
         }
 
         let text = finish(&lab).text(None);
-        assert_eq!(text.contains("POST /other/orders is outside --match"), !is_resent, "{text}");
+        assert_eq!(text.contains("POST /other/orders is outside --match"), is_doubted, "{text}");
         assert!(!text.contains("never retried"), "{text}");
     }
 }

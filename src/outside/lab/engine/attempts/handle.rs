@@ -66,12 +66,16 @@ impl Engine {
         Some(PendingRetry { retry, run_number })
     }
 
-    /// Dismisses the retry if the head of its reply rules out a new effect.
-    pub(crate) fn dismiss_unmatched_retry_if_harmless(&self, pending: &PendingRetry, reply: &Reply) {
+    /// Tells the ledger if the head of the reply rules out a new effect, or shows a write.
+    pub(crate) fn record_reply_to_unmatched_retry(&self, pending: &PendingRetry, reply: &Reply) {
         let is_replay = header_pairs(reply.headers()).any(|(name, value)| fields::marks_replay(name, value));
         let is_rejected = Response::http(reply.status().as_u16(), [], None).outcome == Outcome::Rejected;
         if is_replay || is_rejected {
             self.update_ledger_of_run(pending.run_number, |ledger| ledger.dismiss_unmatched_retry(&pending.retry));
+        } else if reply.status() == 201 {
+            self.update_ledger_of_run(pending.run_number, |ledger| {
+                ledger.mark_unmatched_retry_as_write(&pending.retry)
+            });
         }
     }
 

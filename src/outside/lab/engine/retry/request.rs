@@ -159,7 +159,7 @@ impl SentRequest {
         let has_key_header = |request: &Self| request.headers().keys().any(|name| fields::is_key(name.as_str()));
         Some(UnmatchedRetry {
             route: masked(&later.route()),
-            lacks_key: has_key_header(self) && !has_key_header(&later),
+            may_be_lookup: has_key_header(self) && !has_key_header(&later),
         })
     }
 
