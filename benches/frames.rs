@@ -20,7 +20,7 @@ use retryscope::tui::picture::Canvas;
 use retryscope::tui::theme::Appearance;
 use retryscope::tui::view;
 use retryscope_screen::internal::{
-    FRAME_INTERVAL, Pace, PlaybackSchedule, Span, page_schedule, show_position, turn_page,
+    FRAME_INTERVAL, Pace, PlaybackRange, PlaybackSchedule, page_schedule, show_position, turn_page,
 };
 
 #[global_allocator]
@@ -143,7 +143,8 @@ fn first_page_with(is_wanted: impl Fn(&App) -> bool) -> App {
 #[divan::bench(sample_count = 1_000)]
 fn playback_run(bencher: Bencher) {
     let mut app = app();
-    let schedule = PlaybackSchedule::new(&[app.trace()], Pace::RUN, Span::between(Time::ZERO, app.trace().end()));
+    let schedule =
+        PlaybackSchedule::new(&[app.trace()], Pace::RUN, PlaybackRange::between(Time::ZERO, app.trace().end()));
     play(bencher, &mut app, &schedule);
 }
 

@@ -99,7 +99,9 @@ pub mod spec {
     pub use crate::model::spec::conversion::{changes_only_prose, crash_and_rewording_of_strategy, rewording_in};
     #[cfg(feature = "schema")]
     pub use crate::model::spec::schema::schema_of_file;
-    pub use crate::model::spec::{HasSpec, KeySource, PinOptions, Policy, RunSpec, Settings, Setup, SpecParts};
+    pub use crate::model::spec::{
+        EffectiveSettings, HasSpec, KeySource, PinOptions, Policy, RunSpec, SetupDescription, SpecParts,
+    };
 }
 
 pub mod steps {
@@ -109,5 +111,5 @@ pub mod steps {
 
 pub mod what_if {
     pub use crate::sim::alternatives::delay::delay_in;
-    pub use crate::what_if::{NoRunReason, Question, RunChange, has_restart};
+    pub use crate::what_if::{NoRunReason, RunChange, WhatIfQuestion, has_restart};
 }

@@ -14,7 +14,7 @@ use crate::trace::{Event, EventKind, Message, Payload, Trace, steps};
 
 /// The questions, in the order of their list. Speakers learn that order, so it must not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
-pub enum Question {
+pub enum WhatIfQuestion {
     Restart,
     IgnoredKeys,
     SlowService,
@@ -54,7 +54,7 @@ pub enum NoRunReason {
     Contradiction,
 }
 
-impl Question {
+impl WhatIfQuestion {
     pub const ALL: &[Self] = Self::VARIANTS;
 
     /// The circumstance that it asks about. `None` if it asks about another fault.

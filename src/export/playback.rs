@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::{Pace, PlaybackPosition, PlaybackSchedule, Span, show_position};
+use retryscope_screen::internal::{Pace, PlaybackPosition, PlaybackRange, PlaybackSchedule, show_position};
 
 use super::stops::{STOPS_MAX as REQUIRED_FRAMES_MAX, stops as event_and_tick_times};
 use crate::tui::app::App;
@@ -73,7 +73,7 @@ pub(super) enum Ticks {
 pub(super) fn run_frames(trace: &Trace, ticks: Ticks) -> Result<Vec<Frame>, String> {
     // This also checks the number of events, so it is needed for `Ticks::ForPlayback` too.
     let clock_times = event_and_tick_times(trace)?;
-    let schedule = PlaybackSchedule::new(&[trace], Pace::RUN, Span::between(Time::ZERO, trace.end()));
+    let schedule = PlaybackSchedule::new(&[trace], Pace::RUN, PlaybackRange::between(Time::ZERO, trace.end()));
     let mut required: Vec<Duration> = schedule.boundaries().collect();
     if ticks == Ticks::ForStepping {
         required.extend(clock_times.into_iter().map(|at| schedule.playing_time(at)));

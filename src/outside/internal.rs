@@ -3,7 +3,7 @@
 pub mod lab;
 pub mod parsers;
 
-use retryscope_core::internal::spec::{RunSpec, Setup};
+use retryscope_core::internal::spec::{RunSpec, SetupDescription};
 
 use crate::report::check::{self, CheckResult};
 use crate::report::odds::{self, OddsReport};
@@ -67,12 +67,12 @@ pub fn explore_text(
 
 /// The output of `retryscope odds`. If the user gave a scenario file, `setup` describes its key, service and
 /// circumstances.
-pub fn odds_text(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
+pub fn odds_text(odds: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
     odds::text_with_setup(odds, setup)
 }
 
 /// Like [`odds_text`], as JSON.
-pub fn odds_json(odds: &OddsReport<'_>, setup: Option<&Setup>) -> String {
+pub fn odds_json(odds: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
     odds::json_with_setup(odds, setup)
 }
 

@@ -25,10 +25,10 @@ pub use crate::lesson::state::QuestionBeats;
 pub use crate::lesson::voting::quiz_rounds;
 use crate::lesson::voting::{Ballot, Phones};
 pub use crate::lesson::workshop::{
-    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, Moment, StillId, WorkshopQuiz,
+    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, PageMoment, StillId, WorkshopQuiz,
 };
 pub use crate::runs::pace::Pace;
-pub use crate::runs::schedule::{FRAME_INTERVAL, PlaybackPosition, PlaybackSchedule, Span, SpeakerStop};
+pub use crate::runs::schedule::{FRAME_INTERVAL, PlaybackPosition, PlaybackRange, PlaybackSchedule, SpeakerStop};
 pub use crate::runs::task::{Job, Spawner};
 pub use crate::screens::challenges::audience::{Audience, Standing};
 use crate::screens::challenges::state::{Challenges, Progress};

@@ -31,7 +31,7 @@ pub(crate) mod schema;
 use std::ops::Deref;
 use std::sync::Arc;
 
-pub use describe::Setup;
+pub use describe::SetupDescription;
 pub use key::KeySource;
 pub use parts::SpecParts;
 pub use pin::PinOptions;
@@ -45,7 +45,7 @@ use super::{AgentId, Fault, Scenario, SimDuration, Strategy, Text};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunSpec {
     /// The scenario with the circumstances applied.
-    settings: Settings,
+    settings: EffectiveSettings,
     /// The user's choices: the base scenario, the circumstances, and the pinned or hashed keys. `None` if there is
     /// only a scenario, which `settings` then holds unchanged.
     parts: Option<Arc<SpecParts>>,
@@ -54,9 +54,9 @@ pub struct RunSpec {
 /// A run's scenario with its circumstances applied, for reading only. Simulating it would lose a pinned key, so this
 /// wrapper ensures that `.clone()` does not give a [`Scenario`] by accident.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings(Arc<Scenario>);
+pub struct EffectiveSettings(Arc<Scenario>);
 
-impl Deref for Settings {
+impl Deref for EffectiveSettings {
     type Target = Scenario;
 
     #[inline]
@@ -74,7 +74,7 @@ pub trait HasSpec {
 impl RunSpec {
     /// A spec with this scenario, and nothing else. To vary a run, use [`RunSpec::edited`].
     pub fn from_scenario(scenario: impl Into<Arc<Scenario>>) -> Self {
-        Self { settings: Settings(scenario.into()), parts: None }
+        Self { settings: EffectiveSettings(scenario.into()), parts: None }
     }
 
     fn of_parts(mut parts: SpecParts) -> Self {
@@ -86,7 +86,7 @@ impl RunSpec {
             return Self::from_scenario(parts.base_scenario);
         }
         let settings = parts.apply_circumstances().scenario;
-        Self { settings: Settings(Arc::new(settings)), parts: Some(Arc::new(parts)) }
+        Self { settings: EffectiveSettings(Arc::new(settings)), parts: Some(Arc::new(parts)) }
     }
 
     /// A copy with some parts changed, and its settings derived again.
@@ -138,7 +138,7 @@ impl RunSpec {
 
     /// The settings in force.
     #[inline]
-    pub const fn settings(&self) -> &Settings {
+    pub const fn settings(&self) -> &EffectiveSettings {
         &self.settings
     }
 

@@ -4,7 +4,7 @@
 
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Staging;
-use retryscope_screen::internal::{Span, page_schedule};
+use retryscope_screen::internal::{PlaybackRange, page_schedule};
 
 use crate::export::film::{Film, Step};
 use crate::export::playback::{Frame, page_frames};
@@ -23,7 +23,7 @@ pub(super) struct Clips {
 struct ClipContent {
     spec: RunSpec,
     /// The part of the run that the page plays.
-    span: Span,
+    span: PlaybackRange,
     kind: PageKind,
     /// The page's staging without its headline and source link, which are not part of the picture.
     staging: Staging,

@@ -7,7 +7,7 @@
 //! question and the options of a vote, which the phone shows as a ballot.
 
 use retryscope_core::internal::lesson::{hides_picture, stop_of};
-use retryscope_screen::internal::{Moment, StillId, current_still_id, page_schedule};
+use retryscope_screen::internal::{PageMoment, StillId, current_still_id, page_schedule};
 use serde_json::json;
 
 use super::{clips, figure, lesson, outcomes, progress, speech, summary};
@@ -25,7 +25,8 @@ pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(StillId, String))
         for moment in moments(app) {
             let id = StillId { page, moment };
             let film = stage_film(app, moment);
-            let section = if moment == Moment::End { finished_section(app) } else { unfinished_section(app, moment) };
+            let section =
+                if moment == PageMoment::End { finished_section(app) } else { unfinished_section(app, moment) };
             // `data-clip` is an index into the film, which has only one clip here.
             let clip = if film.is_some() { Some(0) } else { None };
             let json = json!({
@@ -40,30 +41,30 @@ pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(StillId, String))
 }
 
 /// The end comes last, so that the app is left on a finished page.
-fn moments(app: &App) -> Vec<Moment> {
+fn moments(app: &App) -> Vec<PageMoment> {
     let mut moments = Vec::new();
     // A slide, such as a title or a chart, does not play, so it has only its end.
     if app.slide().is_none() {
-        moments.push(Moment::Start);
+        moments.push(PageMoment::Start);
     }
     if stop_of(app.lesson_state().staging()).is_some() {
-        moments.push(Moment::Stop);
+        moments.push(PageMoment::Stop);
     }
-    moments.push(Moment::End);
+    moments.push(PageMoment::End);
     moments
 }
 
 /// The page's stage at this moment, if it has one. A `Film` is the export's format for animations, here with one frame.
-fn stage_film(app: &mut App, moment: Moment) -> Option<Film> {
+fn stage_film(app: &mut App, moment: PageMoment) -> Option<Film> {
     if app.slide().is_some() || lesson::is_summary(app) || hides_picture(app.lesson_state().staging()) {
         return None;
     }
     app.hide_code();
     let frames = page_frames(&page_schedule(app.lesson_state(), &app.visible_runs()));
     let frame = match moment {
-        Moment::Start => frames.first(),
-        Moment::Stop => frames.iter().find(|frame| frame.waits_for_speaker),
-        Moment::End => frames.last(),
+        PageMoment::Start => frames.first(),
+        PageMoment::Stop => frames.iter().find(|frame| frame.waits_for_speaker),
+        PageMoment::End => frames.last(),
     };
 
     let mut film = Film::new(PictureHeight::SHARED_WINDOW);
@@ -88,12 +89,12 @@ fn finished_section(app: &App) -> Element {
 }
 
 /// A page at its start or its stop. It has one sentence, and a summary also has its table so far.
-fn unfinished_section(app: &App, moment: Moment) -> Element {
+fn unfinished_section(app: &App, moment: PageMoment) -> Element {
     let mut text = element("div")
         .class("text")
         .child(element("p").class("place").text(lesson::chapter_label(app.lesson_state())))
         .children(projected_sentence(app, moment).map(|words| element("h2").prose(words)));
-    if moment == Moment::Start {
+    if moment == PageMoment::Start {
         text = text.child(element("p").class("hint").text("Watch it play on the big screen."));
     }
 
@@ -106,9 +107,9 @@ fn unfinished_section(app: &App, moment: Moment) -> Element {
 }
 
 /// The sentence that the projector shows at the start or the stop.
-fn projected_sentence(app: &App, moment: Moment) -> Option<&str> {
+fn projected_sentence(app: &App, moment: PageMoment) -> Option<&str> {
     let state = app.lesson_state();
-    if moment == Moment::Stop
+    if moment == PageMoment::Stop
         && let Some(stop) = stop_of(state.staging())
     {
         return Some(stop.headline.as_str());
@@ -125,10 +126,10 @@ fn projected_sentence(app: &App, moment: Moment) -> Option<&str> {
 }
 
 /// The cells and totals at the start or the stop, if the page is a summary.
-fn summary_step(app: &App, moment: Moment) -> Option<Step> {
+fn summary_step(app: &App, moment: PageMoment) -> Option<Step> {
     if !lesson::is_summary(app) {
         return None;
     }
     let mut steps = progress::steps(app).into_iter();
-    if moment == Moment::Start { steps.next() } else { steps.find(|step| step.is_stop) }
+    if moment == PageMoment::Start { steps.next() } else { steps.find(|step| step.is_stop) }
 }

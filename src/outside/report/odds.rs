@@ -6,7 +6,7 @@
 use std::fmt::Write as _;
 
 use retryscope_core::internal::outcome;
-use retryscope_core::internal::spec::{RunSpec, Setup};
+use retryscope_core::internal::spec::{RunSpec, SetupDescription};
 use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::number::{counted, exactness, percent};
 use retryscope_core::model::{Strategy, Text};
@@ -118,7 +118,7 @@ pub fn text(report: &OddsReport<'_>) -> String {
 }
 
 /// Like [`text`]. If the odds are for a scenario file, `setup` describes its key, service and circumstances.
-pub(crate) fn text_with_setup(report: &OddsReport<'_>, setup: Option<&Setup>) -> String {
+pub(crate) fn text_with_setup(report: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
     let contract = match setup {
         Some(setup) => format!("{} ({setup})", truncated_name(report.contract)),
         None => contract_label(report.contract),
@@ -218,7 +218,7 @@ pub fn json(report: &OddsReport<'_>) -> String {
     json_with_setup(report, None)
 }
 
-pub(crate) fn json_with_setup(report: &OddsReport<'_>, setup: Option<&Setup>) -> String {
+pub(crate) fn json_with_setup(report: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
     // `likely` lists the faults with a probability above zero, either of lookups or of calls.
     let possible_faults = |of_lookup| {
         report.chances.likely(of_lookup).map(|(kind, probability)| (kind.name(), probability)).collect::<Value>()

@@ -18,7 +18,7 @@ use crate::keys::menu::WORKSHOP_ENTRIES;
 use crate::lesson::state::{LessonState, PageKind};
 use crate::lesson::voting;
 use crate::lesson::workshop::{
-    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, Moment, Part, StillId, WorkshopQuiz,
+    Activity, Broadcast, Checkpoint, CorrectAnswer, EarlierQuiz, JoinNotice, PageMoment, Part, StillId, WorkshopQuiz,
 };
 use crate::screens::challenges::audience::Audience;
 use crate::screens::challenges::state::Challenges;
@@ -180,11 +180,11 @@ impl App {
     pub(crate) fn current_still_id(&self) -> StillId {
         let has_finished = !self.is_page_unfinished();
         let moment = if has_finished {
-            Moment::End
+            PageMoment::End
         } else if self.has_reached_planned_stop() {
-            Moment::Stop
+            PageMoment::Stop
         } else {
-            Moment::Start
+            PageMoment::Start
         };
         StillId { page: self.lesson_or_quiz.page_index(), moment }
     }

@@ -141,11 +141,11 @@ pub enum Activity {
 pub struct StillId {
     /// The index of the page.
     pub page: usize,
-    pub moment: Moment,
+    pub moment: PageMoment,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Moment {
+pub enum PageMoment {
     Start,
     /// The point at which the page's run waits for the speaker.
     Stop,
@@ -155,9 +155,9 @@ pub enum Moment {
 impl fmt::Display for StillId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let moment = match self.moment {
-            Moment::Start => "start",
-            Moment::Stop => "stop",
-            Moment::End => "end",
+            PageMoment::Start => "start",
+            PageMoment::Stop => "stop",
+            PageMoment::End => "end",
         };
         write!(f, "{}-{moment}", self.page + 1)
     }

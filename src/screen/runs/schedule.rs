@@ -35,7 +35,7 @@ pub const FRAME_INTERVAL: Duration = Duration::from_millis(33);
 
 /// The part of the runs that plays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Span {
+pub struct PlaybackRange {
     pub start: Time,
     pub end: Time,
     /// Whether playback ignores the events that the agent cannot see. If a page hides the ledger, a hold at a charge
@@ -45,7 +45,7 @@ pub struct Span {
     pub stop: Option<SpeakerStop>,
 }
 
-impl Span {
+impl PlaybackRange {
     pub const fn between(start: Time, end: Time) -> Self {
         Self { start, end, holds_only_at_agent_events: false, stop: None }
     }
@@ -86,7 +86,7 @@ impl PlaybackPosition {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PlaybackSchedule {
-    range: Span,
+    range: PlaybackRange,
     /// What moves on screen, such as the stage, or a chat between the agent and its user.
     picture: Picture,
     segments: Vec<Segment>,
@@ -95,10 +95,10 @@ pub struct PlaybackSchedule {
 }
 
 impl PlaybackSchedule {
-    pub fn new(runs: &[&Trace], pace: Pace, span: Span) -> Self {
+    pub fn new(runs: &[&Trace], pace: Pace, span: PlaybackRange) -> Self {
         let start = span.start.min(span.end);
         let stop = span.stop.filter(|stop| (start..=span.end).contains(&stop.at));
-        let range = Span { start, stop, ..span };
+        let range = PlaybackRange { start, stop, ..span };
 
         let segments = divide::divide_span(runs, &pace, range);
         let captions = if pace.caption_hold.is_zero() { Vec::new() } else { captions::schedule(&segments) };
@@ -107,7 +107,7 @@ impl PlaybackSchedule {
         Self { range, picture: pace.picture, segments, captions, stop_time }
     }
 
-    pub const fn range(&self) -> Span {
+    pub const fn range(&self) -> PlaybackRange {
         self.range
     }
 

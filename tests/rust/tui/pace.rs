@@ -7,7 +7,9 @@ use proptest::sample::{Index, select};
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::{EventKind, Trace};
-use retryscope_screen::internal::{FRAME_INTERVAL, Pace, PlaybackPosition, PlaybackSchedule, Span, SpeakerStop};
+use retryscope_screen::internal::{
+    FRAME_INTERVAL, Pace, PlaybackPosition, PlaybackRange, PlaybackSchedule, SpeakerStop,
+};
 
 use crate::support::generators::{run, sensible, times};
 
@@ -28,7 +30,7 @@ fn preset(strategy: &str, fault: &str) -> Scenario {
 }
 
 fn whole(trace: &Trace, pace: Pace) -> PlaybackSchedule {
-    PlaybackSchedule::new(&[trace], pace, Span::between(Time::ZERO, trace.end()))
+    PlaybackSchedule::new(&[trace], pace, PlaybackRange::between(Time::ZERO, trace.end()))
 }
 
 /// What a player draws if it wakes only when the schedule tells it to.
@@ -93,7 +95,7 @@ proptest! {
         let trace = run(&scenario);
         let event = index.index(trace.event_count());
         let stop = SpeakerStop { at: trace.events()[event].at, event_limit: Some(event) };
-        let span = Span { stop: Some(stop), ..Span::between(Time::ZERO, trace.end()) };
+        let span = PlaybackRange { stop: Some(stop), ..PlaybackRange::between(Time::ZERO, trace.end()) };
         let schedule = PlaybackSchedule::new(&[&trace], Pace::PAGE, span);
         let stop_time = schedule.stop_time().unwrap();
 
@@ -146,7 +148,7 @@ fn a_late_request_leaves_and_lands_slowly_and_its_wait_is_eased() {
 #[test]
 fn the_rhythm_does_not_give_away_a_hidden_pane() {
     let until_timeout = |fault, holds_only_at_agent_events| {
-        let span = Span { holds_only_at_agent_events, ..Span::between(Time::ZERO, second(30)) };
+        let span = PlaybackRange { holds_only_at_agent_events, ..PlaybackRange::between(Time::ZERO, second(30)) };
         drawn(&PlaybackSchedule::new(&[&run(&preset("naive-retry", fault))], Pace::PAGE, span))
     };
     for fault in ["lost-request", "late-commit"] {
@@ -171,6 +173,7 @@ fn the_opening_page_and_the_summary_take_their_planned_time() {
     assert!(opening.duration().abs_diff(ms(2_300)) < ms(1), "{:?}", opening.duration());
 
     let runs: Vec<Trace> = Scenario::presets().map(|scenario| run(&scenario)).collect();
-    let summary = PlaybackSchedule::new(&Vec::from_iter(&runs), Pace::SUMMARY, Span::between(Time::ZERO, second(92)));
+    let summary =
+        PlaybackSchedule::new(&Vec::from_iter(&runs), Pace::SUMMARY, PlaybackRange::between(Time::ZERO, second(92)));
     assert!(summary.duration().abs_diff(ms(7_500)) < ms(1), "{:?}", summary.duration());
 }

@@ -18,7 +18,7 @@ use crate::model::{AgentId, Contract, Scenario, Strategy, Text};
 /// It displays as one list, without `left_out`: `pinned key; the service keeps keys for 24 h; the agent restarts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Setup {
+pub struct SetupDescription {
     /// The first agent's key, followed by each agent that has a different one: `pinned key, agent 2: hashed key`.
     pub key: String,
     /// What the service does with a key, as a clause.
@@ -31,7 +31,7 @@ pub struct Setup {
     pub left_out: Vec<String>,
 }
 
-impl std::fmt::Display for Setup {
+impl std::fmt::Display for SetupDescription {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}; {}", self.key, self.service)?;
         // Under `keys-ignored`, "the service ignores keys" would otherwise appear twice.
@@ -42,7 +42,7 @@ impl std::fmt::Display for Setup {
 
 impl RunSpec {
     /// The run's key, service and circumstances.
-    pub fn describe_setup(&self) -> Setup {
+    pub fn describe_setup(&self) -> SetupDescription {
         let settings = self.settings();
         let agents_with_other_keys = self.agent_ids().filter(|agent| self.key_source_of(*agent) != self.key_source());
         let other_keys: Vec<String> = agents_with_other_keys
@@ -51,7 +51,7 @@ impl RunSpec {
 
         let left_out = self.unsimulated_circumstances();
         let simulated = self.circumstances().iter().filter(|circumstance| !left_out.contains(circumstance));
-        Setup {
+        SetupDescription {
             key: self.key_source().phrase_with_lifetime() + &other_keys.concat(),
             service: describe_service(&settings.contract),
             circumstances: simulated.map(|circumstance| circumstance.describe_in(settings)).collect(),

@@ -9,7 +9,7 @@ use retryscope_core::model::Time;
 
 use crate::app::{App, PlaceView};
 use crate::runs::pace::Pace;
-use crate::runs::schedule::{PlaybackSchedule, Span};
+use crate::runs::schedule::{PlaybackRange, PlaybackSchedule};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::app) enum AutoStart {
@@ -33,7 +33,10 @@ impl App {
         }
         let Some(game) = self.current_game() else { return };
         let to = if game.is_over() { game.trace().end() } else { game.now() };
-        self.play_schedule(PlaybackSchedule::new(&[game.trace()], Pace::MOVE, Span::between(from, to)), Duration::ZERO);
+        self.play_schedule(
+            PlaybackSchedule::new(&[game.trace()], Pace::MOVE, PlaybackRange::between(from, to)),
+            Duration::ZERO,
+        );
     }
 
     /// In some levels, the player fixes a strategy by choosing from a list of settings. Each choice replays the run.

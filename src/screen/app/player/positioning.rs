@@ -8,7 +8,7 @@ use retryscope_core::model::Time;
 use super::OngoingPlayback;
 use crate::app::App;
 use crate::runs::pace::Pace;
-use crate::runs::schedule::{PlaybackPosition, PlaybackSchedule, Span};
+use crate::runs::schedule::{PlaybackPosition, PlaybackRange, PlaybackSchedule};
 
 impl App {
     /// Pauses all runs of the summary at `clock_time`. The summary's only clock is its playback, so this starts one
@@ -35,7 +35,7 @@ impl App {
             self.set_clock(position.clock_time);
             // The export takes its positions from a schedule of its own, so this one is empty.
             let schedule =
-                PlaybackSchedule::new(&[], Pace::RUN, Span::between(position.clock_time, position.clock_time));
+                PlaybackSchedule::new(&[], Pace::RUN, PlaybackRange::between(position.clock_time, position.clock_time));
             self.place.playback = Some(OngoingPlayback { schedule, position });
             self.place.page_progress = self.place.page_progress.marked_unfinished();
         } else {

@@ -13,7 +13,7 @@
 
 use retryscope_core::internal::caveat::{self, Caveat};
 use retryscope_core::internal::names;
-use retryscope_core::internal::what_if::{NoRunReason, Question};
+use retryscope_core::internal::what_if::{NoRunReason, WhatIfQuestion};
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{Effect, Scenario};
 use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
@@ -45,7 +45,7 @@ const fn phrases_without_run(reason: NoRunReason) -> [&'static str; 2] {
 }
 
 /// The headline for a question about `run`, longest first.
-pub(crate) fn headlines(question: Question, run: &Trace, answer: Result<&RunEnding, NoRunReason>) -> Vec<String> {
+pub(crate) fn headlines(question: WhatIfQuestion, run: &Trace, answer: Result<&RunEnding, NoRunReason>) -> Vec<String> {
     let task = &run.scenario().task;
     let results = match answer {
         Ok(ending) => {
@@ -67,8 +67,8 @@ pub(crate) fn headlines(question: Question, run: &Trace, answer: Result<&RunEndi
 
 /// Whether a wrong run turns right only because of this fault's details, as when a longer timeout happens to outlast
 /// this delay. The headline must say so, or the audience would take the change for a fix.
-fn is_luck(question: Question, before: &RunEnding, after: &RunEnding) -> bool {
-    let depends_on_fault = matches!(question, Question::LongerTimeout | Question::LostRequest);
+fn is_luck(question: WhatIfQuestion, before: &RunEnding, after: &RunEnding) -> bool {
+    let depends_on_fault = matches!(question, WhatIfQuestion::LongerTimeout | WhatIfQuestion::LostRequest);
     depends_on_fault && !before.kind.is_honest() && after.kind == OutcomeKind::Right && after.caveat.is_none()
 }
 

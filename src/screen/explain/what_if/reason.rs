@@ -11,13 +11,13 @@ mod responses;
 
 use retryscope_core::internal::caveat::Caveat;
 use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::internal::what_if::{NoRunReason, Question};
+use retryscope_core::internal::what_if::{NoRunReason, WhatIfQuestion};
 use retryscope_core::trace::Trace;
 
 use super::facts::RunFacts;
 use crate::explain::causes::initiator::RetryInitiator;
 
-pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> String {
+pub(crate) fn of_run(question: WhatIfQuestion, original: &Trace, changed: &Trace) -> String {
     let before = RunFacts { trace: original };
     let after = RunFacts { trace: changed };
 
@@ -26,24 +26,24 @@ pub(crate) fn of_run(question: Question, original: &Trace, changed: &Trace) -> S
     let person_ran_it_again =
         changed.spec().person_wait_time().is_some() && after.has_request_by(RetryInitiator::Person);
     // `SecondOperation` is exempt, because its sentences describe the added operation, and so stay true.
-    let is_about_first_operation = question != Question::SecondOperation;
+    let is_about_first_operation = question != WhatIfQuestion::SecondOperation;
     if person_ran_it_again && is_about_first_operation {
         return after.general_explanation();
     }
 
     let sentence = match question {
-        Question::Restart => agents::restart_reason(before, after),
-        Question::IgnoredKeys => keys::ignored_keys(before, after),
-        Question::SlowService => responses::slow_service(after),
-        Question::Rewording => keys::rewording_reason(before, after),
-        Question::KeyExpiry => keys::key_expiry(before, after),
-        Question::SecondOperation => agents::second_operation(after),
-        Question::SecondWorker => agents::second_worker(after),
-        Question::ErrorAfterEffect => responses::error_after_effect(after),
-        Question::LongerTimeout => responses::longer_timeout(before, after),
-        Question::NoRetry => responses::no_retry(before, after),
-        Question::NoResponses => responses::no_responses(after),
-        Question::LostRequest => responses::lost_request(after),
+        WhatIfQuestion::Restart => agents::restart_reason(before, after),
+        WhatIfQuestion::IgnoredKeys => keys::ignored_keys(before, after),
+        WhatIfQuestion::SlowService => responses::slow_service(after),
+        WhatIfQuestion::Rewording => keys::rewording_reason(before, after),
+        WhatIfQuestion::KeyExpiry => keys::key_expiry(before, after),
+        WhatIfQuestion::SecondOperation => agents::second_operation(after),
+        WhatIfQuestion::SecondWorker => agents::second_worker(after),
+        WhatIfQuestion::ErrorAfterEffect => responses::error_after_effect(after),
+        WhatIfQuestion::LongerTimeout => responses::longer_timeout(before, after),
+        WhatIfQuestion::NoRetry => responses::no_retry(before, after),
+        WhatIfQuestion::NoResponses => responses::no_responses(after),
+        WhatIfQuestion::LostRequest => responses::lost_request(after),
     };
     sentence.unwrap_or_else(|| after.general_explanation())
 }

@@ -13,7 +13,7 @@ use retryscope_core::trace::{EventKind, Trace};
 use super::{LessonState, PageKind};
 use crate::runs::clock;
 use crate::runs::pace::Pace;
-use crate::runs::schedule::{PlaybackSchedule, Span, SpeakerStop};
+use crate::runs::schedule::{PlaybackRange, PlaybackSchedule, SpeakerStop};
 
 /// The least time for which a setup sentence should be on screen.
 const SETUP_TIME_MIN: Duration = Duration::from_secs(3);
@@ -92,12 +92,12 @@ impl LessonState {
             || self.page().kind == PageKind::Results
             || matches!(screen, View::CompareStrategies | View::CompareFaults);
         let span = if is_still {
-            Span::between(end, end)
+            PlaybackRange::between(end, end)
         } else {
             // Playback normally *holds*, or waits briefly, at events such as a charge. If the page hides a column,
             // such as the ledger, a hold would give the charge away. So hold only at events that the agent sees.
             let hides_a_column = !staging.hide.is_empty();
-            Span { start, end, holds_only_at_agent_events: hides_a_column, stop: self.speaker_stop(runs) }
+            PlaybackRange { start, end, holds_only_at_agent_events: hides_a_column, stop: self.speaker_stop(runs) }
         };
         let schedule = PlaybackSchedule::new(runs, pace, span);
 

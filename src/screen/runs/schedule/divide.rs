@@ -14,7 +14,7 @@ use std::time::Duration;
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Trace;
 
-use super::Span;
+use super::PlaybackRange;
 use super::fit::{fit_to_pace, scaled};
 use super::instants::{self, PlaybackInstant};
 use super::segment::{Segment, SegmentKind};
@@ -27,7 +27,7 @@ const LATENCY_MIN: SimDuration = SimDuration::ms(100);
 const STOP_LENGTH: Duration = Duration::from_millis(1);
 
 /// The segments of a span, in order and without gaps.
-pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segment> {
+pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: PlaybackRange) -> Vec<Segment> {
     if span.start == span.end && span.stop.is_none() {
         return Vec::new();
     }
@@ -62,7 +62,7 @@ pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<Segme
 }
 
 /// The hold in which the viewer takes in an instant's events, and reads its caption.
-fn hold_at(instant: &PlaybackInstant, pace: &Pace, span: Span) -> Segment {
+fn hold_at(instant: &PlaybackInstant, pace: &Pace, span: PlaybackRange) -> Segment {
     let length = if has_unseen_events(instant, span) { instant.hold_duration } else { Duration::ZERO };
     if instant.has_caption {
         Segment::hold(SegmentKind::Caption, instant.at, length.max(pace.caption_hold))
@@ -72,7 +72,7 @@ fn hold_at(instant: &PlaybackInstant, pace: &Pace, span: Span) -> Segment {
 }
 
 /// Whether an instant has events that were not already on screen during the stop or the lead-in.
-fn has_unseen_events(instant: &PlaybackInstant, span: Span) -> bool {
+fn has_unseen_events(instant: &PlaybackInstant, span: PlaybackRange) -> bool {
     match span.stop {
         // A stop normally shows all events of its instant. A stop with an `event_limit` shows only the first few, such
         // as a timeout without its retry.

@@ -12,7 +12,7 @@ use retryscope_core::model::Time;
 use retryscope_core::trace::event::{agent_event, any_event, attempt_event, ledger_event, service_event};
 use retryscope_core::trace::{Event, EventKind, Payload, Trace};
 
-use super::Span;
+use super::PlaybackRange;
 use crate::runs::pace::Pace;
 
 #[derive(Clone, Copy)]
@@ -35,7 +35,7 @@ pub(super) struct PlaybackInstant {
 
 /// The instants in time order. `span` is the part of the runs that plays. Its start and end are always included, and so
 /// is its `stop`, at which a lesson page waits for the speaker.
-pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: Span) -> Vec<PlaybackInstant> {
+pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: PlaybackRange) -> Vec<PlaybackInstant> {
     let mut instants = vec![PlaybackInstant::empty(span.start), PlaybackInstant::empty(span.end)];
     instants.extend(span.stop.map(|stop| PlaybackInstant::empty(stop.at)));
 

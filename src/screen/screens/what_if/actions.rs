@@ -2,7 +2,7 @@
 //! replaces that with `faults`: the other things that could happen to one message, such as arriving late.
 
 use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::internal::what_if::Question;
+use retryscope_core::internal::what_if::WhatIfQuestion;
 use retryscope_core::model::Time;
 
 use super::state::QuestionList;
@@ -38,7 +38,7 @@ fn act_in_list(list: &mut QuestionList, action: Action, grid: &Grid) -> ScreenRe
         (Action::Open, None) => {
             return ScreenReply::Message(StatusMessage::Elsewhere("This question has no run to open.".to_owned()));
         }
-        (Action::Move(direction), _) => wrapping_step(list.selected, Question::ALL.len(), direction.way()),
+        (Action::Move(direction), _) => wrapping_step(list.selected, WhatIfQuestion::ALL.len(), direction.way()),
         (Action::Nth(index), _) => index,
         _ => return ScreenReply::Ignored,
     };

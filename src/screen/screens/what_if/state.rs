@@ -6,7 +6,7 @@ use rayon::prelude::*;
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
-use retryscope_core::internal::what_if::{NoRunReason, Question, RunChange};
+use retryscope_core::internal::what_if::{NoRunReason, RunChange, WhatIfQuestion};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
 
@@ -17,7 +17,7 @@ use crate::runs::side_by_side::{Row, Runs};
 
 #[derive(Clone, Debug)]
 pub(crate) struct QuestionList {
-    /// For each of [`Question::ALL`], the changed run, or the reason why there is none.
+    /// For each of [`WhatIfQuestion::ALL`], the changed run, or the reason why there is none.
     pub(crate) variations: Vec<Result<Variation, NoRunReason>>,
     pub(crate) selected: usize,
     /// The current run and the selected question's run, if there is one.
@@ -42,15 +42,15 @@ impl QuestionList {
     /// trace. `rewording` supplies the new words for the question about a reworded retry.
     pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
         let variations =
-            Question::ALL.par_iter().map(|question| Variation::simulate(grid, *question, rewording)).collect();
+            WhatIfQuestion::ALL.par_iter().map(|question| Variation::simulate(grid, *question, rewording)).collect();
         let runs = Runs::new(Vec::new(), 0);
         let mut list = Self { variations, selected: 0, runs, reason: String::new(), tab_cycle_start: 0 };
         list.select(grid, 0);
         list
     }
 
-    pub(crate) fn question(&self) -> Question {
-        Question::ALL[self.selected]
+    pub(crate) fn question(&self) -> WhatIfQuestion {
+        WhatIfQuestion::ALL[self.selected]
     }
 
     pub(crate) fn variation(&self) -> Option<&Variation> {
@@ -104,7 +104,7 @@ fn original_with_same_task(variation: &Variation, original: &Trace) -> Option<Ar
 }
 
 impl Variation {
-    fn simulate(grid: &Grid, question: Question, rewording: Option<&Rewording>) -> Result<Self, NoRunReason> {
+    fn simulate(grid: &Grid, question: WhatIfQuestion, rewording: Option<&Rewording>) -> Result<Self, NoRunReason> {
         let change = question.change(grid.current_run(), &grid.circumstances(), rewording)?;
         let spec = grid.spec_after(&change);
         let (tally, outcome) = spec.outcome_with(&mut Simulator::default()).map_err(|_| NoRunReason::TooLarge)?;

@@ -11,7 +11,7 @@ use retryscope::model::text::escape_markup;
 use retryscope::model::{Scenario, Time, gallery};
 use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope_core::internal::recipe;
-use retryscope_screen::internal::{Pace, PlaybackSchedule, Span, offers_next_steps};
+use retryscope_screen::internal::{Pace, PlaybackRange, PlaybackSchedule, offers_next_steps};
 use serde_json::{Value, json};
 
 use super::{run, scenario};
@@ -324,7 +324,7 @@ fn each_cell_of_the_summary_opens_every_tick_of_its_run_and_leads_back() {
         assert_eq!(between(section, "class=\"return\" href=\"#", "\""), between(summary, "id=\"", "\""));
         let steps = LESSON.steps(section);
         let ticks = steps.iter().filter(|step| step.get("isBetweenTicks").is_none()).map(|step| step["atMs"].clone());
-        let schedule = PlaybackSchedule::new(&[&run], Pace::RUN, Span::between(Time::ZERO, run.end()));
+        let schedule = PlaybackSchedule::new(&[&run], Pace::RUN, PlaybackRange::between(Time::ZERO, run.end()));
         for step in steps.iter().filter(|step| step["isEvent"] == true) {
             let at = Time::from_ms(step["atMs"].as_u64().expect("a time"));
             assert_eq!(step["startMs"], json!(schedule.playing_time(at).as_millis()), "the terminal's pace");

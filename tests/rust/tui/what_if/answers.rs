@@ -5,7 +5,7 @@ use retryscope::model::{AgentId, SimDuration};
 use retryscope::trace::{EventKind, Message, Payload, Report, Response, Trace};
 use retryscope::tui::app::App;
 use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::internal::what_if::Question;
+use retryscope_core::internal::what_if::WhatIfQuestion;
 
 use super::questions::answer;
 use super::select;
@@ -19,7 +19,7 @@ fn phrase(app: &App, size: (u16, u16)) -> String {
     let row = shown.lines().find_map(|line| line.trim_start().strip_prefix('▸')).expect("a selection");
     let row = row.split('│').next().expect("a row");
     let task = &app.trace().scenario().task;
-    let mut questions = Question::ALL.iter().flat_map(|question| question.clauses(task));
+    let mut questions = WhatIfQuestion::ALL.iter().flat_map(|question| question.clauses(task));
     let (_, outcome) = questions.find_map(|question| row.split_once(question)).expect("a question");
     outcome.trim_start_matches(|c: char| !c.is_ascii_alphanumeric()).trim_end().to_owned()
 }
@@ -95,7 +95,7 @@ fn is_phrase_true(phrase: &str, run: &Trace) -> bool {
 }
 
 /// Whether the original run is as a question supposes, so that "already true" is the right answer.
-fn has_premise(question: Question, run: &Trace) -> bool {
+fn has_premise(question: WhatIfQuestion, run: &Trace) -> bool {
     let scenario = run.scenario();
     // A connection that fails is reported to the agent, but that is no response.
     let is_from_service = |message: &Message| {
@@ -109,25 +109,25 @@ fn has_premise(question: Question, run: &Trace) -> bool {
         )
     };
     match question {
-        Question::Restart => has_event(run, |event| matches!(event, EventKind::HarnessCrashed { .. })),
-        Question::IgnoredKeys => !scenario.contract.stores_keys(),
-        Question::SlowService => {
+        WhatIfQuestion::Restart => has_event(run, |event| matches!(event, EventKind::HarnessCrashed { .. })),
+        WhatIfQuestion::IgnoredKeys => !scenario.contract.stores_keys(),
+        WhatIfQuestion::SlowService => {
             scenario.contract.processing >= scenario.strategy.timeout || is_set(run, "slow-service")
         }
         // No generated `drift` changes any words.
-        Question::Rewording => is_set(run, "model-rewords"),
-        Question::KeyExpiry => scenario.contract.stores_keys() && scenario.contract.retention.limit().is_some(),
-        Question::SecondOperation => scenario.tasks().len() > 1,
-        Question::SecondWorker => run.agents().skip(1).any(|agent| run.task_of(agent).id == scenario.task.id),
-        Question::ErrorAfterEffect => {
+        WhatIfQuestion::Rewording => is_set(run, "model-rewords"),
+        WhatIfQuestion::KeyExpiry => scenario.contract.stores_keys() && scenario.contract.retention.limit().is_some(),
+        WhatIfQuestion::SecondOperation => scenario.tasks().len() > 1,
+        WhatIfQuestion::SecondWorker => run.agents().skip(1).any(|agent| run.task_of(agent).id == scenario.task.id),
+        WhatIfQuestion::ErrorAfterEffect => {
             has_event(run, |event| matches!(event, EventKind::Failed { .. })) || is_set(run, "error-after-effect")
         }
-        Question::LongerTimeout => scenario.strategy.timeout == SimDuration::MAX,
-        Question::NoRetry => scenario.strategy.max_attempts.get() == 1,
-        Question::NoResponses => {
+        WhatIfQuestion::LongerTimeout => scenario.strategy.timeout == SimDuration::MAX,
+        WhatIfQuestion::NoRetry => scenario.strategy.max_attempts.get() == 1,
+        WhatIfQuestion::NoResponses => {
             !run.messages().any(|message| is_from_service(message) && message.arrives_at().is_some())
         }
-        Question::LostRequest => requests(run).next().is_none_or(|first| first.arrives_at().is_none()),
+        WhatIfQuestion::LostRequest => requests(run).next().is_none_or(|first| first.arrives_at().is_none()),
     }
 }
 
@@ -201,7 +201,7 @@ proptest! {
         const SIZE: (u16, u16) = (140, 18);
         let mut app = open_spec(&spec);
         press(&mut app, "x");
-        for question in Question::ALL {
+        for question in WhatIfQuestion::ALL {
             let phrase = phrase(&app, SIZE);
             let answer = answer(&app, SIZE);
             match app.visible_runs()[..] {

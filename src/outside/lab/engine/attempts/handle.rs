@@ -74,7 +74,7 @@ impl Engine {
             self.update_ledger_of_run(pending.run_number, |ledger| ledger.dismiss_unmatched_retry(&pending.retry));
         } else if reply.status() == 201 {
             self.update_ledger_of_run(pending.run_number, |ledger| {
-                ledger.mark_unmatched_retry_as_write(&pending.retry)
+                ledger.mark_unmatched_retry_as_write(&pending.retry);
             });
         }
     }

@@ -13,7 +13,7 @@ use std::ops::Range;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::what_if::{NoRunReason, Question};
+use retryscope_core::internal::what_if::{NoRunReason, WhatIfQuestion};
 use retryscope_core::model::text::width;
 
 use super::draw_runs;
@@ -140,7 +140,7 @@ fn reason_lines(appearance: Appearance, reason: &str, area: Rect) -> impl Iterat
 }
 
 fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, questions: &QuestionList, columns: Columns) {
-    let count = Question::ALL.len();
+    let count = WhatIfQuestion::ALL.len();
 
     // The column titles get a row only if all questions still fit.
     if usize::from(area.height) > count {
@@ -180,7 +180,7 @@ fn draw_list(frame: &mut Frame<'_>, mut area: Rect, input: &ViewInput<'_>, quest
 
 /// Draws a link such as "6 more below". On the last page, it leads back to the first.
 fn draw_next_page_link(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, page: &Range<usize>) {
-    let count = Question::ALL.len();
+    let count = WhatIfQuestion::ALL.len();
     let next_page_start = if page.end < count { page.end } else { 0 };
     let indent = LineBuilder::new(input.appearance).pad_to(NUMBER_COLUMNS);
     let link = indent.text(StyleRole::Dim, list::hidden_items_label(page.start, count - page.end)).into_line();
@@ -193,7 +193,8 @@ fn question_line(input: &ViewInput<'_>, questions: &QuestionList, index: usize, 
     let shortcut = format!("{} ", keys::digit_for_index(index));
     // One column stays blank before the outcome.
     let text_columns = columns.question - 1;
-    let question = best_fit(appearance, &Question::ALL[index].clauses(&input.trace().scenario().task), text_columns);
+    let question =
+        best_fit(appearance, &WhatIfQuestion::ALL[index].clauses(&input.trace().scenario().task), text_columns);
 
     let is_selected = index == questions.selected;
     let line = LineBuilder::list_row(appearance, is_selected);
