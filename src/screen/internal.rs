@@ -103,7 +103,7 @@ pub fn announce_handout(phones: &mut Phones) -> Arc<OnceLock<bool>> {
     Arc::clone(phones.handout_export.insert(Arc::default()))
 }
 
-/// Which picture the phones show: the lesson's open page at its start, at its pause for the speaker, or at its end.
+/// Which still picture the phones show: the open page at its start, at its pause for the speaker, or at its end.
 pub fn current_still_id(app: &App) -> StillId {
     app.current_still_id()
 }
@@ -212,8 +212,8 @@ pub fn tried_fixes(app: &App) -> Option<String> {
 // The game and the other screens
 
 /// Like [`Challenges::new`], for challenges whose run is a `RunSpec`.
-pub fn challenges(own: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
-    Challenges::of_specs(own, progress)
+pub fn challenges(users_challenges: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
+    Challenges::of_specs(users_challenges, progress)
 }
 
 /// The game on screen, as far as it has been played.

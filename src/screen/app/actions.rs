@@ -13,8 +13,6 @@ use crate::screens::reply::SaveRequest;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {
-        // On a lesson page, Esc leaves the lesson and shows that page's run. In case that was an accident, PgDn leads
-        // back to the page. This way back ends once the speaker uses the run, for example by picking another fault.
         self.forget_way_back_if_run_is_used(action);
 
         // An *observed* run comes from a real client, and has some keys of its own. For example, in `retryscope lab`,
@@ -41,6 +39,7 @@ impl App {
         }
 
         // In the game, a player's move can let time pass, for example from 0 s to 30 s. Play that time as an animation.
+        // A player moves with Enter or a digit, or skips to the next timer with `]`.
         let may_be_game_move = matches!(action, Action::Open | Action::Nth(_) | Action::JumpToEvent(_));
         if may_be_game_move && let Some(start) = game_time_before {
             self.animate_game_move(start);

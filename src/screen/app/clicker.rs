@@ -47,6 +47,7 @@ impl App {
         }
     }
 
+    /// Esc on a lesson page opens its run. In case that was an accident, `PgDn` and `PgUp` lead back to the page.
     /// A speaker who starts exploring the run has pressed Esc on purpose, so `PgDn` and `PgUp` stop leading back.
     pub(super) fn forget_way_back_if_run_is_used(&mut self, action: Action) {
         // An arrow steps the run's clock, but in the middle of a talk the speaker probably meant to turn the page.

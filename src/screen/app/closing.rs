@@ -22,25 +22,25 @@ use crate::screens::reply::NavigationTarget;
 
 impl App {
     /// The depth of the highest place that stays open after the command. This closes nothing itself.
-    pub(super) fn stack_depth_after(&self, command: Command) -> usize {
+    pub(super) fn top_depth_after(&self, command: Command) -> usize {
         match command {
             // `Perform` comes from a key, and `OpenTarget` from a list such as the menu.
             Command::Perform(action) | Command::OpenTarget(NavigationTarget::Screen(action)) => {
-                self.stack_depth_after_action(action)
+                self.top_depth_after_action(action)
             }
             Command::OpenTarget(NavigationTarget::Chapter(chapter) | NavigationTarget::PreparedAnswer(chapter)) => {
-                self.stack_depth_after_opening_chapter(chapter)
+                self.top_depth_after_opening_chapter(chapter)
             }
             Command::OpenTarget(NavigationTarget::AllPreparedAnswers) => {
-                self.stack_depth_after_opening_chapter(self.main_lesson().advanced_chapters().start)
+                self.top_depth_after_opening_chapter(self.main_lesson().advanced_chapters().start)
             }
-            Command::ReturnToLesson => self.depth_of_nearest(PlaceView::LessonPage, self.stack_depth()),
-            _ => self.stack_depth(),
+            Command::ReturnToLesson => self.depth_of_nearest(PlaceView::LessonPage, self.top_depth()),
+            _ => self.top_depth(),
         }
     }
 
-    fn stack_depth_after_action(&self, action: Action) -> usize {
-        let top = self.stack_depth();
+    fn top_depth_after_action(&self, action: Action) -> usize {
+        let top = self.top_depth();
         let top_without_quiz = self.depth_below(PlaceOrigin::is_quiz);
         match action {
             // Esc closes the top place, unless it has another job, such as stopping a search.
@@ -69,7 +69,7 @@ impl App {
 
     /// Opening a chapter first closes any open quiz or prepared answer. If the new chapter is itself a prepared
     /// answer, it opens over the remaining places. For any other chapter, the app returns to the lesson's page.
-    fn stack_depth_after_opening_chapter(&self, chapter: usize) -> usize {
+    fn top_depth_after_opening_chapter(&self, chapter: usize) -> usize {
         let depth = self.depth_without_quiz_or_prepared_answer();
         let is_prepared_answer = self.main_lesson().advanced_chapters().contains(&chapter);
         if is_prepared_answer { depth } else { self.depth_of_nearest(PlaceView::LessonPage, depth) }
@@ -86,7 +86,7 @@ impl App {
         match self.places().position(|place| must_close(&place.origin)) {
             // A quiz or a prepared answer is opened over another place, so its depth is at least 1.
             Some(depth) => depth - 1,
-            None => self.stack_depth(),
+            None => self.top_depth(),
         }
     }
 

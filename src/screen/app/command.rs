@@ -4,7 +4,13 @@
 //! playing, and Enter in the menu opens the selected screen. Resolving that first lets the app refuse a [`Command`], or
 //! ask for confirmation, whichever key or click gave it.
 //!
-//! A *popup* is anything that covers the screen and takes its keys, such as the help or the menu.
+//! The meaning depends mostly on the top [`Layer`], which is either the screen or a *popup* that covers it:
+//!
+//! | Layer | What a key does there |
+//! |---|---|
+//! | The screen, such as a lesson page | It performs its action. |
+//! | The blank screen, or the *join screen* with the address for phones | Nearly any key just closes this popup. |
+//! | The help, a run's details, or a list such as the menu (a `Modal`) | These popups have controls of their own. |
 
 use retryscope_core::model::Time;
 
@@ -17,9 +23,9 @@ use crate::screens::{audience_questions as prepared_answers, details, menu};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Command {
-    /// The key has no meaning of its own right now. It only does what any key does: it stops *autoplay*, in which
-    /// the pages turn by themselves, and closes the blank screen or the *join screen*, which has the phones' address.
-    AnyKey,
+    /// The key has no binding, or its binding does not apply right now. It still closes the blank screen or the join
+    /// screen. It also stops *autoplay*, in which the pages turn by themselves.
+    UnboundKey,
     /// Removes a prompt, a message or the presenter's notes.
     DismissNotice,
     /// An action that stays within a popup, such as moving down the menu.
@@ -30,9 +36,8 @@ pub(super) enum Command {
     OpenTarget(NavigationTarget),
     /// Closes the screens that were opened over a lesson page.
     ReturnToLesson,
-    /// Clears the answers of the open lesson or quiz. The app first asks "Press Home again", and runs this command only
-    /// when it arrives in reply to that prompt.
-    RestartOnceConfirmed,
+    /// Clears the answers of the open lesson or quiz, and goes to its first page.
+    RestartLesson,
     /// Starts a workshop afresh, instead of continuing the saved session that it has just resumed.
     DiscardWorkshop,
     /// Saves the quizzes of a workshop.
@@ -42,8 +47,8 @@ pub(super) enum Command {
 }
 
 impl Command {
-    /// The action whose rules apply to this command, if any. For example, if `Action::Lesson` is refused, so is
-    /// opening one of the lesson's chapters.
+    /// The action that this command counts as, if any. For example, opening a chapter counts as `Action::Lesson`, so
+    /// the app refuses it whenever it would refuse to open the lesson.
     pub(super) const fn action(self) -> Option<Action> {
         match self {
             Self::Perform(action) | Self::OpenTarget(NavigationTarget::Screen(action)) => Some(action),
@@ -58,28 +63,29 @@ impl App {
     ///
     /// The only side effect is that a popup may close, to make way for the action.
     pub(super) fn resolve_command(&mut self, action: Option<Action>) -> Command {
-        let Some(action) = action else { return Command::AnyKey };
+        let Some(action) = action else { return Command::UnboundKey };
         // Quitting, interrupting and suspending work under any popup, and during autoplay.
         let leaves_app = action.control_flow() != ControlFlow::Continue;
         if leaves_app {
             return Command::Perform(action);
         }
-        if action == Action::Close && self.escape_only_dismisses_notice() {
+        let is_escape = action == Action::Close;
+        if is_escape && self.escape_only_dismisses_notice() {
             return Command::DismissNotice;
         }
         if self.is_autoplaying() {
-            return Command::AnyKey;
+            return Command::UnboundKey;
         }
 
         match self.top_layer() {
-            Layer::Blank => Command::AnyKey,
+            Layer::Blank => Command::UnboundKey,
             Layer::Join => self.resolve_on_join_screen(action),
             Layer::Screen(PlaceView::LessonPage) => match self.meaning_on_lesson_page(action) {
                 Action::FirstPage => self.resolve_home_key(),
                 action => Command::Perform(action),
             },
             Layer::Screen(_) => Command::Perform(action),
-            popup => self.resolve_in_popup(popup, action),
+            popup => self.resolve_in_popup_with_controls(popup, action),
         }
     }
 
@@ -87,30 +93,30 @@ impl App {
         match action {
             // In a workshop, the join screen closes to make way for the menu.
             Action::Menu if self.workshop.is_some() => {
-                self.overlay = None;
+                self.close_popup();
                 Command::Perform(action)
             }
             // If this computer has several addresses, the key that opened this screen switches between them.
             Action::ShowJoinAddress if self.has_address_choice() => Command::Perform(action),
             // `r` usually replays a run. On the join screen of a resumed workshop, it means "start afresh".
             Action::Replay if self.has_workshop_just_resumed() => Command::DiscardWorkshop,
-            _ => Command::AnyKey,
+            _ => Command::UnboundKey,
         }
     }
 
-    /// Pressing Home twice restarts the lesson.
+    /// Pressing Home twice restarts the lesson. The app runs `RestartLesson` only after it has asked for confirmation,
+    /// so on a first press, that command merely asks.
+    ///
+    /// | Press | Command | The app then |
+    /// |---|---|---|
+    /// | First | `Perform(FirstPage)` | jumps to the first page, and waits for a second press |
+    /// | First, if a jump would disturb a vote | `RestartLesson` | stays on the page, and asks for a second press |
+    /// | Second | `RestartLesson` | restarts |
     fn resolve_home_key(&self) -> Command {
-        let is_second_press = self.is_awaiting_confirmation_of(Command::RestartOnceConfirmed);
-        if is_second_press {
-            return Command::RestartOnceConfirmed;
-        }
-
-        // A first press opens a prompt for the second one, and usually also jumps to the first page.
-        if self.jump_to_first_page_disturbs_vote() {
-            // Stay on this page. The restart is not confirmed yet, so the app only shows the prompt.
-            Command::RestartOnceConfirmed
+        let is_second_press = self.is_awaiting_confirmation_of(Command::RestartLesson);
+        if is_second_press || self.jump_to_first_page_disturbs_vote() {
+            Command::RestartLesson
         } else {
-            // This action jumps, and opens the same prompt itself.
             Command::Perform(Action::FirstPage)
         }
     }
@@ -129,10 +135,11 @@ impl App {
         }
     }
 
-    /// The command for an action while a popup is open. In the menu, `↓` is `InPopup`, and Enter is `OpenTarget`.
+    /// The command for an action in a popup with controls. In the menu, `↓` is `InPopup`, and Enter is `OpenTarget`.
     ///
-    /// To find out which, this tries the action on `popup`. That is only a copy, so the real selection does not move.
-    fn resolve_in_popup(&mut self, popup: Layer, action: Action) -> Command {
+    /// This is a dry run: it applies the action to a copy of the popup's state, and looks at the reply. The real
+    /// selection moves later, when the command runs.
+    fn resolve_in_popup_with_controls(&mut self, popup: Layer, action: Action) -> Command {
         let reply = match popup {
             Layer::Details { mut first_paragraph } => {
                 details::actions::act(&mut first_paragraph, action, self.details_input().paragraphs.len())

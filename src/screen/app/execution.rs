@@ -29,7 +29,7 @@ impl App {
 
     fn apply_command(&mut self, command: Command) {
         match command {
-            Command::AnyKey => {
+            Command::UnboundKey => {
                 // Any key closes the blank screen and the address for phones, even a key without a binding.
                 self.overlay.take_if(|overlay| matches!(overlay, Overlay::Blank | Overlay::Join));
             }
@@ -50,8 +50,8 @@ impl App {
             // The target is a screen or a chapter that was picked from a list.
             Command::OpenTarget(target) => self.go_to(target),
             // Close every screen that is open over the lesson's page.
-            Command::ReturnToLesson => self.close_screens_above(self.stack_depth_after(command)),
-            Command::RestartOnceConfirmed => self.restart_lesson(),
+            Command::ReturnToLesson => self.close_screens_above(self.top_depth_after(command)),
+            Command::RestartLesson => self.restart_lesson(),
             Command::DiscardWorkshop => self.discard_workshop(),
             Command::SaveResults => self.save_results(),
             Command::Seek(at) => self.seek(at),

@@ -1,11 +1,11 @@
 //! Decides whether a command may run. Every key press, click and tap passes this gate.
 //!
-//! The gate protects a talk from accidental input. A key may be held down for too long. A speaker may also hit the
-//! start button of a *clicker*, a remote control for presentations. That button sends F5 and Esc on alternate presses,
-//! and F5 means "back to the lesson". For more protection, a speaker can *lock* the lesson with Ctrl-L, so that only
-//! the keys for presenting work.
+//! The gate protects a talk from accidental input, such as a key that is held down for too long. Another example is F5,
+//! which means "back to the lesson": the start button of a *clicker*, a speaker's remote control, also sends it. For
+//! more protection, a speaker can *lock* the lesson with Ctrl-L, so that only the keys for presenting work.
 //!
-//! The first row that applies decides:
+//! A command has a *risk* if it could reveal an answer, or discard something such as votes or edits. *Quick presses*
+//! are presses of one key less than 700 ms apart (`PAUSE_MIN`). The first row that applies decides:
 //!
 //! | The command | [`GateDecision`] |
 //! |---|---|
@@ -14,7 +14,7 @@
 //! | is not for presenting, and the lesson is locked | `TreatAsUnboundKey` |
 //! | is unavailable (see `refusal`) | `Refuse` |
 //! | comes from F5, and has a risk or leaves a workshop's quiz | `Refuse` |
-//! | risks an answer, votes or edits (see `risk`), and is not confirmed yet | `Ask` |
+//! | has a risk, and is not confirmed yet | `Ask` |
 //! | is anything else | `Run` |
 //!
 //! For example, while an audience votes on a question, Esc only shows a prompt. A second Esc confirms the prompt, and
@@ -52,6 +52,7 @@ pub(super) enum CommandSource {
         repeated_after: Option<Duration>,
     },
     Click,
+    /// A method call, instead of a key press or a click.
     Library,
 }
 
@@ -119,7 +120,8 @@ pub(super) enum GateDecision {
 
 impl App {
     pub(super) fn gate_decision(&self, command: Command, source: CommandSource) -> GateDecision {
-        if let Some(prompt) = self.prompt.filter(|prompt| prompt.command == command) {
+        let prompt_for_this_command = self.prompt.filter(|prompt| prompt.command == command);
+        if let Some(prompt) = prompt_for_this_command {
             if !prompt.is_confirmed_by(source) {
                 return GateDecision::SayTooSoon;
             }
@@ -186,7 +188,7 @@ impl App {
             }
             // A step past the end of a run opens another screen, so a held key has to stop at that end.
             Command::Perform(Action::StepClock(Forward) | Action::JumpToEvent(Forward)) => {
-                is_held && self.working_context() == Context::Run && self.clock_time() >= self.end_of_run()
+                is_held && self.is_at_end_of_run_screen()
             }
             // Likewise, a held key stops before it closes the screen and returns to the lesson.
             Command::ReturnToLesson => is_held,
@@ -194,9 +196,14 @@ impl App {
         }
     }
 
+    /// Whether the user is on the screen of a single run, and its clock has reached the end.
+    fn is_at_end_of_run_screen(&self) -> bool {
+        self.working_context() == Context::Run && self.clock_time() >= self.end_of_run()
+    }
+
     /// Whether quick presses must not turn the page.
     fn must_not_rush_past_page(&self) -> bool {
-        // While the page's run plays, quick presses may skip to the end of that run.
+        // Allow quick presses while the page's run is unfinished, so that the speaker can skip to the end of that run.
         if self.is_page_unfinished() {
             return false;
         }
@@ -216,9 +223,9 @@ impl App {
             }
             // `InPopup` is an action within the help, the details or a list.
             Command::Perform(action) | Command::InPopup(action) => action.works_while_locked(),
-            Command::RestartOnceConfirmed | Command::OpenRun(_) => false,
+            Command::RestartLesson | Command::OpenRun(_) => false,
             // These are either part of presenting, or too deliberate for a stray press, such as picking from a list.
-            Command::AnyKey
+            Command::UnboundKey
             | Command::DismissNotice
             | Command::ReturnToLesson
             | Command::Seek(_)

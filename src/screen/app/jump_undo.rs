@@ -48,7 +48,7 @@ impl App {
     pub(super) fn undo_jump(&mut self) {
         if let Some(lesson) = self.talk.lesson_before_jump.take() {
             self.lesson_or_quiz = *lesson;
-            self.show_page_as_finished();
+            self.load_page_at_end();
         }
     }
 }

@@ -86,7 +86,8 @@ impl App {
         self.lesson_on_screen().is_some_and(LessonState::is_on_recipe)
     }
 
-    /// Whether `PgDn` and `PgUp` return to the lesson. They do so after Esc has left a page, perhaps by accident.
+    /// Whether `PgDn` and `PgUp` return to the lesson. They do so on a screen that the user opened by pressing Esc on a
+    /// page, because that may have been an accident.
     pub fn page_keys_resume(&self) -> bool {
         self.place.origin.is_escape_from_page()
     }
@@ -98,7 +99,7 @@ impl App {
 
     /// Returns whether the page had a use for the action.
     pub(super) fn act_in_lesson(&mut self, action: Action) -> bool {
-        let are_options_withheld = self.is_page_text_withheld();
+        let is_page_text_withheld = self.is_page_text_withheld();
         let lesson = &mut self.lesson_or_quiz;
         let votes_by_phone = lesson.phones;
         match action {
@@ -108,14 +109,15 @@ impl App {
                 self.switch_run_and_rewind(Cell { strategy, ..self.grid().chosen });
                 self.start_or_resume_playback();
             }
-            // The options are not on screen yet, so a digit only skips to the end of the page, where they appear.
-            Action::Nth(_) if are_options_withheld => self.seek_in_lesson(self.page_end_time()),
+            // The withheld text includes the options, so a digit only skips to the end of the page, where they appear.
+            Action::Nth(_) if is_page_text_withheld => self.seek_in_lesson(self.page_end_time()),
             Action::Nth(n) if lesson.page().kind == PageKind::Question => lesson.pick(n),
             Action::Move(direction) => lesson.move_selection(direction.way()),
             Action::CountHand(step) => lesson.count_hand(step),
             Action::TypeCounts => lesson.start_typing_counts(),
             // An audience can vote in two rounds, before and after a discussion.
             Action::SwitchVotingRound => lesson.switch_round(),
+            // One key shows or hides the phones' votes. Without phones, it turns the counting of hands on or off.
             Action::HandsOrVotes if votes_by_phone => lesson.toggle_votes(),
             Action::HandsOrVotes => lesson.toggle_hand_counting(),
             Action::LockKeyboard => lesson.locked = !lesson.locked,
@@ -130,26 +132,31 @@ impl App {
                 self.open_modal(Modal::PreparedAnswers { selected: 0 });
                 return true;
             }
-            Action::End => lesson.go_to_summary_page(),
-            Action::Summary if lesson.is_advanced() => lesson.go_to_summary_page(),
-            Action::Chapter(StepDirection::Forward) => lesson.chapter_forward(),
-            Action::Chapter(StepDirection::Back) => lesson.chapter_back(),
-            Action::FirstPage => self.go_to_first_page(),
-            Action::Autoplay => self.talk.autoplay_elapsed = Some(Duration::ZERO),
+            Action::End => self.jump_with(LessonState::go_to_summary_page),
+            Action::Summary if lesson.is_advanced() => self.jump_with(LessonState::go_to_summary_page),
+            Action::Chapter(StepDirection::Forward) => self.jump_with(LessonState::chapter_forward),
+            Action::Chapter(StepDirection::Back) => self.jump_with(LessonState::chapter_back),
+            Action::FirstPage => {
+                self.go_to_first_page();
+                self.load_page_at_end();
+            }
+            // Autoplay starts from a finished page, which it turns after some time for reading.
+            Action::Autoplay => {
+                self.talk.autoplay_elapsed = Some(Duration::ZERO);
+                self.load_page_at_end();
+            }
             _ => return false,
-        }
-
-        // A jump has only changed the page number. Load that page, with its run already at the end.
-        let is_jump = matches!(action, Action::Chapter(_) | Action::FirstPage | Action::End | Action::Summary);
-        // Autoplay also starts from a finished page, which it turns after some time for reading.
-        let starts_autoplay = action == Action::Autoplay;
-        if is_jump || starts_autoplay {
-            self.show_page_as_finished();
         }
 
         // If the action has led from a prepared answer back to the main chapters, close the answer's screen.
         self.close_prepared_answer_if_exited(action);
         true
+    }
+
+    /// Jumps to another page, and shows it with its run already at the end.
+    fn jump_with(&mut self, change_page: fn(&mut LessonState)) {
+        change_page(&mut self.lesson_or_quiz);
+        self.load_page_at_end();
     }
 
     /// What an action means on a page. Some speakers' remote controls send arrows, so an arrow turns the page unless
@@ -159,23 +166,24 @@ impl App {
         let selects_answer = lesson.has_open_question() && !self.is_page_text_withheld();
         let selects_run = self.is_on_selectable_summary() && !self.is_page_unfinished();
         let arrows_turn_page = !selects_answer && !selects_run;
-        let is_final_summary = self.is_on_selectable_summary() && lesson.next_index().is_none();
+        let is_summary_on_last_page = self.is_on_selectable_summary() && lesson.next_index().is_none();
         match action {
             Action::Move(Direction::Down | Direction::Right) | Action::Open if arrows_turn_page => Action::PageForward,
             Action::Move(Direction::Up | Direction::Left) if arrows_turn_page => Action::PageBack,
-            // Space plays a page, and then turns it. If the page is the final summary, Space plays it again instead.
-            Action::Play if !is_final_summary && !self.has_more_to_play() => Action::PageForward,
+            // Space plays a page, and then turns it. A summary on the last page plays again instead.
+            Action::Play if !is_summary_on_last_page && !self.has_more_to_play() => Action::PageForward,
             // Without an audience there are no hands to count, so the same keys change the speed.
             Action::CountHand(step) if !self.has_voting_audience() => Action::Speed(step),
             _ => action,
         }
     }
 
-    /// Handles Home: jumps at once, and opens a prompt, so that a second press restarts the lesson.
+    /// Handles a first press of Home. The `Prompt` is invisible, and only makes a second press restart the lesson. A
+    /// hint says so if there are votes to clear.
     fn go_to_first_page(&mut self) {
         self.lesson_or_quiz.go_to_first_page();
         let risk = Risk::ClearsVotes;
-        self.prompt = Some(Prompt::new(Command::RestartOnceConfirmed, self.confirmation_for(risk)));
+        self.prompt = Some(Prompt::new(Command::RestartLesson, self.confirmation_for(risk)));
         if self.lesson_or_quiz.has_any_vote() {
             self.show_hint(risk.confirmation_prompt("Press Home again"));
         }
@@ -193,11 +201,12 @@ impl App {
         if !self.quiz_covers_lesson() {
             self.talk.elapsed = Duration::ZERO;
         }
-        self.show_page_as_finished();
+        self.load_page_at_end();
         self.close_prepared_answer_if_exited(Action::FirstPage);
     }
 
-    /// Whether all keys except the presentation keys are silently ignored.
+    /// Whether all keys except the presentation keys are silently ignored. The lock does not apply in a modal list,
+    /// such as the menu.
     pub fn is_locked(&self) -> bool {
         self.lesson_on_screen().is_some_and(|lesson| lesson.locked) && self.modal.is_none()
     }

@@ -1,4 +1,5 @@
-//! Opens a screen, by pushing a new place onto the stack or by returning to an open place.
+//! Opens a screen. The open screens form a stack of places, and each place has its own grid of runs. Opening a screen
+//! either pushes a new place, or returns to a place that already shows that screen.
 //!
 //! A new screen usually starts on the *focused* run, the run that the user is looking at. For example, "Why" explains
 //! the run under the cursor if it is opened from the summary.
@@ -24,6 +25,7 @@ impl App {
             _ => self.new_place_for_focused_run(view),
         };
 
+        // The new place is not needed if an open one shows the same thing.
         if let Some(depth) = self.depth_of_reusable_place(view, &new_place.grid) {
             return self.close_screens_above(depth);
         }
@@ -40,11 +42,13 @@ impl App {
             open.view() == view && (is_same_for_any_run || open.grid.current_spec() == grid.current_spec())
         })?;
 
-        // Returning to a place closes the places above it. If the user has edited a run there, open a second copy of
-        // the screen instead. Only the list of levels must never be open twice, so for that list, a prompt has already
-        // asked the user to give up the edits.
-        let can_open_twice = view != PlaceView::Levels;
-        if can_open_twice && self.has_edits_above(depth) { None } else { Some(depth) }
+        // The list of levels must never be open twice.
+        if view == PlaceView::Levels {
+            return Some(depth);
+        }
+        // Returning to a place closes the places above it. If that would discard the user's edits of a run, open a
+        // second copy of the screen instead.
+        if self.has_edits_above(depth) { None } else { Some(depth) }
     }
 
     /// Opens a screen, or closes it if it is on top.
@@ -54,13 +58,16 @@ impl App {
 
     /// Opens a run from a list, paused at its start.
     pub(super) fn open_run(&mut self, view: PlaceView, run: &RunSpec) {
-        self.push_place(Place::new(view, self.grid().clone(), Time::ZERO));
+        // Reuse the current grid if it has the run. But a grid remembers the service contract that it started with,
+        // so that the user can go back to it. After a switch of contract, it would remember the wrong one for `run`.
+        let grid = self.grid();
+        let reusable_cell = if grid.is_contract_switched() { None } else { grid.cell_of(run) };
 
-        // Keep the copied grid if it has the run, unless the user has switched that grid to another service contract.
-        // Pressing `0` restores a grid's original contract, and on the new screen that must be the contract of `run`.
-        match self.grid().cell_of(run) {
-            Some(cell) if !self.grid().is_contract_switched() => self.switch_run_keeping_clock(cell),
-            _ => self.replace_grid_and_rewind(Grid::with_presets_adapted_to(run)),
+        // The new place starts with a copy of the current grid. Select the run in that copy, or replace the copy.
+        self.push_place(Place::new(view, grid.clone(), Time::ZERO));
+        match reusable_cell {
+            Some(cell) => self.switch_run_keeping_clock(cell),
+            None => self.replace_grid_and_rewind(Grid::with_presets_adapted_to(run)),
         }
         self.pause_at(Time::ZERO);
     }
@@ -72,8 +79,8 @@ impl App {
             return self.report_too_many_events();
         }
 
-        // A run from the summary opens at its start, unless the user is returning to a run that they left midway. A run
-        // from "Compare" keeps the time on the clock.
+        // A run from "Compare" keeps the time on the clock. A run from the summary opens at its start, unless it was
+        // left midway: a user who leaves a run at 30 s, and opens it again, continues at 30 s.
         let last_opened_cell = self.grid().chosen;
         let is_same_run_again = self.grid().cursor() == last_opened_cell;
         let was_left_midway = is_same_run_again && self.clock_time() < self.end_of_run();
@@ -91,7 +98,7 @@ impl App {
     /// |---|---|
     /// | The title page | Its run, from the start |
     /// | Another page with a run | That run, at the same time |
-    /// | A summary without a cursor | The summary |
+    /// | A summary (the table of all runs) without a cursor | That summary |
     /// | A summary with a cursor | The run under the cursor, from the start |
     pub(super) fn explore_page(&mut self) {
         let summary_has_cursor = self.is_on_selectable_summary();

@@ -67,7 +67,7 @@ pub(super) enum PlaceOrigin {
     WhatIfQuestion,
     /// Opened by an edit of the run. Esc discards the edit, after a confirmation.
     Edit,
-    /// Opened to play a run, such as the run with a fix. In a seat, the player can only watch it.
+    /// Opened to play a run, such as the run with a fix. A player in a workshop seat can only watch it.
     Replay,
     /// Opened by a step past the end of a run, which leads to the summary. `←` returns to the run.
     EndOfRun,
@@ -107,6 +107,7 @@ pub(super) struct Place {
     pub(super) playback: Option<OngoingPlayback>,
     /// How far a page has played.
     pub(super) page_progress: Progress,
+    /// How the run is displayed, such as whether its code is shown.
     pub(super) run: RunState,
     pub(super) what_if_questions: Option<QuestionList>,
     pub(super) has_moved_summary_cursor: bool,
@@ -150,16 +151,16 @@ struct CoveredPlace {
 impl App {
     /// Every place, from the root to the top.
     pub(super) fn places(&self) -> impl DoubleEndedIterator<Item = &Place> + ExactSizeIterator {
-        let count = self.stack_depth() + 1;
+        let count = self.top_depth() + 1;
         (0..count).map(|depth| self.place_at(depth))
     }
 
-    /// The number of places below the top one.
-    pub(super) const fn stack_depth(&self) -> usize {
+    /// The depth of the top place, which is the number of places below it.
+    pub(super) const fn top_depth(&self) -> usize {
         self.stack.0.len()
     }
 
-    /// The root is at depth 0, and the top place is at [`Self::stack_depth`].
+    /// The root is at depth 0, and the top place is at [`Self::top_depth`].
     pub(super) fn place_at(&self, depth: usize) -> &Place {
         self.stack.0.get(depth).map_or(&self.place, |entry| &entry.place)
     }
@@ -177,10 +178,10 @@ impl App {
     pub(super) fn push_place(&mut self, mut place: Place) {
         let public_fields = self.save_public_fields();
 
-        // A question page hides the *future*, the events after its clock, which would give the answer away. A screen
-        // that opens over a page must hide the same events. `close_screen` restores the setting that was saved above.
+        // A page decides for itself whether to show the *future*, the events after its clock. Other screens follow the
+        // setting `self.future`. Copy the page's decision into that setting, so that a screen over a question does not
+        // give the answer away.
         if self.place.view == PlaceView::LessonPage {
-            // On a page, `shows_future()` follows the page's own setting, and ignores `self.future`.
             let page_shows_future = self.shows_future();
             self.future = page_shows_future;
         }
@@ -191,7 +192,7 @@ impl App {
         let covered = mem::replace(&mut self.place, place);
         self.stack.0.push(CoveredPlace { place: covered, public_fields });
 
-        if self.stack_depth() > DEPTH_MAX {
+        if self.top_depth() > DEPTH_MAX {
             self.drop_oldest_expendable_place();
         }
         self.on_top_place_changed();
@@ -205,7 +206,7 @@ impl App {
                 PlaceView::LessonPage | PlaceView::Levels | PlaceView::Game | PlaceView::Fix
             )
         };
-        if let Some(depth) = (1..=self.stack_depth()).find(|depth| !is_kept(*depth)) {
+        if let Some(depth) = (1..=self.top_depth()).find(|depth| !is_kept(*depth)) {
             self.stack.0.remove(depth);
         }
     }
@@ -242,7 +243,7 @@ impl App {
 
     /// Closes every place above this depth.
     pub(super) fn close_screens_above(&mut self, depth: usize) {
-        while self.stack_depth() > depth {
+        while self.top_depth() > depth {
             self.close_screen();
         }
     }
@@ -272,8 +273,8 @@ struct SavedPublicFields {
 }
 
 impl App {
-    /// Called before the top place is covered. The new screen starts without the state of "Why" and without a
-    /// challenge's edit. It inherits the other fields.
+    /// Called before the top place is covered. The state of "Why" and a challenge's edit are taken, so that the new
+    /// screen starts without them. The other fields are copied, so that it inherits them.
     fn save_public_fields(&mut self) -> SavedPublicFields {
         let is_challenge = matches!(self.place.view, PlaceView::Game | PlaceView::Fix);
         SavedPublicFields {
@@ -295,8 +296,7 @@ impl App {
         if saved.challenge_edit.is_some() {
             self.analysis.edit = saved.challenge_edit;
         } else if self.place.view == PlaceView::Editor {
-            // The editor shares `analysis.edit` with the challenges. If a challenge was opened over the editor, the
-            // editor's state is lost, and has to be rebuilt.
+            // A challenge that was opened over the editor may have overwritten `analysis.edit`, which both use.
             self.prepare_editor();
         }
     }

@@ -39,7 +39,7 @@ impl App {
             // The action stays inside a popup, such as the help, so the rules of the covered screen do not apply.
             // A seat's limits still do. For example, a player in a seat may not save a file.
             Command::InPopup(action) => return self.refusal_of_seat(action).map(key_bar_message),
-            Command::RestartOnceConfirmed | Command::Perform(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
+            Command::RestartLesson | Command::Perform(FirstPage) if self.is_on_unsaved_workshop_quiz() => {
                 // Pressing Home twice restarts a quiz, which erases its answers. They must be saved first, because the
                 // audience cannot retake the first quiz once it has seen the lesson.
                 return Some(key_bar_message("To start this quiz again, first save it with Ctrl-S."));
@@ -48,12 +48,13 @@ impl App {
             Command::OpenRun(_) if self.is_watching_replay() => {
                 return Some(key_bar_message("This run can only be played."));
             }
+            // Any other command is allowed, unless it has an action that is refused below.
             _ => command.action()?,
         };
 
         if let Some(reason) = self.refusal_reason(action) {
-            // The reason usually replaces the run's caption. But a lesson page and a popup must keep their text, so
-            // there it goes in the key bar. So does the reason why a seat forbids an action.
+            // The reason usually replaces the run's caption. It goes in the key bar instead on a lesson page, in a
+            // popup, or if a seat forbids the action.
             if self.is_on_lesson_page() || self.has_popup() || self.refusal_of_seat(action).is_some() {
                 return Some(key_bar_message(reason));
             }
@@ -88,22 +89,21 @@ impl App {
             Why | WhatIf | Compare | Edit | SearchAndMap | SearchAndMapTab(_) | Details if self.has_no_run() => {
                 Some("No run is open. Play a challenge, or choose Explore in the menu.")
             }
-            // A lesson's advanced chapters are the speaker's *prepared answers* to likely questions from the audience.
+            // This action lists the advanced chapters. Each is prepared for a likely question from the audience.
             PreparedAnswers if self.lesson_or_quiz.advanced_chapters().is_empty() => {
                 Some("This lesson has no prepared questions.")
             }
-            // While the list of those answers is open, PgUp and PgDn act on the list, and are always allowed.
+            // While the list of those chapters is open, PgUp and PgDn act on the list, and are always allowed.
             PageBack | PageForward if self.working_context() == Context::PreparedAnswers => None,
             // The arrows scroll the details.
             Move(_) if self.working_context() == Context::Details => None,
             Code if !self.has_code() => Some("This screen has no code to show."),
-            // Phones can vote only on the lesson or the quizzes that the room started with. The menu cannot add a
-            // quiz.
+            // Phones can vote only on what the room started with, so no further quiz can be opened.
             Quiz if self.has_phone_voting() => Some("This room has no other quiz. retryscope --room has both quizzes."),
             // In the menu, Ctrl-S saves the results of a workshop's quizzes, if there are new ones.
             Save if self.working_context() == Context::Menu => self.reason_not_to_save(),
-            // On a quiz, `Save` would write the page's run as HTML. Ctrl-S still saves the results there, because it
-            // arrives as `Command::SaveResults`, which is never refused.
+            // `Save` would write the page's run as HTML, which a quiz does not offer. No key gets here, because Ctrl-S
+            // on a quiz becomes `Command::SaveResults`. The rule is for other callers, such as the help.
             Save if self.is_on_workshop_quiz() => Some("A quiz saves only its results."),
             _ => match self.lesson_on_screen() {
                 Some(lesson) => self.refusal_on_page(lesson, action),
@@ -144,7 +144,7 @@ impl App {
                     Some("The lesson has not started. Press l to open it.")
                 }
             }
-            // On the summary, `]` lists the prepared answers.
+            // On the summary, `]` lists the advanced chapters.
             Chapter(StepDirection::Forward) if drawn_view == PlaceView::Summary => self.refusal_reason(PreparedAnswers),
             Chapter(_) | FirstPage | Autoplay | LockKeyboard => {
                 Some("That key works in the lesson. Press l to open it.")
@@ -183,7 +183,7 @@ impl App {
         why::reason_for_no_fix(self.analysis.why.as_ref()?)
     }
 
-    /// The reason if a list is empty, or has no other item to move to.
+    /// Refuses Enter or an arrow in a list, such as the causes on "Why", if there is no item to open or to move to.
     fn empty_list_reason(&self, action: Action) -> Option<&'static str> {
         let Analysis { why, what_if, .. } = &self.analysis;
         let item_count = match self.working_context() {
@@ -204,20 +204,14 @@ impl App {
 
     /// The rules for the run of a real client, which was recorded earlier or is `live` in the lab.
     fn refusal_on_observed_run(&self, action: Action) -> Option<&'static str> {
-        // On the run screen, a digit asks for another strategy. On other screens, such as "Why", it only selects an
-        // item. So refuse such keys only on the run screen of a recording. A live run has its own key bindings.
-        let is_on_recorded_run_screen = self.working_context() == Context::Recorded;
-        let changes_run = is_on_recorded_run_screen && action.resimulates_run();
-        let needs_simulation =
-            changes_run || matches!(action, PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_));
+        if self.live.is_some() {
+            // Opening another run would disconnect the view from the lab. The lab offers no presenter's notes either.
+            let opens_other_run = matches!(action, Summary | Incidents | Lesson | Quiz | Compare | Challenges | Advise);
+            let is_unavailable = self.needs_simulation(action) || opens_other_run || action == Notes;
+            return is_unavailable.then_some("Not available in the lab. Run retryscope without arguments to see it.");
+        }
 
-        // Opening another run would disconnect the view from the lab. The lab offers no presenter's notes either.
-        let opens_other_run = matches!(action, Summary | Incidents | Lesson | Quiz | Compare | Challenges | Advise);
-        let is_unavailable_in_lab = needs_simulation || opens_other_run || action == Notes;
-
-        if self.live.is_some() && is_unavailable_in_lab {
-            Some("Not available in the lab. Run retryscope without arguments to see it.")
-        } else if needs_simulation {
+        if self.needs_simulation(action) {
             Some(
                 "This run was recorded, so it cannot be rerun with changes. c compares it with \
                  simulated runs, w explains each ledger entry.",
@@ -225,6 +219,14 @@ impl App {
         } else {
             None
         }
+    }
+
+    /// Whether the action would have to simulate a changed version of a real client's run.
+    fn needs_simulation(&self, action: Action) -> bool {
+        // Some actions do so only on the run screen. A digit picks another strategy there, but only an item on "Why".
+        let is_on_recorded_run_screen = self.working_context() == Context::Recorded;
+        let changes_run = is_on_recorded_run_screen && action.resimulates_run();
+        changes_run || matches!(action, PickRun | WhatIf | Edit | SearchAndMap | SearchAndMapTab(_))
     }
 
     fn is_on_uniform_map(&self) -> bool {

@@ -53,13 +53,13 @@ impl App {
     pub(super) fn risk_to_confirm(&self, command: Command) -> Option<Risk> {
         match command {
             Command::Perform(Action::Quit) => return self.quit_warning().map(Risk::Quits),
-            Command::RestartOnceConfirmed => return Some(Risk::ClearsVotes),
+            Command::RestartLesson => return Some(Risk::ClearsVotes),
             Command::DiscardWorkshop => return Some(Risk::DiscardsWorkshop),
             _ => {}
         }
 
         // The command closes every place above this depth.
-        let depth = self.stack_depth_after(command);
+        let depth = self.top_depth_after(command);
         if self.has_edits_above(depth) {
             return Some(Risk::DiscardsEdits);
         }

@@ -152,12 +152,12 @@ impl App {
 
     fn activity_of_phones(&self) -> Activity {
         let is_vote_open = self.analysis.phones.as_ref().is_some_and(|phones| phones.open_question.is_some());
+        let is_ordinary_page = self.lesson_or_quiz.page().kind == PageKind::Text;
         if self.is_in_levels() {
             Activity::Levels
         } else if is_vote_open {
             Activity::Vote
-        } else if self.lesson_or_quiz.page().kind == PageKind::Text {
-            // `Text` is any ordinary page of the lesson, even a page with a picture.
+        } else if is_ordinary_page {
             Activity::Talk
         } else {
             // An answer, a quiz's results, or a question whose vote is not open.
@@ -190,7 +190,7 @@ impl App {
     }
 
     /// Whether phones are barred from downloading the lesson, which contains the answers to the quizzes. They are
-    /// barred on every page of a quiz, except for the second quiz's results.
+    /// barred throughout the first quiz, and during the second quiz until its results appear.
     fn withholds_lesson_from_phones(&self) -> bool {
         match self.lesson_or_quiz.workshop_quiz {
             Some(WorkshopQuiz::Before) => true,

@@ -29,7 +29,7 @@ pub(super) fn label(app: &App, context: Context, binding: &Binding) -> Option<&'
     }
 }
 
-/// Replaces a default label. A key without one stays out of the bar, whereas returning `Some(label)` would add it.
+/// Returns `label` if the key has a default label. Otherwise the key stays out of the bar.
 fn relabel_if_shown(default: Option<&'static str>, label: &'static str) -> Option<&'static str> {
     default.and(Some(label))
 }
@@ -59,8 +59,8 @@ fn chapter_label(app: &App, default: Option<&'static str>) -> Option<&'static st
     if !leads_to_advanced_chapters {
         return None;
     }
-    // A title may be a question, such as "Does my SDK retry?".
-    let label = if app.lesson_state().has_questions_as_advanced_titles() { "questions" } else { "advanced" };
+    // The label follows the form of the chapters' titles, which may be questions such as "Does my SDK retry?".
+    let label = if app.lesson_state().advanced_titles_are_questions() { "questions" } else { "advanced" };
     relabel_if_shown(default, label)
 }
 
@@ -79,7 +79,7 @@ fn escape_label(app: &App, context: Context, default: Option<&'static str>) -> O
         EscapeEffect::Back(_) if matches!(app.place.origin, PlaceOrigin::WhatIfQuestion) => Some("undo"),
         // The user opened this run from the list of findings of `retryscope import`.
         EscapeEffect::BackToFindings => Some("findings"),
-        // On a lesson page, Esc opens the page's run. The bar needs its space for the keys of the talk.
+        // A lesson page leaves Esc out, because its bar needs the space for the keys of the talk.
         EscapeEffect::ExplorePage => None,
         _ => {
             // The bar of a run is crowded too, so there Esc appears only as a player's way back to the game.
@@ -107,7 +107,7 @@ fn screen_specific_label(
         (Context::Menu, Action::Move(Direction::Right)) if app.is_menu_on_chapters() => None,
 
         (Context::Summary, Action::Move(_)) => relabel_if_shown(default, "select"),
-        // This hint reads `← back`, which would be wrong while `←` moves the summary's cursor.
+        // On the summary, the bar shows this action as `← back`. Hide it while `←` does something else.
         (Context::Summary, Action::PageBack) => {
             let left_arrow_turns_page = app.is_on_lesson_page() && app.left_arrow_leaves_summary();
             if left_arrow_turns_page { default } else { None }
@@ -115,6 +115,7 @@ fn screen_specific_label(
 
         // Advice is a questionnaire. Its result page hides the keys that change an answer or the service.
         (Context::Advice, Action::Move(_) | Action::Contract(_)) if app.shows_advice_result() => None,
+        // `Check` is the `=` key. It first gets the advice, and then applies it.
         (Context::Advice, Action::Check) if app.shows_advice_result() => Some("apply"),
 
         // A game already shows a button for undoing.
@@ -131,7 +132,7 @@ fn submit_label(app: &App, default: Option<&'static str>) -> Option<&'static str
     if challenge.kind != Kind::Break {
         return default;
     }
-    // A `Break` challenge asks for a fault that breaks the strategy, and a player who finds one wins without
-    // submitting. Until then, `=` claims that nothing can break it.
+    // A `Break` challenge is won as soon as a fault breaks the strategy, so there is nothing to submit. Instead, `=`
+    // claims that breaking the strategy is impossible.
     if progress.is_solved() { None } else { Some("impossible") }
 }

@@ -48,7 +48,7 @@ impl App {
         } else if self.lesson_or_quiz.is_at_end() {
             self.lesson_or_quiz.restart();
             // A page always loads at its end, and `play_page` rewinds it.
-            self.show_page_as_finished();
+            self.load_page_at_end();
             self.play_page();
         } else {
             self.page_forward();

@@ -25,7 +25,7 @@ impl App {
             self.return_to_lesson();
         }
         self.lesson_or_quiz.open_chapter(chapter);
-        self.show_page_as_finished();
+        self.load_page_at_end();
     }
 
     /// Closes a prepared answer if `action` has just turned the lesson to a page of the main chapters.
@@ -58,6 +58,6 @@ impl App {
         // Another jump, such as Home: show the page that the speaker asked for.
         self.return_to_lesson();
         self.lesson_or_quiz.open_page(reached_page);
-        self.show_page_as_finished();
+        self.load_page_at_end();
     }
 }

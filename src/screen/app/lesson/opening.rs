@@ -9,7 +9,7 @@ impl App {
     pub(crate) fn start_talk(&mut self) {
         self.reset_stack_to(PlaceView::LessonPage);
         self.begin_lesson();
-        self.show_page_as_finished();
+        self.load_page_at_end();
     }
 
     pub(in crate::app) fn started_with_lesson(&self) -> bool {
@@ -29,7 +29,7 @@ impl App {
         let placeholder_grid = self.grid().clone();
         self.push_place(Place::new(PlaceView::LessonPage, placeholder_grid, self.clock_time()).opened_by(origin));
         self.begin_lesson();
-        self.show_page_as_finished();
+        self.load_page_at_end();
     }
 
     /// Closes any quiz, and returns to the lesson's page. Opens the lesson if it is not open yet.
@@ -40,11 +40,11 @@ impl App {
         match self.depth_of(PlaceView::LessonPage) {
             None => self.open_lesson_screen(PlaceOrigin::Ordinary),
             // Other screens cover the page. Closing them shows it as the user left it.
-            Some(depth) if depth < self.stack_depth() => self.close_screens_above(depth),
+            Some(depth) if depth < self.top_depth() => self.close_screens_above(depth),
             // Closing a workshop's quiz has already uncovered the page, which stays as the host left it.
             Some(_) if was_on_workshop_quiz => {}
             // The page is already on top, so reset it to the end of its animation.
-            Some(_) => self.show_page_as_finished(),
+            Some(_) => self.load_page_at_end(),
         }
 
         // A workshop begins with a quiz, so the audience has not seen the title page's run yet. Play that run now.

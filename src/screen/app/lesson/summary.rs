@@ -4,7 +4,7 @@
 //!
 //! - The *summary screen*, which `s` opens.
 //! - A *selectable page* of the lesson. A talk may show the table on several pages, but only the last of those is
-//!   selectable. The same goes for the optional chapters after the talk.
+//!   selectable. The optional chapters after the talk can have a selectable page of their own.
 //!
 //! Some speakers have a remote control that sends only arrows. So on a selectable page, the arrows must also be able
 //! to turn the page:
@@ -16,8 +16,7 @@
 //! | `↑` | back | is in a top corner |
 //! | `↓` | forward | is in the last row |
 //!
-//! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor. In the built-in lesson, the cursor
-//! starts in an outer column, so pressing `↑` repeatedly reaches a corner, and then turns the page.
+//! Elsewhere, or if there is no next page to turn to, an arrow moves the cursor.
 
 use super::Progress;
 use crate::app::{App, Layer, Place, PlaceOrigin, PlaceView};
@@ -69,7 +68,7 @@ impl App {
         reply
     }
 
-    /// Handles an action on the selectable page. Returns whether it had a use.
+    /// Handles an action on the selectable page. Returns `false` if the page ignores it.
     pub(in crate::app) fn act_on_summary_page(&mut self, action: Action) -> bool {
         let Cell { strategy: column, fault: row } = self.place.grid.cursor();
         let is_unmoved = !self.place.has_moved_summary_cursor;
@@ -91,7 +90,7 @@ impl App {
             // Any other arrow, or a digit, moves the cursor.
             Action::Move(_) | Action::Nth(_) => return self.offer_to_summary_table(action),
             Action::Open => self.open_run_under_cursor(),
-            // `s` leads to the talk's last summary, and the user is already there.
+            // `s` leads to the talk's selectable page, and the user is already there.
             Action::Summary if self.lesson_or_quiz.is_on_last_summary_of_talk() => {
                 self.show_hint("This is the summary. Enter opens the selected run.");
             }
@@ -108,13 +107,14 @@ impl App {
         true
     }
 
-    /// Calls [`Self::act_on_summary_table`], and carries out its reply. Returns whether the action had a use.
+    /// Calls [`Self::act_on_summary_table`], and does what its `ScreenReply` asks for. Returns `false` if the table
+    /// ignores the action.
     fn offer_to_summary_table(&mut self, action: Action) -> bool {
         self.offer_to_layer(Layer::Screen(PlaceView::Summary), action)
     }
 
-    /// A page plays its runs as an animation. Afterwards, `PageBack` may rewind that animation instead of turning the
-    /// page. To prevent that, mark the page as having opened without its animation.
+    /// Goes to the previous page. On a page that has played its runs, `PageBack` may only rewind them, so this first
+    /// marks the page as not played.
     fn turn_page_back_without_rewinding(&mut self) {
         self.place.page_progress = Progress::OpenedAtEnd;
         self.act(Action::PageBack);

@@ -41,8 +41,8 @@ impl App {
     /// A copy of the runs of the screen on which `s` was pressed.
     fn grid_of_open_screen(&self) -> Grid {
         if self.active_view() == PlaceView::Game {
-            // The run that is played in a game belongs to no grid. Use the grid that any screen gets if it is opened
-            // from the game. Once the game is over, that grid is built around the game's run.
+            // A game's run belongs to no grid. During the game, this gives the grid of the screen below it. Once the
+            // game is over, it gives a new grid around the game's run.
             self.new_place_for_focused_run(PlaceView::Summary).grid
         } else {
             self.grid().clone()
@@ -73,7 +73,7 @@ impl App {
             }
         }
 
-        // A talk can show the summary on several pages. The last of those has a cursor, so it serves as well.
+        // If the lesson is on its last summary page, go back to that page. It has a cursor, like the summary screen.
         if self.lesson_or_quiz.is_on_last_summary_of_talk() { self.depth_of(PlaceView::LessonPage) } else { None }
     }
 

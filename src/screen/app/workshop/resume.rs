@@ -50,7 +50,7 @@ impl App {
 
         self.lesson_or_quiz = lesson;
         self.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
-        self.show_page_as_finished();
+        self.load_page_at_end();
         for quiz in quizzes {
             self.keep_closed_quiz(quiz);
         }
@@ -103,7 +103,7 @@ impl App {
         // The host may have locked the keyboard to the keys for presenting.
         self.lesson_or_quiz.locked = false;
         self.talk.elapsed = Duration::ZERO;
-        self.show_page_as_finished();
+        self.load_page_at_end();
         if let Some(phones) = &mut self.analysis.phones {
             // Close the vote now, so that no phone can vote after `start_afresh` below has cleared the votes.
             phones.close_vote(&mut self.lesson_or_quiz);

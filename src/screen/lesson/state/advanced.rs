@@ -63,18 +63,18 @@ impl LessonState {
         }
     }
 
-    pub(crate) fn has_questions_as_advanced_titles(&self) -> bool {
+    pub(crate) fn advanced_titles_are_questions(&self) -> bool {
         self.lesson.chapters[self.advanced_chapters()].iter().all(|chapter| chapter.title.ends_with('?'))
     }
 
     /// What the advanced chapters are called together.
     pub(crate) fn advanced_heading(&self) -> &'static str {
-        if self.has_questions_as_advanced_titles() { "Questions from the audience" } else { "Advanced chapters" }
+        if self.advanced_titles_are_questions() { "Questions from the audience" } else { "Advanced chapters" }
     }
 
     /// A one-word form of [`Self::advanced_heading`], for the title bar.
     pub(crate) fn advanced_label(&self) -> &'static str {
-        if self.has_questions_as_advanced_titles() { "Q&A" } else { "Advanced" }
+        if self.advanced_titles_are_questions() { "Q&A" } else { "Advanced" }
     }
 
     /// The title of an advanced page, such as `Q&A: Does my SDK retry?  1/2`. The pages are counted within the chapter.

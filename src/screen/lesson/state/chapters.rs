@@ -70,7 +70,7 @@ impl LessonState {
         let Some(first_page) = self.first_page_of(chapter) else { return String::new() };
         if first_page < self.main_page_count() {
             format!("page {}", first_page + 1)
-        } else if self.has_questions_as_advanced_titles() {
+        } else if self.advanced_titles_are_questions() {
             // All advanced chapters are titled as questions, such as "Does my SDK retry?".
             "Q&A".to_owned()
         } else {

@@ -1,5 +1,5 @@
-//! Finds the page and the votes of a saved workshop in a lesson whose pages have moved since. A *checkpoint* holds the
-//! saved page and the state of each question. Pages and beats count from 0.
+//! Resumes a saved workshop after its lesson has been edited, so that the pages have moved. The save file has the votes
+//! and a *checkpoint*, which holds the open page and the state of each question. Pages and beats count from 0.
 //!
 //! The questions are still the same, so they serve as landmarks. For example, a workshop was saved at its third
 //! question on page 15, and an earlier page is then deleted. It resumes on page 14, where that question now is.
@@ -28,54 +28,18 @@ impl QuestionBeats {
         Self((0..beats.len()).filter(|beat| beats[*beat].question.is_some()).collect())
     }
 
-    /// Recovers the questions' beats from the round numbers of saved votes. This is for the oldest format of save
-    /// file, which does not list the beats. Votes in a quiz are ignored.
-    pub fn of_rounds(round_numbers: impl Iterator<Item = u32>) -> Self {
-        let beats: BTreeSet<usize> = round_numbers.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
-        Self(beats.into_iter().collect())
-    }
-
-    /// Whether a list from [`Self::of_rounds`] has every question that was asked before the checkpoint was saved.
-    ///
-    /// Such a list lacks any question on which nobody voted. If the questions are at beats 2 and 5 but the list is
-    /// `[5]`, beat 5 would be mistaken for the first question.
-    pub(crate) fn has_every_asked_question(&self, checkpoint: &LessonCheckpoint) -> bool {
-        let Self(beats) = self;
-        let lists_all_questions_of_lesson = beats.len() == checkpoint.question_count();
-        if lists_all_questions_of_lesson {
-            return true;
-        }
-
-        // Every question with a revealed answer was asked. If a vote may have been in progress, require its question
-        // too. Rejecting a good list is safer than giving votes to the wrong question.
-        let revealed_count = checkpoint.revealed_question_count();
-        let asked_count = if self.may_have_been_mid_vote(checkpoint) { revealed_count + 1 } else { revealed_count };
-        beats.len() == asked_count
-    }
-
-    /// Whether the checkpoint may have been saved during the vote on the last listed question.
-    ///
-    /// During that vote, all revealed answers would come before the question, and each adds one page. For example, the
-    /// list is `[2, 5]`, and one answer is revealed. The vote on beat 5 would then be on page 6, so this returns `true`
-    /// if the saved page is 6.
-    fn may_have_been_mid_vote(&self, checkpoint: &LessonCheckpoint) -> bool {
-        let Some(last_listed_beat) = self.0.last() else { return false };
-        let earlier_answer_pages = checkpoint.revealed_question_count();
-        let page_during_vote = last_listed_beat + earlier_answer_pages;
-        checkpoint.page == page_during_vote
-    }
-
     /// A round's new number after the questions have moved from `self` to `new_beats`. `None` if either list lacks
     /// the round's question.
     ///
     /// For example, the questions move from `[2, 5]` to `[2, 4]`. The first round of beat 5 becomes that of beat 4.
     pub fn moved_round(&self, old_number: u32, new_beats: &Self) -> Option<u32> {
         // The rounds of a quiz belong to no beat of the lesson, and keep their numbers.
-        let Some((old_beat, before_or_after_discussion)) = beat_of_round(old_number) else { return Some(old_number) };
+        let Some((old_beat, round)) = beat_of_round(old_number) else { return Some(old_number) };
         let question_index = self.0.binary_search(&old_beat).ok()?;
         let new_beat = *new_beats.0.get(question_index)?;
-        let no_quiz = None;
-        Some(round_number(no_quiz, new_beat, before_or_after_discussion))
+        // The round belongs to the lesson itself.
+        let quiz = None;
+        Some(round_number(quiz, new_beat, round))
     }
 
     /// The page of each question. Every earlier question adds the page of its answer.
@@ -89,19 +53,59 @@ impl LessonCheckpoint {
     pub(crate) fn follow_moved_pages(&mut self, saved: &QuestionBeats, lesson: &LessonState) {
         let current = QuestionBeats::of(lesson);
 
-        // The landmark is the last question that the talk had reached, or else page 0. The saved page moves with it: if
-        // the landmark has moved from page 15 to page 14, a checkpoint on page 17 moves to page 16.
+        // The saved page moves as far as its landmark, the last question that the talk had reached. If that question
+        // has moved from page 15 to 14, a checkpoint on page 17 moves to 16. Without a landmark, the page stays.
         let old_and_new_pages = saved.pages().zip(current.pages());
         let reached_questions = old_and_new_pages.take_while(|(old_page, _)| *old_page <= self.page);
         let (old_landmark, new_landmark) = reached_questions.last().unwrap_or((0, 0));
         let moved_page = new_landmark.saturating_add(self.page - old_landmark);
 
-        // Do not resume beyond a question whose answer is still hidden. Also stay within the *main* lesson, which ends
-        // before the optional advanced chapters.
+        // If pages after the landmark were deleted, `moved_page` may be too far on. Stop at the first question whose
+        // answer is still hidden, or at the end of the *main* lesson, before the optional chapters.
         let last_main_page = lesson.main_page_count() - 1;
         let first_unrevealed_question_page =
             current.pages().nth(self.revealed_question_count()).unwrap_or(last_main_page);
         self.page = moved_page.min(first_unrevealed_question_page).min(last_main_page);
+    }
+}
+
+// The oldest format of save file does not list the questions' beats, so they have to be recovered from the votes.
+impl QuestionBeats {
+    /// Lists the questions that have votes, given the round numbers of those votes. Votes in a quiz are ignored.
+    pub fn of_rounds(round_numbers: impl Iterator<Item = u32>) -> Self {
+        let beats: BTreeSet<usize> = round_numbers.filter_map(beat_of_round).map(|(beat, _)| beat).collect();
+        Self(beats.into_iter().collect())
+    }
+
+    /// Whether a list from [`Self::of_rounds`] has every question that was asked before the checkpoint was saved.
+    ///
+    /// Such a list lacks any question on which nobody voted. If the questions are at beats 2 and 5 but the list is
+    /// `[5]`, beat 5 would be mistaken for the first question.
+    pub(crate) fn has_every_asked_question(&self, checkpoint: &LessonCheckpoint) -> bool {
+        let listed_count = self.0.len();
+        if listed_count == checkpoint.question_count() {
+            return true;
+        }
+
+        // Between votes, the list must have one entry for each revealed answer. During a vote, it needs one more.
+        let revealed_count = checkpoint.revealed_question_count();
+        let required_count = if self.may_have_been_mid_vote(checkpoint) { revealed_count + 1 } else { revealed_count };
+        listed_count == required_count
+    }
+
+    /// Whether the saved page could be that of the vote on the last listed question.
+    ///
+    /// This can be uncertain. Suppose that the list is `[2]`, one answer is revealed, and the saved page is 3:
+    ///
+    /// - Beat 2 may be the first question. Page 3 is then its answer, and the vote is over.
+    /// - Beat 2 may be the second question, if nobody voted on the first. Page 3 is then its vote.
+    ///
+    /// The result here is `true`, so the list is rejected. That is safer than giving votes to the wrong question.
+    fn may_have_been_mid_vote(&self, checkpoint: &LessonCheckpoint) -> bool {
+        let Some(last_listed_beat) = self.0.last() else { return false };
+        let earlier_answer_pages = checkpoint.revealed_question_count();
+        let page_during_vote = last_listed_beat + earlier_answer_pages;
+        checkpoint.page == page_during_vote
     }
 }
 

@@ -91,7 +91,7 @@ impl LessonState {
             || lesson::hides_picture(staging)
             || self.page().kind == PageKind::Results
             || matches!(screen, View::CompareStrategies | View::CompareFaults);
-        let span = if is_still {
+        let range = if is_still {
             PlaybackRange::between(end, end)
         } else {
             // Playback normally *holds*, or waits briefly, at events such as a charge. If the page hides a column,
@@ -99,7 +99,7 @@ impl LessonState {
             let hides_a_column = !staging.hide.is_empty();
             PlaybackRange { start, end, holds_only_at_agent_events: hides_a_column, stop: self.speaker_stop(runs) }
         };
-        let schedule = PlaybackSchedule::new(runs, pace, span);
+        let schedule = PlaybackSchedule::new(runs, pace, range);
 
         // The setup sentence stays until the stop, or until the end if there is no stop. If that leaves too little time
         // to read the sentence, delay the start of the run.
@@ -107,7 +107,7 @@ impl LessonState {
         let is_summary_or_chat = pace != Pace::PAGE;
         let needs_reading_time = self.setup_sentence().is_some() && !is_summary_or_chat;
         if needs_reading_time && let Some(delay) = SETUP_TIME_MIN.checked_sub(setup_time) {
-            return PlaybackSchedule::new(runs, pace.delayed_by(delay), span);
+            return PlaybackSchedule::new(runs, pace.delayed_by(delay), range);
         }
         schedule
     }

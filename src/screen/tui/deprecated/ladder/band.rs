@@ -48,9 +48,9 @@ pub struct Cell {
     pub dots: u8,
     /// The dots that belong to a strong line.
     pub strong: u8,
-    /// The character to draw if the terminal has only ASCII, such as `/`.
+    /// The line's slope as a character, such as `/`. It replaces the dots if the terminal has only ASCII.
     pub slope: &'static str,
-    /// The colour. `None` in an empty cell.
+    /// The role from which the theme picks the colour. `None` in an empty cell.
     pub role: Option<StyleRole>,
     /// The time at which a message passes through the cell.
     pub at: Time,
@@ -58,7 +58,8 @@ pub struct Cell {
     pub end: Option<Glyph>,
 }
 
-/// A line's position, colour and direction. Two lines with the same shape look alike, so one of them is enough.
+/// A line's position, colour and direction, with its width rounded down to whole cells. Two lines with the same shape
+/// look alike, so only one of them needs to be drawn.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Shape {
     start_x: u64,
@@ -110,7 +111,8 @@ impl Band {
         let offsets: &[u64] = if is_copy { &[0, COPY_OFFSET] } else { &[0] };
         for offset in offsets {
             line.for_each_point(axis, until, |point| {
-                // A line is dashed if only one end of its message was observed.
+                // A dashed line draws about two dots, and then skips as many. It shows a message of which
+                // only one end was observed.
                 let rough_distance_along_line = point.x + point.y;
                 let is_between_dashes = line.is_dashed && rough_distance_along_line % (2 * DASH_LENGTH) >= DASH_LENGTH;
                 if !is_between_dashes {
@@ -133,7 +135,7 @@ impl Band {
             cell.set_time_slope_and_colour(line, &point);
         }
 
-        // A point is usually one dot. To save steps, a vertical line sets a column of four dots at once.
+        // A point usually sets one bit. On a vertical line, it can set the bits of all four dots in its column.
         let new_dots = if point.fills_cell_height { column_bits(&point).iter().sum() } else { dot_bit(&point) };
         cell.dots |= new_dots;
         if line.is_strong() {
@@ -141,6 +143,7 @@ impl Band {
         }
     }
 
+    /// Marks the end of a message that never arrives. A dashed line was not fully observed, so its loss is unsure.
     fn mark_loss(&mut self, line: &Line, axis: &Axis, until: Time) {
         let at = line.end;
         if at <= until
@@ -154,22 +157,25 @@ impl Band {
 
 impl Cell {
     /// Updates the cell for a point that is about to be drawn in it.
+    ///
+    /// The first dot of its strength sets all three values, so a first strong dot replaces those of any weak lines.
+    /// A further dot can only make the time earlier, and sets the slope only if it changes the colour.
     fn set_time_slope_and_colour(&mut self, line: &Line, point: &Point) {
-        // Compare the point with the cell's other dots of the same strength.
-        let weak_dots = self.dots & !self.strong;
-        let dots_of_same_strength = if line.is_strong() { self.strong } else { weak_dots };
-        let other_dots = dots_of_same_strength & !dot_bit(point);
-        let is_only_dot = other_dots == 0;
+        let is_first_dot = self.is_first_dot_of_its_strength(line, point);
+        self.at = if is_first_dot { point.at } else { self.at.min(point.at) };
 
-        // A cell with several dots has the time of the earliest.
-        self.at = if is_only_dot { point.at } else { self.at.min(point.at) };
-
-        // Further dots of the same colour leave the slope as it is.
         let changes_colour = self.role != Some(line.role);
-        if is_only_dot || changes_colour {
+        if is_first_dot || changes_colour {
             self.slope = line.ascii_symbol(point.y % CELL_HEIGHT);
             self.role = Some(line.role);
         }
+    }
+
+    fn is_first_dot_of_its_strength(&self, line: &Line, point: &Point) -> bool {
+        let weak_dots = self.dots & !self.strong;
+        let existing_dots = if line.is_strong() { self.strong } else { weak_dots };
+        // A line can visit the same dot twice. That dot still counts as the first.
+        existing_dots == 0 || existing_dots == dot_bit(point)
     }
 }
 
