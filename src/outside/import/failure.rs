@@ -23,10 +23,10 @@ pub(super) const fn to_outcome(classification: Classification) -> CallOutcome {
         // A tool may relay the error of a request that it sent to another service. That counts as the call's own error.
         Reason::NotSent | Reason::ToolReportsNotSent => CallOutcome::NotSent,
         Reason::ServerError(status) | Reason::ToolReports4xx(status) => CallOutcome::Status(status),
-        // "Template not found" sounds like a refusal, but may have followed an effect. It counts as a refusal unless
-        // the same call later succeeds. So does a program that the tool could not start.
+        // "Template not found" sounds like a rejection, but may have followed an effect. It counts as a rejection
+        // unless the same call later succeeds. The same holds for a program that the tool could not start.
         Reason::LooksLikeRefusal | Reason::ProgramNotStarted => CallOutcome::ApparentRejection,
-        // Rate limits expire, so a later success casts no doubt on this refusal.
+        // Rate limits expire, so a later success casts no doubt on this rejection.
         Reason::RateLimit => CallOutcome::DEFINITE_REJECTION,
         // Some of the work was done.
         Reason::PartialFailure => CallOutcome::AmbiguousError,
@@ -72,7 +72,7 @@ pub(super) fn outcome_of_span_error(message: &str) -> Option<CallOutcome> {
         return Some(to_outcome(classification));
     }
 
-    // The message has no known cause, so guess whether it came in a response.
+    // The message has no known cause, so guess whether it came in a response, which `UnexplainedError` implies.
     let message = message.to_lowercase();
     // "Something went wrong" and `something_broke` probably come from the call's handler. A bare "Error" shows nothing.
     let has_several_words = message.contains([' ', '_']);

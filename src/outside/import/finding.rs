@@ -137,44 +137,46 @@ impl FindingKind {
 
         let claims_success =
             task.calls.iter().any(Call::succeeded) || task.reported_status() == Some(Report::Completed);
-        if effects == 0 && task.effect_visibility.shows_all_effects() && claims_success {
+        let surely_had_no_effect = effects == 0 && task.effect_visibility.shows_all_effects();
+        if claims_success && surely_had_no_effect {
             return Some(Self::Missing);
         }
         None
     }
 }
 
-/// Whether a task whose effects are uncertain is worth reporting. A repeat alone is not enough, because clients also
-/// repeat requests on purpose.
+/// Whether a task that may have had several effects is worth reporting.
 fn has_sign_of_duplicate(task: &Task) -> bool {
-    // A repeat is safe if the request is idempotent, such as a `PUT`, or if the calls share a key.
-    if !task.is_safe_to_repeat() && task.calls.iter().any(is_suspicious) {
+    // Repeating a request such as a `PUT` does no harm.
+    if task.access == Access::Idempotent {
+        return false;
+    }
+    // A shared key should prevent a duplicate. Report the task only if the service seems to have ignored that key.
+    if task.has_shared_key() {
+        return responses_suggest_two_objects(task);
+    }
+    // If the log shows what the service did, and a second effect is still possible, a person should check.
+    let shows_what_service_did = task.deliveries().next().is_some();
+    if shows_what_service_did {
         return true;
     }
-    // A service may ignore the key, so the responses are checked too.
-    task.access != Access::Idempotent && responses_suggest_two_objects(task)
+    // The log has only the client's side. A repeat alone is not enough, because clients also repeat calls on purpose.
+    task.calls.iter().any(suggests_unwanted_repeat) || responses_suggest_two_objects(task)
 }
 
-/// Whether this call is a reason to report its task.
-///
-/// Suppose that a client sends `POST /sync` twice, and gets 200 both times. If the log shows nothing more, the repeat
-/// is presumed to be intended, and neither call is suspicious.
-fn is_suspicious(call: &Call) -> bool {
-    // With a delivery, the effects were counted from what the service did, and that did not rule out a second one.
-    if !call.deliveries.is_empty() {
-        return true;
-    }
-    // A failure such as a timeout invites a retry.
+fn suggests_unwanted_repeat(call: &Call) -> bool {
+    // After a failure such as a timeout, the client may retry a call that has already taken effect.
     if call.client_view().outcome == ClientOutcome::Ambiguous {
         return true;
     }
     match call.link_reason {
-        // "201 Created" says that the repeat made something new.
-        Some(LinkReason::SamePayloadWithoutFailure) => call.status() == Some(201),
-        // The call followed a failure, or shares a name, key or job with an earlier call.
-        Some(_) => true,
         // This is the task's first call, so it repeats nothing.
         None => false,
+        // If `POST /sync` gets 200 twice, the repeat is presumed to be intended. But "201 Created" says that the repeat
+        // made a new object.
+        Some(LinkReason::SamePayloadWithoutFailure) => call.status() == Some(201),
+        // The call looks like a retry, for example because it followed a failure.
+        Some(_) => true,
     }
 }
 
@@ -187,7 +189,7 @@ fn responses_suggest_two_objects(task: &Task) -> bool {
         task.calls.iter().map(Call::client_view).filter(|view| view.outcome == ClientOutcome::Success).collect();
     successes.windows(2).any(|pair| {
         let (earlier, later) = (&pair[0], &pair[1]);
-        // A `paymentId` that was null and is now set shows an update of the same object.
+        // There is one exception. If an id was null and is now set, the later call only updated the same object.
         earlier.suggests_second_object(later) && !earlier.has_id_filled_in_by(later)
     })
 }
@@ -209,13 +211,14 @@ impl KeyBehavior {
 
 impl Finding {
     pub(super) fn new(kind: FindingKind, task: &Task, file: &Text) -> Self {
-        // The grouping is only as certain as its weakest `LinkReason`. The weakest sorts last, so `max` finds it.
+        // The finding cites the weakest reason why its calls are one task. Reasons are ordered from strong to weak.
         let weakest_link = task.calls.iter().filter_map(|call| call.link_reason).max();
         let calls: Vec<FindingCall> =
             task.calls.iter().take(ITEMS_PER_FINDING_MAX).map(|call| FindingCall::new(call, task)).collect();
         let key = KeyBehavior::of(&task.calls);
         let evidence = format!("{} {}", effect_evidence(kind, task), link_evidence(weakest_link));
-        let printable_name = Text::new(&task.operation);
+        // Here, `operation` is the name of what was called, such as `pay` or `POST /charges`.
+        let tool_name = Text::new(&task.operation);
         let reported = match &task.last_message {
             Some(message) => Some(Text::new(message)),
             None => task.reported_status().map(|status| Text::new(&status.to_string())),
@@ -227,7 +230,7 @@ impl Finding {
             line: calls[0].line,
             trace: task.trace_or_session_id.as_deref().map(Text::new),
             format: task.format.to_string(),
-            tool: Text::new(&fit(&printable_name, TOOL_NAME_WIDTH_MAX, "...")),
+            tool: Text::new(&fit(&tool_name, TOOL_NAME_WIDTH_MAX, "...")),
             attempts: task.attempts().len(),
             key,
             effects_min: task.effect_count(),
@@ -264,7 +267,7 @@ fn distinct_lookups(task: &Task) -> Vec<Text> {
 impl FindingCall {
     fn new(call: &Call, task: &Task) -> Self {
         // The import makes up a status for a tool's result, such as 200 for a success. Such a status is not shown.
-        let has_status = task.has_logged_statuses();
+        let is_status_real = task.has_logged_statuses();
         let outcome = match call.outcome() {
             None if call.is_logged_by_client => "no result logged".to_owned(),
             None => "seen only at the service".to_owned(),
@@ -277,11 +280,11 @@ impl FindingCall {
             Some(CallOutcome::Status(status)) => {
                 let word = match call.client_view().outcome {
                     ClientOutcome::Rejected => "rejected",
-                    ClientOutcome::Ambiguous if has_status && status >= 500 => "server error",
+                    ClientOutcome::Ambiguous if is_status_real && status >= 500 => "server error",
                     ClientOutcome::Ambiguous => "failed",
                     _ => "succeeded",
                 };
-                if has_status { format!("{word} ({status})") } else { word.to_owned() }
+                if is_status_real { format!("{word} ({status})") } else { word.to_owned() }
             }
         };
         let result = call.result_excerpt.as_deref().filter(|result| *result != outcome).map(Text::new);
@@ -301,7 +304,8 @@ fn effect_evidence(kind: FindingKind, task: &Task) -> String {
     match (kind, task.effect_source) {
         (FindingKind::Missing, _) => "The client saw or reported a success, but the log shows no effect.".to_owned(),
         (FindingKind::Duplicate, Some(Source::Observed)) => format!("The log shows {effects}."),
-        (FindingKind::Duplicate, _) if task.deliveries().all(|delivery| delivery.is_inferred_from_response) => {
+        // The service logged nothing, so the import made up a *synthetic* delivery for each id in the responses.
+        (FindingKind::Duplicate, _) if task.deliveries().all(|delivery| delivery.is_synthetic) => {
             format!("The same request succeeded {} times, with different ids.", task.effect_count())
         }
         (FindingKind::Duplicate, _) => format!("The service's responses imply {effects}."),

@@ -38,7 +38,7 @@ fn merge_redirects(task: &mut Task) {
         call.deliveries.extend(last);
     }
 
-    // Other clients log two calls. `POST /b` then takes the place of `POST /a`.
+    // Other clients log two calls. `POST /b` then takes the place of `POST /a`, and inherits its sending time.
     for next in std::mem::take(&mut task.calls) {
         if let Some(call) = task.calls.last_mut()
             && is_followed_redirect(call, &next)
@@ -180,6 +180,7 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
                 previous.end = Some(TimedOutcome { at: next.sent_at, outcome: CallOutcome::TimedOut });
             }
             next.is_transport_retry = true;
+            // The response that the client logged belongs only to the last request.
             previous.response = None;
         }
         requests.push(next);
@@ -192,8 +193,9 @@ fn split_by_delivery(mut call: Call) -> Vec<Call> {
 /// The best source for a count is the database writes that the service logged. Without them, the effects are `Inferred`
 /// from successful responses. If those prove too little as well, the task has no `effect_source`.
 fn note_effects(task: &mut Task) {
-    // If the effects were counted from the ids in the client's responses, the task already has a note saying so.
-    let is_already_noted = task.deliveries().any(|delivery| delivery.is_inferred_from_response);
+    // If the client's responses name two different charges, the import makes up a *synthetic* delivery for each.
+    // Such a task already has a note on how it was counted.
+    let is_already_noted = task.deliveries().any(|delivery| delivery.is_synthetic);
     match task.effect_source {
         None => task.add_note("The log has only the client's side, so the effects are unknown."),
         Some(Source::Inferred) if !is_already_noted => task.add_note(
@@ -245,16 +247,18 @@ fn note_gaps(task: &mut Task) {
     });
     note_calls(task, "The log hides or lacks the idempotency key of", |call| call.key == LoggedKey::Unknown);
 
-    // A delivery that was only inferred from the client's response does not come from the service's log.
+    // A synthetic delivery does not come from the service's log.
     let has_service_side = task.effect_visibility != EffectVisibility::Unobserved
-        && task.deliveries().any(|delivery| !delivery.is_inferred_from_response);
+        && task.deliveries().any(|delivery| !delivery.is_synthetic);
     if has_service_side {
         note_calls(task, "The service has no record of", |call| {
             call.deliveries.is_empty() && call.outcome() != Some(CallOutcome::NotSent)
         });
     }
 
-    if !task.has_logged_statuses() && task.calls.iter().any(|call| matches!(call.status(), Some(400..))) {
+    // A tool's error has no HTTP status, so the import makes one up.
+    let are_statuses_made_up = !task.has_logged_statuses();
+    if are_statuses_made_up && task.calls.iter().any(|call| matches!(call.status(), Some(400..))) {
         task.add_note("A tool's error is shown as the nearest HTTP status.");
     }
     let lookups = task.lookups.iter().filter(|lookup| lookup.found == Found::Unknown).count();

@@ -234,10 +234,10 @@ fn certainty_of_faults(
 /// How long a call's request or its response travelled, whichever was faster. `None` without the service's log.
 fn one_way_ns(call: &Call) -> Option<u64> {
     let delivery = call.deliveries.first()?;
-    // A delivery that was only inferred from the client's response has no times of its own. A request that arrived
+    // A synthetic delivery is made up from the client's response, and has no real times. A request that arrived
     // after its timeout had a fault, so it does not show the normal latency.
     let arrived_late = call.timed_out_at().is_some_and(|at| delivery.arrived_at >= at);
-    if delivery.is_inferred_from_response || arrived_late {
+    if delivery.is_synthetic || arrived_late {
         return None;
     }
 

@@ -32,13 +32,14 @@ pub(super) struct Task {
     pub report: Option<TimedReport>,
     /// The agent's last message to the user in the turn of the last call.
     pub last_message: Option<Box<str>>,
-    /// Whether the log shows enough of the task's effects for a verdict.
+    /// Whether the log shows enough of the task's effects for a verdict. It may not, even with an `effect_source`: one
+    /// `INSERT` may be logged, while a second effect remains possible.
     pub effect_visibility: EffectVisibility,
     /// What the effects were counted from: the writes themselves, such as an `INSERT`, or responses, such as a 201.
     /// `None` if the log has nothing to count from.
     pub effect_source: Option<Source>,
     /// How many effects the task may have had beyond the counted ones. For example, a call that timed out may have
-    /// taken effect without that being logged.
+    /// taken effect without that being logged. This total includes the uncertain effects of its deliveries.
     pub uncertain_effects: usize,
     /// Whether the times are real timestamps. Otherwise they only give the order.
     pub has_timestamps: bool,
@@ -151,12 +152,13 @@ impl Task {
         self.deliveries().map(|delivery| delivery.uncertain_effects).sum()
     }
 
-    /// Whether repeating it is safe by design: its method is idempotent, or all calls that may have had an effect share
-    /// a key.
+    /// Whether repeating it is safe by design.
     pub(super) fn is_safe_to_repeat(&self) -> bool {
-        if self.access == Access::Idempotent {
-            return true;
-        }
+        self.access == Access::Idempotent || self.has_shared_key()
+    }
+
+    /// Whether all calls that may have had an effect carry the same idempotency key.
+    pub(super) fn has_shared_key(&self) -> bool {
         let mut calls_with_possible_effect = self
             .calls
             .iter()

@@ -55,7 +55,7 @@ fn add_effect_per_object(task: &mut Task, responses: &[evidence::Response]) {
                 responded_at: Some(at),
                 status,
                 effect_times: vec![at],
-                is_inferred_from_response: true,
+                is_synthetic: true,
                 ..Delivery::default()
             });
         }

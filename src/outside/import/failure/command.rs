@@ -7,7 +7,7 @@
 //! | Outcome | Meaning | May the write have had an effect? |
 //! |---|---|---|
 //! | `NotSent`, `DEFINITE_REJECTION` (status 400) | It never started, or was refused. | No |
-//! | `UnexplainedError` | It reported an error of unknown cause. | Only if the agent later repeats it unchanged |
+//! | `UnexplainedError` | It reported an error of unknown cause. | Assumed not, unless it is retried unchanged |
 //! | `TimedOut`, `AmbiguousError` | Its result is unknown. | Yes: the outcome is *ambiguous* |
 
 mod curl;
@@ -60,8 +60,8 @@ impl PlaceInCommand {
         if is_still_running || output.has_timed_out() {
             return CallOutcome::TimedOut;
         }
-        // If `cd app && curl ...` finds no such directory, the write never runs. Only the whole output can show
-        // that. An agent that polls a long-running command gets just the latest part.
+        // If `cd app && curl ...` finds no such directory, the write never runs. Nor did it run if the "ok" of
+        // `make && echo ok && curl ...` is missing. Only the whole output can show that a text is missing.
         let exited_with_error = output.exit_code.is_some_and(|code| code != 0);
         if exited_with_error && output.is_whole && self.preconditions.are_unmet(output.text) {
             return CallOutcome::NotSent;

@@ -39,7 +39,7 @@ pub(super) fn call_faults(task: &Task, scenario_without_faults: &Scenario) -> Ve
             task,
             call,
             next_sent_at: task.calls.get(index + 1).map(|next| next.sent_at),
-            logged_arrival: call.deliveries.first().filter(|first| !first.is_inferred_from_response),
+            logged_arrival: call.deliveries.first().filter(|first| !first.is_synthetic),
             effect_at: call.deliveries.iter().find_map(|delivery| delivery.effect_times.first()).copied(),
             may_be_duplicate,
             scenario_without_faults,
@@ -60,7 +60,8 @@ struct CallEvidence<'a> {
     task: &'a Task,
     call: &'a Call,
     next_sent_at: Option<u64>,
-    /// The call's first arrival in the service's own log.
+    /// The call's first arrival in the service's own log. A *synthetic* delivery does not count, because the import
+    /// made it up from the client's response.
     logged_arrival: Option<&'a Delivery>,
     effect_at: Option<u64>,
     may_be_duplicate: bool,
@@ -78,9 +79,8 @@ impl CallEvidence<'_> {
         if self.task.effect_visibility == EffectVisibility::Unobserved {
             return true;
         }
-        // The importer infers deliveries from the client's responses only if the service logged none. So one inferred
-        // delivery shows that the service's log is missing.
-        self.task.deliveries().any(|delivery| delivery.is_inferred_from_response)
+        // The import makes up synthetic deliveries only if the service logged none.
+        self.task.deliveries().any(|delivery| delivery.is_synthetic)
     }
 
     /// Whether to assume an effect that the log cannot show, so that the simulation reproduces the suspected duplicate.
@@ -91,6 +91,7 @@ impl CallEvidence<'_> {
     fn service_outcome(&self) -> ServiceOutcome {
         // The two logs may disagree, as when a gateway sends 504 and the service sends 201. The client's status wins.
         match self.call.status().or(self.logged_arrival.and_then(|first| first.status)) {
+            // A server error comes either after the effect or before it.
             Some(500..=599) if self.effect_at.is_some() || self.must_assume_effect() => ServiceOutcome::ErrorAfter,
             Some(503) => ServiceOutcome::Unavailable,
             Some(500..=599) => ServiceOutcome::ErrorBefore,
@@ -113,11 +114,11 @@ impl CallEvidence<'_> {
 
     fn request_fate(&self) -> RequestDelivery {
         let call = self.call;
-        let Some(first) = self.logged_arrival else { return self.fate_if_never_arrived() };
+        let Some(first) = self.logged_arrival else { return self.fate_without_logged_arrival() };
         // The request arrived, but the connection was reset, and there was no effect. A simulated arrival would cause
-        // an effect. So this call is treated as if its request had never arrived.
+        // an effect. So this call is treated as if no arrival had been logged.
         if self.is_known_to_have_no_effect() && call.outcome() == Some(CallOutcome::ConnectionReset) {
-            return self.fate_if_never_arrived();
+            return self.fate_without_logged_arrival();
         }
 
         // Several arrivals are simulated as evenly spaced copies.
@@ -134,8 +135,7 @@ impl CallEvidence<'_> {
         RequestDelivery::Once(delay.map_or(MessageDelivery::Delivered, MessageDelivery::Delayed))
     }
 
-    /// The fate of a request that has no logged arrival to simulate.
-    fn fate_if_never_arrived(&self) -> RequestDelivery {
+    fn fate_without_logged_arrival(&self) -> RequestDelivery {
         if self.call.outcome() == Some(CallOutcome::NotSent) {
             return RequestDelivery::Refused;
         }
@@ -162,7 +162,7 @@ impl CallEvidence<'_> {
 
         // `BothRun` means that the service runs two requests with one key, if they are in progress at the same time.
         // To reproduce such a duplicate, this request must arrive before the service has finished the retry.
-        // Halfway through the retry is safely before that.
+        // If the retry is processed from 31 s to 33 s, the 88 s are therefore cut to 32 s.
         let must_overlap_retry = self.next_sent_at.is_some() && contract.in_progress == InProgress::BothRun;
         let delay = if must_overlap_retry { delay.min(self.time_until_retry_is_half_processed()) } else { delay };
         (delay > self.scenario_without_faults.network.latency).then_some(delay)
@@ -230,6 +230,7 @@ impl CallEvidence<'_> {
         }
     }
 
+    /// The travel time to put in `Delayed`. It replaces the normal latency, so it can also make a message faster.
     /// `None` if the latency is between half and twice the normal one, give or take `JITTER`.
     fn unusual_latency(&self, ns: u64) -> Option<SimDuration> {
         let normal = self.scenario_without_faults.network.latency;

@@ -218,10 +218,10 @@ impl EventLog {
             if selected_task_name(options).is_some_and(|selected| selected != name.as_str()) {
                 continue;
             }
-            let position = *positions.entry(name).or_insert(tasks.len());
-            if position == tasks.len() {
+            let position = *positions.entry(name).or_insert_with(|| {
                 tasks.push((name, Vec::new()));
-            }
+                tasks.len() - 1
+            });
             let (_, task_events) = &mut tasks[position];
             task_events.push(event);
         }
@@ -284,7 +284,8 @@ fn task_names(events: &[Event]) -> Vec<Option<TaskName<'_>>> {
 
 /// The calls that the events describe, in sending order.
 fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
-    // Move `answered` events to the end, so that the client's response can take its status from the service's event.
+    // An `answered` event may take its status from the service's `replied`. If the two clocks differ, `answered` can
+    // have the earlier time, so move all such events to the end.
     events.sort_by_key(|event| event.kind == EventKind::Answered);
 
     let mut positions = HashMap::new();
@@ -293,13 +294,13 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
         if event.kind == EventKind::Reported {
             continue;
         }
-        let position = *positions.entry(&event.call_id).or_insert(calls.len());
-        if position == calls.len() {
+        let position = *positions.entry(&event.call_id).or_insert_with(|| {
             calls.push(CollectedCall {
                 call: Call { sent_at: event.at, line: event.line, ..Call::default() },
                 task_field_hash: None,
             });
-        }
+            calls.len() - 1
+        });
         let CollectedCall { call, task_field_hash } = &mut calls[position];
         *task_field_hash = task_field_hash.or(event.payload.task_field_hash);
         apply_to_call(event, call);
@@ -311,7 +312,7 @@ fn collect_calls(mut events: Vec<&Event>) -> Vec<CollectedCall> {
 /// Calls with a task name stay together. Unnamed calls are split into tasks by their keys, arguments and order.
 fn group_calls(task: TaskName<'_>, calls: Vec<CollectedCall>) -> Vec<Vec<CollectedCall>> {
     // Calls are compared if they have the same route, such as `POST /orders`. An event log has no routes, so all these
-    // calls get the same placeholder, whose value does not matter.
+    // calls use the task's name in place of one.
     let placeholder_route = Fingerprint::of(task.as_str());
     let logged_name_hash = match task {
         TaskName::Named(name) => Some(Fingerprint::of(name)),

@@ -82,23 +82,30 @@ fn split_by_operation(trace: &Trace, mut agent_task: Task) -> Vec<Task> {
     });
     let memberships = history::group_into_tasks(&logged.collect::<Vec<_>>());
 
-    let mut tasks: Vec<Task> = Vec::new();
-    for calls in split_into_tasks(calls, &memberships, |call| call) {
-        // A task with two effects would be a duplicate. If the record has another verdict, start a new task after each
-        // effect but the last. So "lost, charged, charged, replayed" becomes "lost, charged" and "charged, replayed".
-        let last_with_effect = calls.iter().rposition(|call| call.effect_count() > 0);
-        let mut current = Vec::new();
-        for (index, call) in calls.into_iter().enumerate() {
-            let ends_task =
-                trace.verdict() != Verdict::Duplicate && call.effect_count() > 0 && Some(index) != last_with_effect;
-            current.push(call);
-            if ends_task {
-                tasks.push(Task { calls: std::mem::take(&mut current), ..agent_task.clone() });
-            }
-        }
-        tasks.push(Task { calls: current, ..agent_task.clone() });
+    // The items to split are the calls themselves, so the closure has nothing to unwrap.
+    let mut groups = split_into_tasks(calls, &memberships, |call| call);
+    // A task with two effects would be a duplicate, which must not contradict the record's own verdict.
+    if trace.verdict() != Verdict::Duplicate {
+        groups = groups.into_iter().flat_map(split_between_effects).collect();
     }
-    tasks
+    groups.into_iter().map(|calls| Task { calls, ..agent_task.clone() }).collect()
+}
+
+/// Starts a new group after each effect but the last. So "lost, charged, charged, replayed" becomes "lost, charged" and
+/// "charged, replayed".
+fn split_between_effects(calls: Vec<Call>) -> Vec<Vec<Call>> {
+    let last_with_effect = calls.iter().rposition(|call| call.effect_count() > 0);
+    let mut groups = Vec::new();
+    let mut current = Vec::new();
+    for (index, call) in calls.into_iter().enumerate() {
+        let ends_group = call.effect_count() > 0 && Some(index) != last_with_effect;
+        current.push(call);
+        if ends_group {
+            groups.push(std::mem::take(&mut current));
+        }
+    }
+    groups.push(current);
+    groups
 }
 
 /// All of an agent's calls as one provisional task, for [`split_by_operation`]. `None` if the agent made no call.

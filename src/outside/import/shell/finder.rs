@@ -88,16 +88,20 @@ impl Finder {
         let commands = self.parser.parse(line);
         // After `curl ... & wait`, the shell does wait for the background command.
         let waits = commands.iter().any(|command| command.words[0] == "wait");
-        let preconditions = preconditions::of_commands(&commands);
+        let per_command = preconditions::of_commands(&commands);
         // In `curl ... > out; cat out`, this file is `out`. Output that was sent there still reaches the log.
         let file_printed_last = PrintedFile::at_end_of(&commands);
 
-        for (mut command, own_preconditions) in commands.into_iter().zip(preconditions) {
+        for (mut command, own_preconditions) in commands.into_iter().zip(per_command) {
             // Only the outermost line's preconditions are used, because a wrapper may hide the errors inside it.
             // For example, `sh -c 'cd app && curl ...' 2>/dev/null` prints no error from `cd`.
             let is_outermost_line = scope.depth == 0;
             let preconditions = if is_outermost_line { own_preconditions } else { scope.preconditions.clone() };
-            command.input = command.input.or(input.take());
+
+            // Only the first command is offered the line's input.
+            let line_input = input.take();
+            command.input = command.input.or(line_input);
+
             let is_detached = scope.is_detached || (command.is_detached && !waits);
             // A wrapper can hide the output too, as in `sh -c 'curl ...' > out`. So the lower visibility applies.
             let visibility = scope.visibility.min(OutputVisibility::of(&command, file_printed_last.as_ref()));
@@ -114,15 +118,11 @@ impl Finder {
             return;
         }
 
-        if scope.depth > SHELL_DEPTH_MAX {
-            self.list.limits_reached.insert(Limit::ShellDepth);
-            return;
-        }
-        // The target counts against the budget, because it is copied for each write and each inner command.
-        if !self.try_spend_on(&scope.target) {
+        if !self.try_enter(scope) {
             return;
         }
 
+        // This command may fail, so the line's error need not come from an earlier write.
         self.list.note_fallible_step();
         // In `curl A; curl B`, an error message from curl may be about B, and so proves nothing about A.
         if programs::base_name(program) == "curl" {
@@ -154,6 +154,16 @@ impl Finder {
                 Err(limit) => _ = self.list.limits_reached.insert(limit),
             }
         }
+    }
+
+    /// Checks that another command in `scope` is within the limits. If not, notes the limit and returns false.
+    fn try_enter(&mut self, scope: &Scope) -> bool {
+        if scope.depth > SHELL_DEPTH_MAX {
+            self.list.limits_reached.insert(Limit::ShellDepth);
+            return false;
+        }
+        // The target counts against the budget, because it is copied for each write and each inner command.
+        self.try_spend_on(&scope.target)
     }
 
     /// Takes the length of `text` from the budget. If too little is left, notes the limit and returns false.

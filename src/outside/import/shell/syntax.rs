@@ -20,7 +20,8 @@ const NESTING: &str = "if while until for case function { !";
 /// A space-separated list of the reserved words and built-ins that may come before a command or an assignment.
 const PREFIXES: &str = "if then elif else while until do ! { } export local readonly";
 
-/// The operator between a command and the one before it.
+/// The operator between a command and the one before it. It helps to tell which commands ran: in `make && curl`, curl
+/// runs only if make succeeds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Separator {
     /// `;`, `&`, a line break or nothing.
@@ -289,7 +290,8 @@ impl PartialLine {
         let is_process_substitution = self.pending_redirection == Some("<");
         if is_process_substitution {
             // Known limit: the inner command is not hashed, so `< <(render)` and `< <(date)` count as the same input.
-            self.current.input = Some(StandardInput::Piped(Fingerprint::of(operator)));
+            let placeholder = Fingerprint::of(operator);
+            self.current.input = Some(StandardInput::Piped(placeholder));
         }
         self.pending_redirection = Some(operator);
         self.current.is_redirected = true;

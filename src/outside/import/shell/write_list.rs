@@ -25,8 +25,8 @@ pub(in crate::import) struct WriteList {
 impl WriteList {
     /// `target` is the host or container on which the write runs, such as `db1` after `ssh db1`. It may be empty.
     pub(super) fn add(&mut self, write: ProgramWrite, target: &str, place_in_command: PlaceInCommand) {
-        let ProgramWrite { program, tool_kind, subcommand, access, compared_arguments, .. } = write;
-        let ComparedArguments { fields, key, key_name, credential_headers } = compared_arguments;
+        let ProgramWrite { program, tool_kind, subcommand, access, .. } = write;
+        let ComparedArguments { fields, key, key_name, credential_headers } = write.compared_arguments;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());
         // For example, `gh issue create` or `curl POST shop.test/orders`.
         let operation = format!("{program} {subcommand} {}", url.unwrap_or_default());
@@ -74,10 +74,10 @@ impl WriteList {
 }
 
 /// The JSON by which a retry is recognised. `ssh db1 gh issue create --title a` gives
-/// `{"$ db1 issue create": {"title": "a"}}`. The `$` has no special meaning.
+/// `{"$ db1 issue create": {"title": "a"}}`. The member's name reads like a line at a shell prompt.
 ///
-/// The test for a reworded retry counts the JSON values that two calls share. Even unrelated issues share `db1` and
-/// `issue create`, so those words go into the member's name, which is not counted.
+/// A reworded retry is recognised by counting the JSON values that two calls share. Even unrelated issues share `db1`
+/// and `issue create`, so those words go into the member's name, which is not counted.
 fn json_for_comparison(target: &str, subcommand: &str, fields: &Map<String, Value>) -> Value {
     Value::Object(Map::from_iter([(format!("$ {target} {subcommand}"), json!(fields))]))
 }

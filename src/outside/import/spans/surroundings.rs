@@ -1,8 +1,8 @@
 //! Finds what the other spans of an OpenTelemetry trace say about a task's calls: lookups, deletions and the reported
 //! status.
 //!
-//! A *lookup* is a read with which the client may have checked on a failed call. A *deletion* makes a repeat a new
-//! task: after `DELETE /orders/7`, another `POST /orders` is intended. `/orders` is the *collection* of both.
+//! A *lookup* is a read with which the client may have checked on a failed call. A *deletion* turns a repeat into a
+//! new task: after `DELETE /orders/7`, another `POST /orders` is intended. `/orders` is the *collection* of both.
 //!
 //! [`Annotations`] are facts from a span's attributes. These three also apply to every span below that span:
 //!
@@ -13,9 +13,6 @@
 //! | Whether the trace shows every effect | `retryscope.outcome` |
 //!
 //! The `retryscope.*` attributes come from an *export*: a trace that retryscope wrote from one of its own runs.
-//!
-//! A [`CallNode`] has a call's own `span`, such as `POST /orders`. If a tool or an SDK made the call, `outermost_span`
-//! is the span of that tool or SDK.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -107,6 +104,7 @@ impl<'a> Surroundings<'a> {
         }
 
         // If the tool `pay` sends `POST /charges`, both `DELETE /charges/7` and the tool `refund` may undo that call.
+        // The node's `span` is then the `POST`, and its `outermost_span` is the tool.
         let path_collection = request.target.strip_prefix("POST ").map(Collection::Path);
         let tool_collection = match self.tree.spans[node.outermost_span].tool_request() {
             // A refund may undo a charge, but not an earlier refund.
@@ -114,8 +112,9 @@ impl<'a> Surroundings<'a> {
             _ => None,
         };
         let collections = path_collection.into_iter().chain(tool_collection);
-        let times = collections.filter_map(|collection| self.deletions.get(&collection_id(span, collection)));
-        times.map(|times| times.partition_point(|at| *at <= node.call.sent_at)).sum()
+        let times_per_collection =
+            collections.filter_map(|collection| self.deletions.get(&collection_id(span, collection)));
+        times_per_collection.map(|times| times.partition_point(|at| *at <= node.call.sent_at)).sum()
     }
 
     /// The status that the client reported for a task. It is read from the common parent span of the task's calls.

@@ -164,6 +164,8 @@ pub(in crate::import) struct Delivery {
     pub arrived_at: u64,
     pub responded_at: Option<u64>,
     pub status: Option<u16>,
+
+    // What the service did.
     /// The time of each effect.
     pub effect_times: Vec<u64>,
     /// How many more effects it may have had.
@@ -180,12 +182,16 @@ pub(in crate::import) struct Delivery {
     pub consumer: Option<Fingerprint>,
     /// Whether the effects are spans that `--effect` names, or `effect` lines of an event log.
     pub has_explicit_effects: bool,
+
+    // Signs of deduplication.
     /// Whether the service recognised a repeat, and returned its first response.
     pub is_replay: bool,
     /// Whether the service called another service, which recognised that call as a repeat.
     pub is_replayed_downstream: bool,
-    /// Whether it is only known from the response that the client logged.
-    pub is_inferred_from_response: bool,
+
+    // How the request and its response travelled.
+    /// Whether the import made this delivery up from the client's response, because the service logged none.
+    pub is_synthetic: bool,
     /// Whether its response is known to have been lost.
     pub is_response_lost: bool,
     /// Whether it is an HTTP request with nothing in between that could have copied it, such as a proxy.
@@ -193,6 +199,11 @@ pub(in crate::import) struct Delivery {
 }
 
 impl Delivery {
+    /// Whether the log has more than the response to judge its effects by, such as a database write.
+    pub(in crate::import) const fn has_effect_evidence(&self) -> bool {
+        self.effect_source.is_some()
+    }
+
     pub(in crate::import) fn are_writes_logged(&self) -> bool {
         self.effect_source == Some(Source::Observed)
     }
@@ -224,7 +235,8 @@ impl Call {
         Some(self.arguments.as_ref()?.fingerprints?.stable)
     }
 
-    /// All hashes of the payload, from exact to loose. They leave out its key and any IDs that the caller made up.
+    /// Three hashes of the payload: an exact one, one without timestamps, and one without free text too.
+    /// All leave out its key and any IDs that the caller made up, such as a `client_order_id`.
     pub(in crate::import) fn payload_ignoring_caller_ids(&self) -> Option<Fingerprints> {
         let arguments = self.arguments.as_ref()?;
         arguments.fingerprints_without_made_up_ids().or(arguments.fingerprints)

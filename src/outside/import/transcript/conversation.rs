@@ -16,7 +16,8 @@
 //! A *command* is a shell line or a piece of code that a tool runs. It may have several writes. A command in which no
 //! write is recognised, such as `make`, is an *unrecognised command*, and is kept as a read.
 //!
-//! [`Conversation::add`] passes each entry to `calls` or `results`. At the end, `tasks` groups the writes.
+//! [`Conversation::add`] passes each entry to the module `calls` or `results`. At the end, the module `tasks` groups
+//! the writes.
 
 mod calls;
 mod changes;
@@ -65,7 +66,7 @@ type WriteRange = Range<usize>;
 pub(super) struct Conversation {
     /// The session id, or else the JSON path of the messages, such as `[3]` for the fourth chat in a list.
     pub session_name: Arc<str>,
-    /// Identifies the JSON object or array that holds the messages, if the log has messages.
+    /// Identifies the JSON object or array that holds the messages. A Langfuse export, for example, has none.
     pub container_id: Option<usize>,
     pub has_session_id: bool,
     /// The memory that counts towards the limit of an import. This never decreases.
@@ -96,7 +97,8 @@ pub(super) struct Conversation {
     tool_names: HashSet<Fingerprint>,
     /// The commands that were left running in the background. The map's key is a handle such as `bash_1`.
     running_commands: HashMap<String, WriteRange>,
-    /// The latest call that wrote under each name, such as `Bash: curl`.
+    /// The latest call that wrote under each name, such as `Bash: curl`. It shows whether the agent ran a program again
+    /// while an earlier run was still in the background.
     latest_call_by_tool_name: HashMap<Arc<str>, ToolCallIndex>,
 
     // For deciding whether anything changed between a write and its repeat.

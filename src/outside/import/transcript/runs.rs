@@ -161,15 +161,16 @@ impl TracedSteps {
     }
 
     pub(super) fn into_conversations(mut self, options: &TrackedOptions) -> Vec<Conversation> {
-        // A tool may be logged both as a marked step and as a general span. Keep only one of the two.
+        // A tool may be logged both as a marked step and as a general span. To count its calls only once, keep
+        // its general spans only if it has no marked steps.
         let marked_tools = self.marked_tool_names();
         let tools_without_marked_steps: HashSet<String> =
             self.tool_names().difference(&marked_tools).map(|name| (*name).to_owned()).collect();
         self.all.retain(|step| match step.kind {
             StepKind::MarkedTool | StepKind::Model => true,
-            // Keep a general span named `pay` only if `pay` is a tool that has no marked steps. If it has some, they
-            // already show its calls, which would then count twice.
-            _ => tools_without_marked_steps.contains(step.name()),
+            StepKind::WriteSpan | StepKind::FunctionSpan | StepKind::Other | StepKind::Unknown => {
+                tools_without_marked_steps.contains(step.name())
+            }
         });
 
         let mut traces: BTreeMap<String, Vec<EntrySlot>> = BTreeMap::new();
@@ -182,6 +183,7 @@ impl TracedSteps {
     fn conversation(&self, trace: &str, mut slots: Vec<EntrySlot>, options: &TrackedOptions) -> Conversation {
         // Exports list the newest step first, so the order in the file cannot be used.
         slots.sort_by_key(|slot| (slot.time, slot.step_start));
+        // No single JSON array holds this conversation, as one would hold the messages of a chat.
         let container_id = None;
         let mut conversation = Conversation::new(trace, container_id);
         for slot in slots {
@@ -255,7 +257,8 @@ impl TracedStep {
         }
     }
 
-    /// How much the step counts towards the import's memory limit: a fixed amount, and its text.
+    /// How much the step counts towards the import's memory limit: its text, and a fixed `weight` in units of about
+    /// 512 bytes.
     fn memory_usage(&self, id: &Value) -> MemoryUsage {
         let names = [id, &self.name, &self.trace].into_iter().filter_map(Value::as_str);
         let error_bytes = self.status_message.to_string().len();

@@ -71,8 +71,8 @@ impl CallsBuilder<'_> {
         // Take the last call that the wrapper sent before the request arrived, or else its first call.
         let nodes = self.nodes_by_wrapper.get(&enclosing)?;
         let arrived_at = self.tree.spans[server].start;
-        let sent_count = nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= arrived_at);
-        Some(nodes[sent_count.saturating_sub(1)])
+        let sent_before_arrival = nodes.partition_point(|node| self.calls.nodes[*node].call.sent_at <= arrived_at);
+        Some(nodes[sent_before_arrival.saturating_sub(1)])
     }
 
     /// Groups the calls by their content, each group in sending order. Leaves out the calls that a service made while
@@ -95,19 +95,15 @@ impl CallsBuilder<'_> {
     /// Chooses among the calls with the content of a server span. The first that has no delivery yet is preferred.
     fn choose_call(&self, candidates: &[NodeIndex], server: &Span) -> Option<NodeIndex> {
         let nodes = &self.calls.nodes;
-        let sent_count = candidates.partition_point(|node| nodes[*node].call.sent_at <= server.start);
+        let sent_before_arrival = candidates.partition_point(|node| nodes[*node].call.sent_at <= server.start);
 
-        // To stay fast, try only a window of the candidates: half sent before the request arrived, and half after.
-        // Near either end of the list, the window is shifted to fit.
-        let centred_start = sent_count.saturating_sub(CANDIDATE_CALLS_MAX / 2);
-        let latest_start = candidates.len().saturating_sub(CANDIDATE_CALLS_MAX);
-        let window = candidates.iter().skip(centred_start.min(latest_start)).take(CANDIDATE_CALLS_MAX).copied();
+        let window = window_around(candidates, sent_before_arrival);
         let mut undelivered = window.filter(|node| nodes[*node].call.deliveries.is_empty());
 
         // If the span names no parent, the client passed on no trace context. The call may then be in any trace.
         if server.is_root() {
             // If every call already has a delivery, this span is taken for a redelivery of the last one sent.
-            let last_sent = candidates[..sent_count].last().copied();
+            let last_sent = candidates[..sent_before_arrival].last().copied();
             return undelivered.next().or(last_sent);
         }
         // The client did pass on its trace context, but a span above the server's is missing from the log. The call
@@ -119,7 +115,7 @@ impl CallsBuilder<'_> {
     fn add_call_without_client(&mut self, index: SpanIndex, span: &Span, request: &Request) -> NodeIndex {
         let mut node = CallNode::new(index, span, request);
         // Some spans do not show whether the call writes: those that consume a queue's message, and child spans whose
-        // protocol is unknown.
+        // protocol is unknown. Reads are not reported, so presuming a read avoids a false alarm.
         let is_unknown_child_span = request.protocol == Protocol::Unknown && !span.is_root();
         if request.protocol == Protocol::Message || is_unknown_child_span {
             node.presume_read_unless_it_had_effect();
@@ -140,7 +136,8 @@ impl CallsBuilder<'_> {
         if node.call.arguments.is_none() && is_logged_payload(request.arguments.as_deref()) {
             node.call.arguments.clone_from(&request.arguments);
         }
-        // The server's span may show that a `POST` only reads, as for a GraphQL query.
+        // The server's span may show that a `POST` only reads, as for a GraphQL query. But a message may have several
+        // consumers, so one that only reads does not show that the whole call does.
         if request.access == Access::Read && !is_message {
             node.access = Access::Read;
         }
@@ -160,6 +157,14 @@ impl CallsBuilder<'_> {
         let reference = self.calls.add_delivery(call_node, delivery);
         self.calls.delivery_by_span.insert(index, reference);
     }
+}
+
+/// Limits the candidates to those nearest to the index `centre`, so that the search stays fast. Near either end of the
+/// list, the window is shifted to fit.
+fn window_around(candidates: &[NodeIndex], centre: usize) -> impl Iterator<Item = NodeIndex> {
+    let centred_start = centre.saturating_sub(CANDIDATE_CALLS_MAX / 2);
+    let latest_start = candidates.len().saturating_sub(CANDIDATE_CALLS_MAX);
+    candidates.iter().skip(centred_start.min(latest_start)).take(CANDIDATE_CALLS_MAX).copied()
 }
 
 /// Identifies the idempotency key, or else the exact payload.

@@ -3,6 +3,8 @@
 //! A span's *logged route* says what was called: `POST /charges`, or the tool `pay`. That is too coarse, because the
 //! tools `pay` and `tip` may both send `POST /charges`. So each call also has a *grouping route*, which starts as the
 //! logged route and is adjusted here. Only calls with the same grouping route can be attempts at one task.
+//!
+//! A *node* holds one call. That is usually a request, but a tool's run with no request inside also counts as a call.
 
 use std::collections::HashMap;
 
@@ -23,11 +25,12 @@ impl LoggedRouteInTrace {
 
 type GroupingRoute = Fingerprint;
 
-/// For the logged route of each wrapper, the grouping route of the first request inside such a wrapper.
+/// Remembers the first request that each tool or SDK sent. For example, the entry for `pay` holds the grouping route of
+/// the first `POST /charges` that any run of `pay` sent in that trace.
 type FirstRequests = HashMap<LoggedRouteInTrace, GroupingRoute>;
 
 impl CallsBuilder<'_> {
-    /// Applies the general rule, and then two special cases.
+    /// Separates the requests by a general rule, and then joins calls again in two special cases.
     pub(super) fn adjust_routes_in_wrappers(&mut self) {
         let first_requests = self.separate_requests_of_different_tasks();
         self.join_tools_without_requests(&first_requests);
@@ -36,17 +39,17 @@ impl CallsBuilder<'_> {
 
     /// Adds two things to the grouping route of each request inside a wrapper:
     ///
-    /// - The logged route of its wrapper, because equal requests from different tools are different tasks.
+    /// - The logged route of its innermost wrapper, because equal requests from different tools are different tasks.
     /// - The number of earlier successes, because a tool that charges again after a success is assumed to mean it.
     ///
     /// ```text
-    /// pay                     the grouping route
+    /// pay                     (wrapper, request, earlier successes)
     /// ├ POST /charges  500    (pay, POST /charges, 0)
     /// ├ POST /charges  201    (pay, POST /charges, 0)    a retry
     /// └ POST /charges  201    (pay, POST /charges, 1)    another task
     /// ```
     ///
-    /// Here, the result maps `pay` to `(pay, POST /charges, 0)`.
+    /// Returns each wrapper's first request, for the special cases. For `pay`, that is `(pay, POST /charges, 0)`.
     fn separate_requests_of_different_tasks(&mut self) -> FirstRequests {
         let spans = &self.tree.spans;
         // The number of successful requests so far, by wrapper and logged route. Each run of `pay` counts from 0.
@@ -57,15 +60,17 @@ impl CallsBuilder<'_> {
             let call_span = self.calls.nodes[node_index].span;
             let innermost_wrapper = self.wrappers(call_span).next();
             let Some(wrapper) = innermost_wrapper else { continue };
-            // A tool's span with no request inside also counts as a call, but this pass is only for requests.
+            // This rule is only for requests.
             if spans[call_span].is_tool() {
                 continue;
             }
 
             let node = &mut self.calls.nodes[node_index];
             let wrapper_route = spans[wrapper].logged_route();
-            let earlier_successes = success_counts.entry((wrapper, node.grouping_route)).or_default();
-            node.grouping_route = Fingerprint::of((wrapper_route, node.grouping_route, *earlier_successes));
+            // Nothing has adjusted this route yet.
+            let logged_route = node.grouping_route;
+            let earlier_successes = success_counts.entry((wrapper, logged_route)).or_default();
+            node.grouping_route = Fingerprint::of((wrapper_route, logged_route, *earlier_successes));
             if node.call.succeeded() {
                 *earlier_successes += 1;
             }
@@ -86,32 +91,36 @@ impl CallsBuilder<'_> {
     fn join_tools_without_requests(&mut self, first_requests: &FirstRequests) {
         for node in &mut self.calls.nodes {
             let span = &self.tree.spans[node.span];
-            // A tool's span is among the calls only if it has no request inside.
-            if span.is_tool()
-                && let Some(&route) = first_requests.get(&LoggedRouteInTrace::of(span))
-            {
+            // If the tool had sent a request, the node would hold that request's span instead.
+            let is_tool_without_request = span.is_tool();
+            if is_tool_without_request && let Some(&route) = first_requests.get(&LoggedRouteInTrace::of(span)) {
                 node.grouping_route = route;
             }
         }
     }
 
-    /// Lets an SDK's requests be one task even after a success. Unlike a tool, an SDK that is asked for one charge does
-    /// not mean to make two. Such a request is recognised by having the same logged route as a wrapper:
+    /// If a tool calls an SDK, lets that SDK's requests be one task even after a success. An SDK that is asked for one
+    /// charge does not mean to make two. So each request takes the grouping route of the SDK's first request:
     ///
     /// ```text
-    /// pay                        before                               after
-    /// └ POST /charges, the SDK
-    ///   ├ POST /charges  201     (POST /charges, POST /charges, 0)    unchanged
-    ///   └ POST /charges  201     (POST /charges, POST /charges, 1)    (POST /charges, POST /charges, 0)
+    /// pay                              earlier successes in the grouping route
+    /// └ POST /charges, the SDK's span  before    after
+    ///   ├ POST /charges  201           0         0
+    ///   └ POST /charges  201           1         0
     /// ```
-    ///
-    /// This special case covers only an SDK that a tool calls. Any other SDK follows the general rule.
     fn join_requests_of_sdk(&mut self, first_requests: &FirstRequests) {
         for node in &mut self.calls.nodes {
             let span = &self.tree.spans[node.span];
             let is_request_inside_tool = node.is_tool_or_inside_tool && !span.is_tool();
-            if is_request_inside_tool && let Some(&route) = first_requests.get(&LoggedRouteInTrace::of(span)) {
-                node.grouping_route = route;
+            if !is_request_inside_tool {
+                continue;
+            }
+
+            // An SDK's span is recognised by having the same logged route as its requests, here `POST /charges`.
+            // If no wrapper has that route, the request is left as it is.
+            let sdk_route = LoggedRouteInTrace::of(span);
+            if let Some(&first_request_of_sdk) = first_requests.get(&sdk_route) {
+                node.grouping_route = first_request_of_sdk;
             }
         }
     }

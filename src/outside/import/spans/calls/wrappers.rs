@@ -50,7 +50,8 @@ fn inherit(node: &mut CallNode, tree: &SpanTree, wrapper_index: SpanIndex, calls
     let Some(call_request) = tree.spans[node.span].request() else { return };
     let Some(wrapper) = tree.spans[wrapper_index].request() else { return };
 
-    // This is the wrapper that was applied last. Before the first wrapper, it is the call's own span.
+    // `outermost_span` starts as the call's own span, and moves outwards with each wrapper. So it is still the span
+    // directly inside this wrapper.
     let inner_index = node.outermost_span;
     let inner = match tree.spans[inner_index].tool_request() {
         Some(tool) => InnerSpan::Tool { name: &tool.operation },
@@ -110,6 +111,7 @@ fn inherit_arguments_and_key(call: &mut Call, wrapper: &Request, inner: InnerSpa
         // Suppose that `pay` logged no arguments, which left the call's key unknown. If `shop_pay` now supplies those
         // arguments, and they contain no key, then the call had none.
         LoggedKey::Absent => {
+            // Sub-agents never get here, so a wrapper around a tool is that same tool.
             let is_tool_logged_twice = matches!(inner, InnerSpan::Tool { .. });
             if is_tool_logged_twice && takes_arguments {
                 call.key = LoggedKey::Absent;

@@ -78,8 +78,8 @@ impl TaskBuilder<'_> {
         }
     }
 
-    /// The part of the log in which a repeat of this call joins its task, even though the call succeeded. `None` if
-    /// such a repeat is presumed to be intended.
+    /// Two equal, successful calls are taken for one task if they have the same *repeat scope*, which is a stretch of
+    /// the log. Returns a hash that identifies this call's scope, or `None` if a repeat is presumed to be intended.
     fn repeat_scope(&self, node: &CallNode, trace: Fingerprint) -> Option<Fingerprint> {
         if is_presumably_repeated_on_purpose(node) {
             return None;
@@ -118,8 +118,8 @@ impl TaskBuilder<'_> {
         };
 
         // The parent is the *job* that made the call, such as `nightly-billing`. A failed job is expected to run again,
-        // and to retry the call in a new trace. But if the parent is a server's or a queue consumer's span, no rerun is
-        // expected, because the next such span may handle somebody else's request.
+        // and to retry the call in a new trace. But if the parent is a server's or a queue consumer's span, its name
+        // cannot identify a rerun, because the next such span may handle somebody else's request.
         let job = &self.tree.spans[parent];
         let is_expected_to_run_again = job.failure.is_some() && !job.kind.is_server_or_consumer();
         RetryLocation::Job { name: job.name_hash, is_expected_to_run_again }

@@ -15,7 +15,7 @@ use crate::evidence::{Fingerprint, spelling, words};
 use crate::import::access::{self, Access};
 use crate::import::format::LogFormat;
 use crate::import::options::TrackedOptions;
-use crate::import::tool::{ToolUses, parse_named_arguments};
+use crate::import::tool::{ToolUse, ToolUses, parse_named_arguments};
 use crate::import::transcript::{EntryOrigin, LoggedAs, ToolCall};
 
 /// Words in the names of tools with which an agent only keeps notes.
@@ -29,21 +29,9 @@ impl Conversation {
         format: LogFormat,
         options: &TrackedOptions,
     ) {
-        // Some formats log a call twice: for example, when the model asks for it, and again when the tool runs.
-        if self.is_already_logged(&call) {
+        if !self.register_if_new(&call, origin) {
             return;
         }
-        // A resumed session may start with copies of earlier calls. A call and its copy have the same *identity*, which
-        // is a hash. The identity is `None` if neither the call nor its log line has a unique id.
-        let identity = call.identity(origin);
-        let is_copy_in_resumed_session = identity.is_some_and(|identity| !self.seen_identities.insert(identity));
-        if is_copy_in_resumed_session {
-            return;
-        }
-
-        self.remember_as_logged(&call);
-        // Even `None` is stored, so that the list can be indexed by call number.
-        self.call_identities.push(identity);
 
         let ToolCall { id, mut name, input, logged_as } = call;
         self.memory_usage.count_tool_call(&id);
@@ -69,6 +57,26 @@ impl Conversation {
         self.waiting_calls_by_id.entry(id).or_default().push(waiting);
     }
 
+    /// Returns false if the conversation already has this call.
+    fn register_if_new(&mut self, call: &ToolCall, origin: EntryOrigin) -> bool {
+        // Some formats log a call twice: for example, when the model asks for it, and again when the tool runs.
+        if self.is_already_logged(call) {
+            return false;
+        }
+        // A resumed session may start with copies of earlier calls. A call and its copy have the same *identity*, which
+        // is a hash. The identity is `None` if neither the call nor its log line has a unique id.
+        let identity = call.identity(origin);
+        let is_copy_in_resumed_session = identity.is_some_and(|identity| !self.seen_identities.insert(identity));
+        if is_copy_in_resumed_session {
+            return false;
+        }
+
+        self.remember_as_logged(call);
+        // Even `None` is stored, so that the list can be indexed by call number.
+        self.call_identities.push(identity);
+        true
+    }
+
     fn classify_and_store(
         &mut self,
         name: &str,
@@ -89,16 +97,10 @@ impl Conversation {
             self.limits_reached.extend(limits_reached.into_iter().map(|limit| (limit, origin.line)));
         }
 
-        // `uses` lists what the call does, and is never empty. If it has several items, they are all writes. So the
-        // first item shows whether the call writes.
+        // `uses` lists what the call does, and is never empty. Only a command with several writes has more than one
+        // item, so the first item shows whether the call writes.
         let first_use = &uses[0];
-
-        // For a command, `Read` means only that no write was recognised. It may still change something: `gh auth login`
-        // can explain why a failed write later succeeds. So its step (its position in the conversation) is kept.
-        let is_unrecognised_command = first_use.access == Access::Read && first_use.is_shell_or_code();
-        if is_unrecognised_command {
-            self.changes.command_start_steps.push(self.current_step);
-        }
+        self.remember_if_unrecognised_command(first_use);
 
         let is_checked_for_duplicates = match match_result {
             MatchResult::NoMatchOption => matches!(first_use.access, Access::MayWrite | Access::Create),
@@ -114,6 +116,14 @@ impl Conversation {
         } else {
             // An edit, or a write that `--match` excludes.
             WaitingCall::OtherChange
+        }
+    }
+
+    /// A command counts as a `Read` if no write was recognised in it. It may still change something: `gh auth login`
+    /// can explain why a failed write later succeeds. So its step (its position in the conversation) is kept.
+    fn remember_if_unrecognised_command(&mut self, tool_use: &ToolUse) {
+        if tool_use.access == Access::Read && tool_use.is_shell_or_code() {
+            self.changes.command_start_steps.push(self.current_step);
         }
     }
 }

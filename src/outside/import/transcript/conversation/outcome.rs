@@ -22,7 +22,7 @@ impl Write {
         // write caused an error in that output.
         if let Some(place_in_command) = &self.place_in_command {
             // A long command has several results if the agent polls it. Only the first has the whole output so far,
-            // because each later result leaves out what was printed before.
+            // because each later result leaves out what was printed before. `end` is unset until the first result.
             let is_first_result = self.call.end.is_none();
             return place_in_command.outcome(ShellOutput { is_whole: is_first_result, ..result.as_command_output() });
         }
@@ -52,11 +52,11 @@ impl Write {
             return CallOutcome::ApparentRejection;
         }
 
-        // A refusal may go unrecognised because advice follows it, as in "Template not found. Pick another to avoid an
-        // invalid response." So try the first sentence alone.
+        // Advice after a rejection may hide it. In "Template not found. Pick another to avoid an invalid response",
+        // the words "invalid response" mislead the classifier. So try the first sentence alone.
         if is_unrecognised_error {
             let first_sentence = result.text.split(". ").next().unwrap_or_default();
-            if sounds_like_refusal(classify(first_sentence, arguments.as_ref()).reason) {
+            if sounds_like_rejection(classify(first_sentence, arguments.as_ref()).reason) {
                 return CallOutcome::ApparentRejection;
             }
         }
@@ -65,6 +65,6 @@ impl Write {
 }
 
 /// True for a message such as "Template not found". Its wording suggests that nothing happened, but cannot prove it.
-fn sounds_like_refusal(reason: Reason) -> bool {
+fn sounds_like_rejection(reason: Reason) -> bool {
     reason == Reason::LooksLikeRefusal
 }

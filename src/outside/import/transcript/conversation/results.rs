@@ -45,6 +45,7 @@ impl Conversation {
 
     fn is_orphan(&self, id: &str) -> bool {
         let Some(waiting) = self.waiting_calls_by_id.get(id) else { return true };
+        // After its result, an id stays in the map with an empty list.
         let is_already_answered = waiting.is_empty();
         // A second result for `call_7` is only a copy. But a second result for a shared id, such as `charge`,
         // belongs to another call, which the log lacks.

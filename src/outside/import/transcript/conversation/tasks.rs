@@ -1,11 +1,10 @@
 //! Groups the writes of a finished conversation into tasks: a write and its retries.
 //!
-//! A resumed session copies earlier tool calls, so one call may be in several conversations. The longest such
-//! conversation *owns* the call. Three rules keep anything from being reported twice:
+//! A resumed session starts with copies of earlier tool calls, so one call may be in several conversations. The longest
+//! of those conversations *owns* the call. To avoid reporting anything twice, a conversation drops a task if another
+//! conversation owns all its calls.
 //!
-//! 1. A task is dropped if another conversation owns all its calls.
-//! 2. Only a call's owner counts it in the summary, as in "Read 40 tool calls: 6 may write".
-//! 3. Repeating a shell line with two writes gives two tasks, but is one mistake. [`overlaps`] drops the second task.
+//! The import also prints a summary, such as "Read 40 tool calls: 6 may write". Only a call's owner counts it there.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -32,17 +31,18 @@ impl Conversation {
         emit: &mut dyn FnMut(Task),
     ) -> usize {
         let mut writes = std::mem::take(&mut self.writes);
-        // So far, an error such as "something went wrong" counts as no effect. If the agent then repeated the call
-        // without fixing anything, the error may have come after the effect, so it now counts as a possible effect.
+        // An error such as "something went wrong" normally counts as no effect. But if the agent repeated the call
+        // without fixing anything, nothing shows that the call was invalid. It then counts as a possible effect.
         repeats::revise_outcomes(&mut writes, &self.changes);
         let mut writes_by_task = group_by_task(writes);
 
-        // A call's owner, or `None` if this conversation owns the call.
+        // Returns the other conversation that owns a call, if there is one.
         let other_owner = |call: ToolCallIndex| owners.other_owner(self.call_identities[call], conversation_id);
         writes_by_task.retain(|writes| !is_copied_task(writes, other_owner));
         mark_calls_counted_elsewhere(&mut writes_by_task, other_owner);
 
-        // A task's origin lists its tool calls. Two tasks from one repeated shell line have the same list (rule 3).
+        // Running `curl -d a=1 URL; curl -d b=2 URL` twice gives a task for `a` and a task for `b`, but is one mistake.
+        // Both tasks have the same *origin*, their list of tool calls, so `emit_distinct` reports the mistake once.
         let tasks = writes_by_task.into_iter().map(|writes| {
             let origin = TaskOrigin::of(&writes);
             (self.build_task(writes, conversation_id), origin)
@@ -69,8 +69,8 @@ impl Conversation {
 
         let reads = self.reads_between(first, last);
 
-        // So far, all times are *steps*: positions in the conversation. Replace them with timestamps, but only if
-        // every write and read has one, because a step cannot be compared with a timestamp.
+        // Many logs have no timestamps, so `at` and `sent_at` start as *steps*: positions in the conversation. Switch
+        // to timestamps only if every write and read has one, because a step cannot be compared with a timestamp.
         task.has_timestamps = has_usable_timestamps(&writes) && reads.iter().all(|read| read.start_timestamp.is_some());
         let time =
             |timestamp: Option<u64>, step: u64| if task.has_timestamps { timestamp.unwrap_or(step) } else { step };
@@ -101,9 +101,11 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
             ..facts
         };
 
-        // A call such as `pay()` is stored with `arguments: None`, which matches any arguments. But if it is rejected
-        // with "amount is required", a later `pay(5)` is not its retry. Empty arguments prevent that match.
-        if call.arguments.is_none() && write.call.outcome() == Some(CallOutcome::ApparentRejection) {
+        // `None` means that the arguments are unknown, so a call with any arguments could be this call's retry. But if
+        // `pay()` is rejected with "amount is required", its arguments are taken to have been really empty. A later
+        // `pay(5)` is then a new task.
+        let was_rejected = write.call.outcome() == Some(CallOutcome::ApparentRejection);
+        if call.arguments.is_none() && was_rejected {
             call.arguments = Some(&empty_arguments);
         }
         calls.push(call);
@@ -114,8 +116,8 @@ fn group_by_task(writes: Vec<Write>) -> Vec<Vec<Write>> {
     split_into_tasks(writes, &memberships, |write| &mut write.call)
 }
 
-/// The part of the conversation in which a repeat of this write joins its task, even though the write succeeded.
-/// `None` if such a repeat is presumed to be intended.
+/// Two equal, successful writes are taken for one task if they have the same *repeat scope*, which is a stretch of the
+/// conversation. Returns a hash that identifies this write's scope, or `None` if a repeat is presumed to be intended.
 fn repeat_scope(write: &Write) -> Option<Fingerprint> {
     // A write that creates nothing, such as `update_status`, is usually repeated on purpose.
     if write.access != Access::Create {
@@ -129,7 +131,7 @@ fn repeat_scope(write: &Write) -> Option<Fingerprint> {
 /// Whether a single other conversation owns every call of the task, and so reports the task itself.
 fn is_copied_task(writes: &[Write], other_owner: impl Fn(ToolCallIndex) -> Option<ConversationId>) -> bool {
     let Some(first_owner) = other_owner(writes[0].tool_call_index) else { return false };
-    // If a call and its retry have different owners, this may be the only conversation that shows them together.
+    // One owner must have them all. If A owns a call and B owns its retry, perhaps neither shows the two together.
     writes.iter().all(|write| other_owner(write.tool_call_index) == Some(first_owner))
 }
 

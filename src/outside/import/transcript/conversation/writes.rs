@@ -3,6 +3,8 @@
 //! Most tool calls make one write. A command such as `curl -d a=1 URL; curl -d b=2 URL` makes several writes, which
 //! share one result. Each write is a separate request to a service, and is described by a [`Call`] of its own.
 //!
+//! A tool may also run a script, such as `exec "tools.pay(...)"`. Its writes are *guessed* from its source code.
+//!
 //! Many logs have no timestamps, so the position in the conversation, the *step*, serves as a write's time.
 //! Timestamps are stored too, and later replace the steps of a task if all its calls have them.
 
@@ -18,7 +20,8 @@ use crate::import::tool::{ToolUse, response_with_object_id};
 use crate::import::transcript::{EntryOrigin, ToolResult};
 
 impl Conversation {
-    /// Stores the writes that were found in the latest tool call. Returns their range in `self.writes`.
+    /// Stores the writes that were found in the latest tool call, each of which is one `ToolUse`. Returns their range
+    /// in `self.writes`.
     pub(super) fn add_writes(
         &mut self,
         parsed_writes: Vec<ToolUse>,
@@ -76,6 +79,7 @@ impl Conversation {
         });
     }
 
+    /// Gives each write of a tool call its outcome, from the result that they share.
     pub(super) fn end_writes(&mut self, writes: WriteRange, result: &ToolResult, origin: EntryOrigin) {
         // The user is warned about a result that is nested too deeply to read in full.
         if result.is_too_deep {
@@ -110,8 +114,8 @@ impl Conversation {
             if write.is_superseded_guess {
                 continue;
             }
-            // Remember that the write changed something. If the agent now repeats an earlier call, this change may be
-            // its reason.
+            // Remember that the write changed something. In "deploy fails, create a bucket, deploy", the new bucket
+            // may be the reason for the repeat.
             self.changes.success_steps.push(self.current_step);
             self.undos.count_if_undo(&write.tool_name);
         }
