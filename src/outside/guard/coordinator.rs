@@ -26,8 +26,8 @@
 //! 4. That response is *unusable*, so the request stays pending. The coordinator decides on it again, and normally
 //!    answers with a warning.
 //!
-//! A write to an idempotent tool skips all these steps. It is *relayed*: the proxy passes it straight to the server.
-//! The coordinator is still told when it starts and ends, because it may undo an earlier call.
+//! A write to an idempotent tool is safe to repeat, so it is *relayed*: the proxy passes it straight to the server.
+//! The coordinator is only told when that write starts and ends, because it may undo an earlier call.
 //!
 //! The coordinator returns a [`ProxyAction::Send`] only after the journal has recorded it.
 
@@ -62,7 +62,7 @@ struct PendingRequest<Message> {
     client_message: Message,
     /// The tool and the arguments that the client asks for.
     incoming: NewRequest,
-    /// When the client is presumed to give up. If it disconnects, this moves into the past, as if it had timed out.
+    /// When the client is presumed to give up. If the client disconnects, the deadline is set to a past time.
     client_deadline: Timestamp,
     /// Keeps a passed deadline from being reported to the journal twice.
     is_deadline_handled: bool,
@@ -188,7 +188,7 @@ impl<Message: Clone> Coordinator<Message> {
         });
         let step = match committed {
             Ok(step) => step,
-            // If the journal fails, a request that already waits for a call goes on waiting. Any other is refused.
+            // The journal has failed. A request that waits for a call can still get its response, so it keeps waiting.
             Err(_) if pending.binding.is_some() => AdmissionStep::Wait,
             Err(error) => {
                 AdmissionStep::Reply(ReplyContent::JournalUnavailable(error.to_string()), ClientLearns::NothingToRecord)
@@ -255,21 +255,22 @@ impl<Message: Clone> Coordinator<Message> {
         state: State,
         response: Option<&str>,
     ) -> Vec<PendingRequest<Message>> {
-        let requests_to_answer = self.pending.extract_if(.., |pending| {
-            let Some(binding) = &mut pending.binding else { return false };
+        let gets_reply = |pending: &mut PendingRequest<Message>| {
+            let Some(binding) = pending.binding else { return false };
+            let is_response_unusable = response.is_some() && !binding.can_use_response(state);
             // A success ends the wait of all the call's requests. An error from send 1 does not end a wait for send 2.
-            if !binding.is_wait_ended_by(send_id, state) {
-                return false;
-            }
+            binding.is_wait_ended_by(send_id, state) && !is_response_unusable
+        };
+        let requests_to_answer = self.pending.extract_if(.., gets_reply).collect();
 
-            let is_response_unusable = response.is_some() && !binding.is_allowed_to_receive(state);
-            if is_response_unusable && binding.role == RequestRole::Sender {
-                // The request is no longer in flight, so `advance` must stop skipping it.
+        // If a sender's wait has ended without a reply, its response was unusable, which happens only after a resend.
+        // Change its role, so that it no longer counts as in flight.
+        for binding in self.pending.iter_mut().filter_map(|pending| pending.binding.as_mut()) {
+            if binding.role == RequestRole::Sender && binding.is_wait_ended_by(send_id, state) {
                 binding.role = RequestRole::ResentWithoutUsableResponse;
             }
-            !is_response_unusable
-        });
-        requests_to_answer.collect()
+        }
+        requests_to_answer
     }
 
     /// Records that a relayed write is about to be sent, or has ended. That write may undo earlier calls, so their

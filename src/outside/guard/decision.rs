@@ -167,7 +167,8 @@ impl DecisionInput<'_> {
     }
 
     /// Whether `earlier` is certainly another client's call. Other environment variables alone do not prove that,
-    /// because a client may restart with new ones. But a client that still waits for its call has not restarted.
+    /// because a client may restart with new ones. But a client that still waits for its call has not restarted, so a
+    /// request with other variables must come from another client.
     fn is_from_someone_else(&self, earlier: &EarlierCall) -> bool {
         let earlier_client_still_waits =
             earlier.is_awaited_by_client && matches!(earlier.current_state, State::Running | State::BackgroundTask);
@@ -177,9 +178,12 @@ impl DecisionInput<'_> {
     fn is_from_other_environment(&self, record: &Record) -> bool {
         !record.has_environment(&self.client.environment)
     }
+}
 
+// The rules in the child modules share these questions about an earlier call.
+impl DecisionInput<'_> {
     /// Whether a request other than the new request waits for the result of `earlier`.
-    fn is_other_request_waiting(&self, earlier: &EarlierCall) -> bool {
+    fn is_earlier_request_waiting(&self, earlier: &EarlierCall) -> bool {
         // After a `Join`, the request that waits for the call is the new request itself, which does not count.
         let is_awaited_by_new_request = self.already_awaited_call == Some(earlier.record.id);
         earlier.is_awaited_by_client && !is_awaited_by_new_request
@@ -210,7 +214,7 @@ pub(super) struct NewRequest {
     pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. If the client gave none, this is `generated_key`. `None` if the tool takes no key.
     pub(super) key: Option<String>,
-    /// A fresh key that the guard has generated. It also replaces a client's key that has twice had no effect.
+    /// A fresh key that the guard has generated. It also replaces a key under which two sends had no effect.
     pub(super) generated_key: Option<String>,
     /// When the request reached the guard. A result or a warning delivered after this time cannot have influenced it.
     pub(super) arrived_at: Timestamp,

@@ -85,9 +85,8 @@ pub(super) struct Record {
     pub(super) answer_digests: Option<String>,
     /// The idempotency key, as JSON. If the guard resends the call, it uses this key again.
     pub(super) key: Option<String>,
-    /// Whether `key` was taken over from a call that a person found to have had no effect. A key gets only one such
-    /// second chance, because the service may be replaying an error that it has stored under the key. After that, the
-    /// guard uses another key.
+    /// Whether a person has already found once that a send under `key` had no effect. After a second such finding, the
+    /// guard uses another key, because the service may be replaying a stored error.
     pub(super) has_key_failed_before: bool,
     /// The client's working directory. Old journals did not store it.
     pub(super) directory: Option<DirectoryId>,

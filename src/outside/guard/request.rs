@@ -13,7 +13,7 @@ use retryscope_core::model::key::hex;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use self::raw_json::{canonical, member, members, with_member};
+use self::raw_json::{canonical, with_member};
 use super::decision::{AnswerDigests, NewRequest};
 use super::options::Options;
 use super::record::{Timestamp, now};
@@ -80,13 +80,13 @@ impl ToolRequest {
 
     /// The form in which the guard compares this request with earlier calls.
     pub(super) fn to_new_request(&self, options: &Options) -> NewRequest {
-        let params = member(&self.message.text, "params").and_then(members).unwrap_or_default();
+        let params = raw_json::member(&self.message.text, "params").and_then(raw_json::members).unwrap_or_default();
         let text = params.get("arguments").copied().filter(|text| *text != "null").unwrap_or("{}");
         // Arguments that are not an object, such as `[1]`, count as one nameless argument. The server will reject them,
         // but they still need a digest of their own.
-        let arguments = members(text).unwrap_or_else(|| [(String::new(), text)].into());
+        let arguments = raw_json::members(text).unwrap_or_else(|| [(String::new(), text)].into());
 
-        // The guard generates a key, in case the client has sent none.
+        // The generated key is used if the client has sent none, or if two sends under the client's key had no effect.
         let generated_key = self.tool.key_argument.as_ref().map(generate_key);
         let identity_names = options.identity_arguments(self.tool_name());
 
@@ -121,7 +121,7 @@ impl ToolRequest {
 
     fn line_for_server_with_key(&self, id: &Value, arguments: &str, key: &str) -> Option<String> {
         let arguments = with_member(arguments, self.key_name.as_deref()?, key)?;
-        let params = with_member(member(&self.message.text, "params")?, "arguments", &arguments)?;
+        let params = with_member(raw_json::member(&self.message.text, "params")?, "arguments", &arguments)?;
         let request = with_member(&self.message.text, "params", &params)?;
         with_member(&request, "id", &id.to_string())
     }

@@ -8,6 +8,7 @@
 //! |---|---|---|
 //! | had no effect | `SendAsNewWrite` | `Send` it as a new write |
 //! | is still running | `Join` | `Join` call 7, `Wait` until it ends, and `Reply` with its response |
+//! | is still running, but `delete(a)` followed | `Join` | `Join` call 7, `Wait` until it ends, and decide again |
 //! | has succeeded | `Replay` | `Reply` with the stored response |
 //! | has succeeded, but `delete(a)` followed | `WithholdAndWarn` | `Reply` with a warning that this may be a repeat |
 //! | has an unknown outcome | `RefuseUntilResolved` | `Reply` that a person must check call 7 |
@@ -36,7 +37,8 @@ pub(super) enum AdmissionStep {
     Join(CallBinding),
     /// Send these arguments and this key to the server, and let the request wait for the response.
     Send { binding: CallBinding, arguments: String, key: Option<String> },
-    /// Reply to the client. Once the reply is written, the journal records what the client has learned.
+    /// Reply to the client. Once the reply is written, the journal records what the client has learned, such as
+    /// "call 7 has succeeded".
     Reply(ReplyContent, ClientLearns),
 }
 
@@ -62,7 +64,8 @@ pub(super) fn next_step<Message>(
         AdmissionStep::Reply(ReplyContent::RefusedUntilResolved(_) | ReplyContent::WithheldWithWarning(_), _)
     );
     if is_turned_down && let Some(binding) = request.binding {
-        // The request stops waiting without its call's result. The journal records that as if the client had given up.
+        // The request has waited for call 7, but gets a warning or a refusal instead of its result. Record that the
+        // request no longer waits, with the same update as when a client gives up.
         journal.update(&binding.gave_up_update())?;
     }
     Ok(step)
@@ -126,6 +129,7 @@ impl<Message> Admission<'_, Message> {
         let find = |id| find_call(&earlier_calls, id);
         match self.decision_input().decide(&earlier_calls) {
             Decision::Wait => Ok(AdmissionStep::Wait),
+            // `predecessors` says from which of the earlier calls, if any, the write inherits a key or warnings.
             Decision::SendAsNewWrite(predecessors) => self.record_new_write(predecessors, &earlier_calls),
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing),

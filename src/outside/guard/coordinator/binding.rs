@@ -61,7 +61,7 @@ impl CallBinding {
     }
 
     /// Whether the request may be answered with the response that ended the call in `state`.
-    pub(super) fn is_allowed_to_receive(self, state: State) -> bool {
+    pub(super) fn can_use_response(self, state: State) -> bool {
         if self.sharing == ResultSharing::Allowed {
             return true;
         }

@@ -58,7 +58,7 @@ impl<Message: Clone> Coordinator<Message> {
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, receipt.update_if_discarded());
     }
 
-    /// Takes a cancellation, and returns whether the coordinator knows its request. Afterwards,
+    /// Handles a cancellation, and returns whether the coordinator knows its request. Afterwards,
     /// [`Self::is_stopped_by_person`] says whether to cancel the call at the server too.
     pub(in crate::guard) fn cancel(
         &mut self,
@@ -130,11 +130,12 @@ impl<Message: Clone> Coordinator<Message> {
         call: CallId,
         now: Timestamp,
     ) -> bool {
+        // A request still wants the result, so the call must not be cancelled at the server.
         if self.is_awaited(call, now) {
             return false;
         }
         let selector = RecordSelector::Call(call);
-        // This only reads. But a transaction first retries any updates that failed earlier, so it must be durable.
+        // Every transaction first retries any updates that failed earlier. The durability is for those updates.
         match self.transaction(store, Durability::SurvivesPowerLoss, |table| table.find(&selector)) {
             Ok(record) => record.is_some_and(|record| record.state == State::Stopped),
             // A broken journal must not keep a person from stopping a call, so look among the uncommitted updates.
@@ -208,7 +209,8 @@ fn may_be_timeout(reason: CancellationReason, deadline: Timestamp, now: Timestam
     reason == CancellationReason::TimeoutOrBrokenConnection || now >= deadline
 }
 
-/// A client has cancelled a request whose reply was already written. Returns whether to count that reply as dropped.
+/// A client has cancelled a request whose reply was already written. Returns whether to record that the client has
+/// dropped that reply.
 fn must_mark_result_unseen(
     reason: CancellationReason,
     receipt: &ReplyReceipt,

@@ -80,7 +80,8 @@ pub(in crate::guard) enum CancellationReason {
     /// A text that an SDK sends only if its caller got no result, such as "caller cancelled". A cancellation without
     /// any text is treated in the same way.
     CallerGotNoResult,
-    /// Any other text, such as `AbortError`. Some clients send this even after they have read the reply.
+    /// Any other text, such as `AbortError`. It differs from `CallerGotNoResult` only after a reply, because some
+    /// clients send this text even if they have read that reply.
     Other,
 }
 
@@ -212,7 +213,8 @@ impl ReplyReceipt {
 
     /// The journal update for a reply that the client has discarded. It marks the result as not seen.
     ///
-    /// A discarded warning needs no update. It stays recorded, so that a client cannot be warned for ever.
+    /// A warning needs no update. If it was late, it was never recorded. If it was in time, it stays recorded, so that
+    /// a client cannot be warned for ever.
     pub(super) fn update_if_discarded(&self) -> Option<JournalUpdate> {
         let ClientLearns::CallResult { selector, request_number, .. } = &self.client_learns else {
             return None;

@@ -23,8 +23,8 @@ pub(in crate::guard) struct WithholdReason {
 pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     ClientWarnedOnce,
-    /// The client has had a second warning, because the first came after its timeout and may never have been read. The
-    /// coordinator puts this in place of `ClientWarnedOnce` when it builds a late warning.
+    /// The client has had a second warning, because the first came after its timeout and may never have been read.
+    /// This file never returns this variant. It is chosen later, when the guard builds the warning.
     ClientWarnedTwice,
     /// The earlier call has ended.
     EarlierCallEnds,
@@ -102,26 +102,27 @@ impl DecisionInput<'_> {
                 return true;
             }
             // A rewording is suspected until the end of the warning period, 10 minutes after the client got the reply.
-            // If the client never got the reply, there is no such end.
+            // If the client never got the reply, the end is `None`, and the doubt remains.
             return record.warning_period_ends_at.is_none_or(|end| self.new_request.arrived_at < end);
         }
 
         if let Some(seen_at) = record.client_saw_result_at {
             // The client has the result now. But it may have given up, and made the new request, before the result
             // came.
-            return record.client_may_have_given_up && self.new_request.arrived_at < seen_at;
+            let was_requested_before_result = self.new_request.arrived_at < seen_at;
+            return record.client_may_have_given_up && was_requested_before_result;
         }
 
-        // The client has no result yet. That is normal while its first request still waits. But the client may have
+        // The client has no result yet. That is normal while its earlier request still waits. But the client may have
         // timed out, or its request may have been lost when a guard crashed.
-        record.client_may_have_given_up || !self.is_other_request_waiting(earlier)
+        record.client_may_have_given_up || !self.is_earlier_request_waiting(earlier)
     }
 
     /// Whether a repeat may be a retry, although the earlier call's outcome is not in doubt.
     fn is_suspicious_repeat(&self, earlier: &Record) -> bool {
         if self.client_saw_result_before_request(earlier) {
-            // After "sent", the client wants a second email. But in the 10 minutes after an error such as "disk full",
-            // it is probably retrying.
+            // In the warning period after an error such as "disk full", the client is probably retrying. A timely
+            // "sent" starts no such period, because a client that asks again then wants a second email.
             return self.is_in_warning_period(earlier);
         }
         // The repeat came before the client had the first result, so it may be an early retry. But if the two calls

@@ -59,7 +59,7 @@ impl DecisionInput<'_> {
         if !earlier.current_state.has_replayable_result() || means_new_write {
             return None;
         }
-        if self.is_other_request_waiting(earlier) {
+        if self.is_earlier_request_waiting(earlier) {
             // "Created" is being delivered to the first request right now. The journal does not yet show whether the
             // client read it before asking again, so decide once the delivery is recorded.
             return Some(Decision::Wait);

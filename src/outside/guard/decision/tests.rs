@@ -10,7 +10,7 @@
 //! | `Resend` | is sent under call 7's key |
 //! | `Join` | is not sent, but waits for call 7's result |
 //! | `Replay` | gets call 7's stored result |
-//! | `Wait` | is decided later |
+//! | `Wait` | is held while call 7 runs, because its result may make a warning unnecessary |
 //! | `WithholdAndWarn` | gets a warning about call 7 |
 //! | `RefuseUntilResolved` | is turned down until a person has checked call 7 |
 //!
@@ -320,7 +320,8 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
 }
 
 /// A call whose client has read only "Error executing tool". Like "disk full", that reply starts a warning period.
-/// Unlike "disk full", it may hide a timeout, so the client still does not know what happened.
+/// Unlike "disk full", it may hide a timeout, so the client still does not know what happened. That is why
+/// `client_saw_result_at` stays unset.
 fn delivered_error_without_cause(warning_period_end: Timestamp) -> EarlierCall {
     with_record_change(call_whose_client_lacks_outcome(State::ErrorWithoutCause), |record| {
         record.warning_period_ends_at = Some(warning_period_end);

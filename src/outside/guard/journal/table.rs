@@ -52,6 +52,7 @@ impl CallsTable<'_> {
     pub(super) fn delete_finished_calls_on_exit(&self, exiting_process: GuardProcessId, now: Timestamp) -> Result<()> {
         let soon = now + FINISHED_CALL_RETENTION;
         let statement = concat!(
+            // A call that expires within those 10 seconds has finished, and nothing needs it for longer.
             "DELETE FROM calls WHERE expires_at <= ?",
             // `waiter` is the guard process that got the call's latest request. Once it exits, nobody can cancel.
             " AND waiter = ?",
@@ -142,7 +143,8 @@ impl JournalTable for CallsTable<'_> {
             return Ok(());
         }
         // For example, `SET state = ?, seen_at = ?`.
-        let statement = format!("UPDATE calls SET {} = ? WHERE id = ?", columns.join(" = ?, "));
+        let assignments = columns.join(" = ?, ") + " = ?";
+        let statement = format!("UPDATE calls SET {assignments} WHERE id = ?");
         self.execute(&statement, params_from_iter(values.into_iter().chain([record.id.into()])))
     }
 

@@ -68,7 +68,7 @@ struct Rewriter<'a> {
     dialect: Dialect,
     /// Whether the schema has a keyword such as `not`, which turns a failed check into a pass.
     /// The validator fails a check that it cannot decide, such as `multipleOf` on a huge number. With such a keyword,
-    /// that could cause a false pass.
+    /// that could cause a false pass, so the validator reports the whole result as undecidable instead.
     has_negation: bool,
 
     /// The root and the children found so far. The copy of the schema at index 1 is `#/$defs/1`.
@@ -154,12 +154,15 @@ impl<'a> Rewriter<'a> {
     /// Copies the value of a keyword, with any schemas in it.
     fn copy_keyword_value(&mut self, kind: KeywordKind, value: &'a Value, depth: usize) -> Option<Value> {
         match (kind, value) {
+            // A list of schemas, as for `allOf`.
             (KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas, Value::Array(schemas)) => {
                 schemas.iter().map(|schema| self.copy_subschema(kind, schema, depth)).collect()
             }
+            // One schema, as for `not` or `items`.
             (KeywordKind::SameValueSchemas | KeywordKind::ChildSchemas, schema) => {
                 self.copy_subschema(kind, schema, depth)
             }
+            // A map from names to schemas, as for `properties`.
             (KeywordKind::Dependencies | KeywordKind::NamedChildSchemas, Value::Object(members)) => {
                 let mut copy = Map::new();
                 for (name, member) in members {
@@ -168,6 +171,7 @@ impl<'a> Rewriter<'a> {
                 }
                 Some(copy.into())
             }
+            // Plain data, as for `minimum`, or a malformed value such as `"properties": 1`.
             (KeywordKind::Literal | KeywordKind::Dependencies | KeywordKind::NamedChildSchemas, literal) => {
                 self.copy_literal(literal)
             }

@@ -9,6 +9,7 @@
 //! | The client reads | An identical request gets a warning | A reworded request gets a warning |
 //! |---|---|---|
 //! | "sent" | Never | Never |
+//! | "sent", but only after its timeout | During the period | Never |
 //! | A clear error: "disk full" | During the period | Never |
 //! | A vague error: "Error executing tool" | During and after the period | During the period |
 //!
@@ -56,8 +57,9 @@ impl Record {
         }
     }
 
-    /// Whether a success reached the client only after its presumed timeout, and still has its warning period.
+    /// Whether a success reached the client only after its presumed timeout, and is still marked as late.
     pub(in crate::guard) fn client_saw_success_late(&self) -> bool {
+        // A success gets a warning period only if it was late, so that period serves as the mark.
         self.state == State::Succeeded && self.client_saw_result_at.is_some() && self.warning_period_ends_at.is_some()
     }
 

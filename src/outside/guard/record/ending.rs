@@ -51,9 +51,10 @@ impl Record {
             self.set_task_lifetime(*lifetime_micros);
         }
 
-        // Earlier warnings did not describe this outcome, so the next repeat needs a new one. The exception is a tool
-        // whose own reply says "Still running". The model then polls by repeating its request, and is warned only once.
-        if self.state != State::RepliedStillRunning {
+        // After "Still running", the model polls by repeating its request, and should be warned only once.
+        let is_polling = self.state == State::RepliedStillRunning;
+        if !is_polling {
+            // Earlier warnings did not describe this outcome, so the next repeat needs a new one.
             self.forget_repeat_warnings();
         }
         // Until the client has seen this result, an identical request counts as a retry, and not as a new write.
@@ -63,7 +64,8 @@ impl Record {
     /// The state that matches the outcome, or `Unknown` if a person must check the call before it is repeated.
     const fn state_after(&self, outcome: &SendOutcome) -> State {
         let needs_person = match outcome {
-            // The server has done the work, or is still doing it.
+            // The server has done the work, or is still doing it. That includes a malformed success, on which the
+            // client's SDK may throw.
             SendOutcome::Success
             | SendOutcome::SuccessButSdkMayThrow
             | SendOutcome::RepliedStillRunning
@@ -73,7 +75,8 @@ impl Record {
             SendOutcome::Failed | SendOutcome::ReadsLikeTimeout | SendOutcome::ErrorWithoutCause => {
                 self.needs_person_instead_of_warning()
             }
-            // These need a person only after a resend. If send 2 is rejected, send 1 may still have taken effect.
+            // These need a person only after a resend. For example, if send 2 is rejected, send 1 may still have
+            // taken effect.
             SendOutcome::Rejected | SendOutcome::NeedsInput | SendOutcome::Stopped => self.is_resent,
             SendOutcome::Unknown => true,
         };
@@ -89,12 +92,15 @@ impl Record {
         if self.state != State::Running {
             return false;
         }
+
         // A's client presses Stop, but B's client is still waiting.
-        if stopping_guard != self.latest_request_process && self.has_open_request() {
+        let other_guard_has_latest_request = self.latest_request_process != stopping_guard;
+        if other_guard_has_latest_request && self.has_open_request() {
             return false;
         }
         // B's client presses Stop. No client has given up so far, so A's client is presumably still waiting.
-        if stopping_guard != self.sending_process && !self.client_may_have_given_up {
+        let other_guard_sent_call = self.sending_process != stopping_guard;
+        if other_guard_sent_call && !self.client_may_have_given_up {
             return false;
         }
         true

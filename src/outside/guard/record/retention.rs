@@ -63,8 +63,8 @@ impl Record {
             State::Failed | State::ErrorWithoutCause | State::ReadsLikeTimeout => false,
             // The user has pressed Stop. A warning is normally enough, but options such as `--strict` demand a person.
             State::Stopped => self.needs_person_instead_of_warning(),
-            // The server has responded without an error, and will send nothing more. Only `--strict` then blocks other
-            // calls to the tool, until the client has seen that response.
+            // The server's final response is "sent", a malformed success, or "Still running". Only `--strict` then
+            // blocks other calls to the tool, until the client has seen that response.
             State::Succeeded | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
                 self.is_strict && self.client_saw_result_at.is_none()
             }
@@ -78,7 +78,8 @@ impl Record {
         if self.state == State::Rejected {
             return LONG_AGO;
         }
-        // After a vague reply, the record is compared for as long as it exists.
+        // After a vague reply, the record is compared for as long as it exists. Such a reply also starts a warning
+        // period, so this check must come before the next one.
         if self.state.may_hide_timeout() {
             return END_OF_TIME;
         }

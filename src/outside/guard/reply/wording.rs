@@ -18,10 +18,12 @@
 //! | `ClientWarnedOnce` | The new call may be a retry. This is the usual case. |
 //! | `ClientWarnedTwice` | The first warning comes after the client's timeout, and may never be read. |
 //! | `EarlierCallEnds` | The server is still working on the same call. |
-//! | `ResolvedByPerson` | `--strict` or `--identity` demands a person's check. |
+//! | `ResolvedByPerson` | `--strict` or `--identity` demands a person's check, even if the outcome is known. |
 //! | `Forever` | `--identity` allows only one effect, and a person has confirmed that effect. |
 //!
 //! With `--identity`, the user names the arguments that identify an operation, which may then run only once.
+//!
+//! A call's *directory* is the working directory of its guard. Another directory may belong to another project.
 
 use std::fmt::Write as _;
 use std::path::Path;

@@ -45,6 +45,7 @@ impl<Message> Admission<'_, Message> {
             Some(continued) => self.continue_call(&continued.record, &mut record)?,
         }
 
+        // `Allowed` lets this request receive the result of the call, which it has started itself.
         let binding = CallBinding::new(&record, RequestRole::Sender, ResultSharing::Allowed);
         Ok(AdmissionStep::Send { binding, arguments: incoming.arguments.clone(), key: record.key })
     }
@@ -75,8 +76,8 @@ impl<Message> Admission<'_, Message> {
         record.latest_send_number = continued.latest_send_number;
         record.latest_request_number = continued.latest_request_number;
 
-        // If a person had to check the call, its client may have timed out. With this flag, even a request with other
-        // arguments counts as a possible retry, until the client has seen the result.
+        // If a person had to check the call, its client may have timed out, so the model may reword its retry. Until
+        // the client has seen the result, the flag below makes even other arguments count as a possible retry.
         let was_checked_by_person = continued.state == State::NotApplied;
         if was_checked_by_person {
             record.client_may_have_given_up = true;
@@ -91,7 +92,8 @@ impl<Message> Admission<'_, Message> {
     fn begin_write(&mut self, record: &mut Record) -> Result<()> {
         record.begin_request(self.settings.client.process, self.request.client_deadline);
         record.begin_send(self.settings.client.process);
-        // This write may undo earlier ones, so their stored results must no longer be replayed to retries.
+        // This write may undo earlier ones, so their results must no longer be replayed. After `create(a)` and
+        // `delete(a)`, the stored "created" must not answer another `create(a)`.
         self.journal.mark_all_results_outdated()
     }
 
@@ -115,7 +117,7 @@ impl<Message> Admission<'_, Message> {
 
 /// Replaces the request's own key in `record` with the key of the `continued` call, unless that key has failed twice.
 ///
-/// A key *fails* each time that a person finds that its call had no effect. After two failures, the service may be
+/// A key has *failed* if it was sent, and a person then found no effect. After two failures, the service may be
 /// replaying an error that it has stored under the key, so only another key can get through.
 fn choose_key(record: &mut Record, continued: &Record, incoming: &NewRequest) {
     // Some tools take no idempotency key.

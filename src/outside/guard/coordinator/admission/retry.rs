@@ -29,14 +29,16 @@ impl<Message> Admission<'_, Message> {
     pub(super) fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
         let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
 
-        // `Replay` adds the note "This call was not sent" to the response, and `ServerResponse` adds nothing. The note
-        // would be false if the guard has already tried `resend` for this very request.
+        // A `Replay` tells the client "This call was not sent". That is false in one case: the guard has resent this
+        // request, could not use the response at once, and is now deciding on the request a second time.
         let was_request_sent = self.request.is_sender_of(binding.send_id);
         let answer = match self.journal.payload(earlier.record.id)?.response {
             Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
             response => ReplyContent::Replay(binding.call_label(), response),
         };
-        Ok(AdmissionStep::Reply(answer, binding.what_client_learns(earlier.current_state)))
+        // Once the reply is written, the journal will record that this result has reached the client.
+        let delivered_result = binding.what_client_learns(earlier.current_state);
+        Ok(AdmissionStep::Reply(answer, delivered_result))
     }
 
     /// Records that this request now waits for the call's result, in place of the previous request. Returns the link
@@ -50,7 +52,7 @@ impl<Message> Admission<'_, Message> {
             record.client_may_have_given_up = true;
 
             // If the call is still running, the server must respond by this deadline, or the outcome counts as unknown.
-            // A further retry cannot extend the deadline.
+            // An earlier deadline stays, so that retries cannot keep extending it.
             let server_deadline = self.settings.response_overdue_at(self.now);
             record.response_overdue_at = record.response_overdue_at.min(server_deadline);
         }
@@ -67,7 +69,7 @@ impl<Message> Admission<'_, Message> {
         // The client has asked again without having an outcome, so assume that it has given up on its first request.
         record.client_may_have_given_up = true;
 
-        // This call's result: if it is outdated or too old, a later request that joins the call must not get it.
+        // If this call's result is outdated or too old, keep it from any later request that joins the call.
         if sharing == ResultSharing::Denied || self.is_too_old_to_share(earlier) {
             record.mark_result_outdated();
         }
@@ -75,7 +77,7 @@ impl<Message> Admission<'_, Message> {
         record.begin_request(self.settings.client.process, self.request.client_deadline);
         record.begin_send(self.settings.client.process);
 
-        // Other calls' results: they all become outdated, because this send may take effect and undo those calls.
+        // This send may take effect and undo other calls, so all their results become outdated.
         self.journal.mark_results_outdated_except(Some(record.id))?;
 
         self.journal.save(&record)?;

@@ -7,13 +7,12 @@
 //! 2. It loses no write. So it never answers with the result of a call that another write may have undone.
 //! 3. If nothing has gone wrong, it delays no request, and needs no person.
 //!
-//! Each client has its own guard, but the guards record their calls and warnings in one shared journal. Two guards with
-//! different *environment* variables may serve two databases, so neither may use the other's results. But if a call's
-//! outcome is in doubt, both guards warn about a repeat, because its client may have restarted with other variables.
+//! A client can ask for two things, here called "light on" and "light off". A guard does not understand arguments.
+//! If "light on" times out, it takes even "light off" for a possible rewording, and answers with a warning.
 //!
-//! A [`Setup`] describes the guards' options and the server's behaviour. `World::new(promised, actual)` starts guards
-//! with the setup `actual`, and judges them by the setup `promised`. A test applies a few events to that world, and
-//! [`explore`] then searches everything that can follow.
+//! A [`Setup`] describes the guards' options and the server's behaviour. Each test has two setups: the guards really
+//! run with `actual`, but the checker expects them to behave like `promised`. A test applies a few events to its
+//! [`World`], and [`explore`] then searches everything that can follow.
 //!
 //! Requests are numbered from 0. So are *open sends*, the messages to the server that have no response yet.
 
@@ -33,13 +32,12 @@ pub(super) enum Defect {
     /// The guard reuses a result although another write *ended* later. A slow "light on" ends after "light off", and
     /// the guard still answers a retry of "light off" with the stored success.
     ReplaysAfterOtherWriteEnded,
-    /// The guard counts a warning that answered other arguments. "Light on" has an unclear outcome, and "light off"
-    /// gets a warning. The guard then sends a second "light on", which needed a warning of its own.
-    CountsWarningToOtherArguments,
-    /// The guard sends a retry, although it has only warned a client in another environment.
-    CountsWarningInOtherEnvironment,
+    /// The guard sends an identical retry, although only a request with other arguments has got a warning.
+    AcceptsWarningToOtherArguments,
+    /// The guard sends a retry, although it has only warned a client with other environment variables.
+    AcceptsWarningInOtherEnvironment,
     /// The guard sends a retry, although its warning came after the client had timed out.
-    CountsLateWarning,
+    AcceptsLateWarning,
     /// A retry stays blocked even after a warning.
     ForgetsWarnings,
 }
@@ -99,7 +97,8 @@ fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
 
 #[test]
 fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
-    // The two clients use different databases, but their guards behave as if there were only one.
+    // Each client has its own guard, and the guards share one journal. Here, the clients' environment variables name
+    // two different databases. But the guards miss that difference, and wrongly use each other's results.
     let actual = Setup { requests_max: 2, guard_count: 2, ..DEFAULT };
     let promised = Setup { has_two_environments: true, ..actual };
     let mut world = World::new(promised, actual);
@@ -116,13 +115,14 @@ fn the_exploration_finds_a_guard_that_takes_two_environments_for_one() {
     assert!(loss.starts_with("a write was lost"), "{loss}");
 }
 
-/// The server answers the first request with a text such as "Request timed out". The next request needs a
-/// warning even if it has other arguments, because it may be a reworded retry.
+/// The server answers the first request with a text such as "Request timed out". The light may be on or not, so the
+/// next request needs a warning.
 const POSSIBLE_TIMEOUT: [Event; 2] =
     [LIGHT_ON, Event::Respond { open_send: 0, response: ResponseKind::ReadsLikeTimeout }];
 
 /// Applies the events in `start`, and searches everything that can follow. The search must pass without the defect.
-/// With the defect, it must fail with a message that starts with `problem`.
+/// With the defect, it must fail with a message that starts with `problem` or with [`RETRY_WAS_SENT`]. One defect can
+/// cause both violations, and the search reports whichever it reaches first.
 fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     let explore_with = |planted_defect| {
         let mut world = World::new(setup, Setup { planted_defect, ..setup });
@@ -131,44 +131,44 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
     };
     explore_with(None).unwrap();
     let violation = explore_with(Some(defect)).unwrap_err();
-    // A defect may also let a possible retry through without a warning. The search stops at its first violation, so
-    // accept that message too.
     assert!(violation.starts_with(problem) || violation.starts_with(RETRY_WAS_SENT), "{defect:?}: {violation}");
 }
 
 #[test]
-fn the_exploration_finds_a_guard_that_counts_a_warning_to_other_arguments() {
+fn the_exploration_finds_a_guard_that_accepts_a_warning_to_other_arguments() {
     // This server reports every timeout as it does in `POSSIBLE_TIMEOUT`: in the text of an ordinary result.
     let setup = Setup { returns_timeouts_as_results: true, ..DEFAULT };
-    assert_found(Defect::CountsWarningToOtherArguments, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
+    // The search must find the rest. "Light off" gets a warning. The guard then sends a second "light on", although an
+    // identical retry needs a warning of its own.
+    assert_found(Defect::AcceptsWarningToOtherArguments, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
 }
 
+/// Two guards record their warnings in one journal. Each must recognise which of them went to its own client.
 #[test]
-fn the_exploration_finds_a_guard_that_counts_a_warning_in_another_environment() {
+fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment() {
     let setup = Setup { guard_count: 2, has_two_environments: true, ..DEFAULT };
     let start = [
         LIGHT_ON,
         // A person presses the client's Stop button. The write may have taken effect, so a retry needs a warning.
         Event::PersonStops { request: 0 },
-        // Restart guard 0, so that the defect can show. Until then, it counts only the warnings of its own process.
-        // Afterwards, it must tell from a warning's environment whether that warning went to its client.
+        // Guard 0 recognises its own warnings by its process ID. A restart changes that ID, so the guard must compare
+        // environment variables instead. The defect is in that comparison.
         Event::Crash { guard: 0 },
     ];
-    // The search must find the rest. Client 1 makes the same request, and guard 1 warns it. Client 0 then retries, and
-    // guard 0 sends that retry, although client 0 has never been warned.
-    assert_found(Defect::CountsWarningInOtherEnvironment, setup, &start, "an operation was repeated");
+    // The search must find the rest. Client 1 asks for "light on", which looks like a retry, and gets a warning. Client
+    // 0 then retries, and guard 0 sends that retry, although client 0 has never been warned.
+    assert_found(Defect::AcceptsWarningInOtherEnvironment, setup, &start, "an operation was repeated");
 }
 
-/// A reply is late if it comes after the client's timeout. `DEFAULT` counts a late *result* as read. But a late
-/// *warning* must never count as read, because that would let a duplicate through.
+/// A warning is *late* if it comes after the client's timeout. It may never be read, so the guard must warn again.
 #[test]
-fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
+fn the_exploration_finds_a_guard_that_accepts_a_late_warning() {
     let start = [
         // "Light on" keeps running, while "light off" succeeds. So the result of "light on" must not be reused.
         LIGHT_ON,
         LIGHT_OFF,
         Event::Respond { open_send: 1, response: ResponseKind::Success },
-        // The client asks for "light on" a second time. The guard holds that request until the first one ends.
+        // The client asks for "light on" again. The guard will warn it, but only once the first "light on" ends.
         LIGHT_ON,
         // Both "light on" requests time out. The client cancels the first, and silently abandons the second.
         Event::CancelOnTimeout { request: 0 },
@@ -176,7 +176,7 @@ fn the_exploration_finds_a_guard_that_counts_a_late_warning() {
     ];
     // The search must find the rest. The first "light on" ends, and the second gets a warning that nobody reads. The
     // client asks a third time, and the guard sends that request as if the client had been warned.
-    assert_found(Defect::CountsLateWarning, Setup { requests_max: 4, ..DEFAULT }, &start, "an operation was repeated");
+    assert_found(Defect::AcceptsLateWarning, Setup { requests_max: 4, ..DEFAULT }, &start, "an operation was repeated");
 }
 
 #[test]

@@ -68,10 +68,10 @@ impl JournalTable for MemoryJournal {
             match self.defect {
                 // `is_repeat` says that the warned request had the same arguments as the call. Only such a warning
                 // should let an identical retry through. With this defect, any warning does.
-                Some(Defect::CountsWarningToOtherArguments) => warning.is_repeat = true,
+                Some(Defect::AcceptsWarningToOtherArguments) => warning.is_repeat = true,
                 // The guard tells clients apart by their environment variables. With this defect, a retry gets through
                 // even if the only warning went to another client.
-                Some(Defect::CountsWarningInOtherEnvironment) => warning.has_other_environment = false,
+                Some(Defect::AcceptsWarningInOtherEnvironment) => warning.has_other_environment = false,
                 _ => {}
             }
         }

@@ -72,7 +72,7 @@ impl ResponseKind {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum RequestStatus {
     Waiting,
-    /// The reply is on its way. The checker lets the client time out and drop it, until the next request is made.
+    /// The reply is on its way. Until the next request is made, the client can still time out and drop the reply.
     JustAnswered,
     /// The client gave up without saying so.
     TimedOut,
@@ -181,8 +181,8 @@ impl Observer {
         let environment = self.environment(guard);
         if let Some(index) = self.write_recognised_by_key(key.as_deref(), environment) {
             self.writes[index].requests_received += 1;
-            // The tool does not run again, but the guard cannot know that. So the observer demands the same caution as
-            // if it had run: the guard must stop reusing the results of other calls.
+            // The tool does not run again, but the guard must assume that the tool did run, and may have undone other
+            // calls. So the guard must stop reusing their results.
             self.mark_other_calls_outdated(self.writes[index].call);
             return Ok(index);
         }

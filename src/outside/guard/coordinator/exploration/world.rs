@@ -2,7 +2,8 @@
 //! search, and applies an [`Event`] to it.
 //!
 //! A [`World`] plays the clients, the server and the person around real [`Coordinator`]s, which make the guards'
-//! decisions. It reports everything to an [`Observer`], which returns an error if a guard breaks a promise.
+//! decisions. It reports everything to an [`Observer`], which knows what the guards have promised. If a guard breaks
+//! a promise, applying the event returns an error.
 //!
 //! Up to two guards run side by side, one for each client. They may have different working directories, as for two
 //! projects, or different environment variables, as for two databases.
@@ -50,6 +51,11 @@ static ENVIRONMENTS: LazyLock<[Environment; 2]> = LazyLock::new(|| {
 
 /// An index into `Observer::requests`. The coordinator gets this in place of the client's message.
 type RequestIndex = usize;
+
+/// The ID by which a client and its guard refer to a request.
+fn request_id(index: RequestIndex) -> String {
+    index.to_string()
+}
 
 #[derive(Clone, Copy, Hash)]
 struct OpenSend {
@@ -183,7 +189,7 @@ impl World {
         // A guard remembers an ended request only in case the client cancels it afterwards.
         for (index, request) in self.observer.requests.iter().enumerate() {
             if !request.status.can_be_cancelled() {
-                self.guards[request.guard].forget_ended_request(&index.to_string());
+                self.guards[request.guard].forget_ended_request(&request_id(index));
             }
         }
         // To judge a guard's answer to a request, the observer remembers what the client knew when it made the request.
@@ -215,15 +221,14 @@ impl World {
         let key = Some(index.to_string());
         let arguments_digest = ARGUMENTS[request.arguments_index].into();
         let incoming = NewRequest { arguments_digest, key, arrived_at: request.made_at, ..NewRequest::default() };
-        let request_id = index.to_string();
         let client_message = index;
-        self.guards[request.guard].submit(&mut self.journal, request_id, client_message, incoming, self.now)
+        self.guards[request.guard].submit(&mut self.journal, request_id(index), client_message, incoming, self.now)
     }
 
     fn cancel(&mut self, request: RequestIndex, reason: CancellationReason) {
         self.question.take_if(|question| question.request == request);
         let guard = self.observer.requests[request].guard;
-        self.guards[guard].cancel(&mut self.journal, &request.to_string(), reason, self.now);
+        self.guards[guard].cancel(&mut self.journal, &request_id(request), reason, self.now);
     }
 
     fn resolve_in_form(&mut self, request: RequestIndex, resolution: Resolution) -> PromiseResult {
@@ -231,12 +236,12 @@ impl World {
         let guard = self.observer.requests[request].guard;
         self.observer.resolve(write, resolution);
 
-        // The refused request will be submitted again, although its client may have timed out in the meantime.
+        // Reopen the refused request, in order to submit it again. Its client may have timed out in the meantime.
         let refused = &mut self.observer.requests[request];
         refused.status =
             if self.now < refused.made_at + CLIENT_TIMEOUT { RequestStatus::Waiting } else { RequestStatus::TimedOut };
         // The guard remembers the request as refused, and is about to get the same id again.
-        self.guards[guard].forget_ended_request(&request.to_string());
+        self.guards[guard].forget_ended_request(&request_id(request));
         self.guards[guard].resolve(&mut self.journal, send_in_doubt, resolution, self.now).unwrap();
         let action = self.submit(request);
         self.perform(guard, action)
@@ -277,13 +282,15 @@ impl World {
                 ProxyAction::Send { message: request, send_id, key, .. } => {
                     let write_count_before = self.observer.writes.len();
                     let write = self.observer.server_receives(request, send_id.call, key)?;
-                    self.open_sends.push(OpenSend { guard, send_id, write, is_resend: write < write_count_before });
+                    // If the server recognises the key, it returns an existing write instead of adding one.
+                    let is_resend = write < write_count_before;
+                    self.open_sends.push(OpenSend { guard, send_id, write, is_resend });
                 }
                 ProxyAction::Reply { message: request, answer, mut receipt } => {
                     self.observer.reply(request, &answer)?;
 
                     let is_warning = matches!(answer, ReplyContent::WithheldWithWarning(_));
-                    if is_warning && self.setup.planted_defect == Some(Defect::CountsLateWarning) {
+                    if is_warning && self.setup.planted_defect == Some(Defect::AcceptsLateWarning) {
                         // The planted bug: the guard believes that the client has read the warning, even if the client
                         // had already timed out.
                         receipt.client_deadline = END_OF_TIME;

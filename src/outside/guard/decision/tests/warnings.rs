@@ -4,8 +4,8 @@
 //! In every test, `client()` has made call 7, and a person has cancelled it with the client's Stop button. It may have
 //! taken effect, so the guard has answered a later request with a warning. Now a new request arrives.
 //!
-//! That request should be sent if its client may be the one that was warned. Clients have no ID, so the guard guesses
-//! from their guard process, working directory and environment variables.
+//! That request should be sent if its client may be the one that was warned. Otherwise it gets a warning itself.
+//! Clients have no ID, so the guard guesses from their guard process, working directory and environment variables.
 //!
 //! A request for the operation "same" is a *repeat* of call 7. The operation "other" may be a reworded retry.
 
@@ -59,6 +59,7 @@ fn a_repeat_needs_its_own_warning_which_lets_other_calls_through_too() {
     assert_eq!(decide("other", client(), DEFAULT_SAFETY, &call_7), SEND_AS_NEW_WRITE);
 }
 
+/// The guard knows that `client()` has not restarted, because it still has the process that made call 7.
 #[test]
 fn a_client_that_has_not_restarted_needs_a_warning_from_its_own_guard() {
     let other_client = Client { process: OTHER_GUARD, ..client() };

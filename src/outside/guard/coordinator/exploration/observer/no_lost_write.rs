@@ -12,29 +12,12 @@
 use super::{Observer, PromiseResult, ResponseKind, WriteSet};
 use crate::guard::coordinator::{BlockingCall, ReplyContent};
 use crate::guard::decision::RelationToEarlierCall;
+use crate::guard::record::CallId;
 
 impl Observer {
     /// Fails if the reply reports a success, although the requested write may not be in effect.
     pub(super) fn check_no_lost_write(&self, request_index: usize, reply: &ReplyContent) -> PromiseResult {
-        let answering_call = match reply {
-            // The server's response to this request, to a running call that it waited for, or to a finished call.
-            ReplyContent::ServerResponse(text)
-            | ReplyContent::JoinedCallResponse(_, text)
-            | ReplyContent::Replay(_, Some(text)) => {
-                // The simulated server puts the number of the write into each response.
-                let (response, write) = ResponseKind::parse(text);
-                // `ReadsLikeTimeout` is a result whose text mentions a timeout. It may well be a success, such as
-                // "Saved the note 'Request timed out'".
-                let may_be_success = matches!(response, ResponseKind::Success | ResponseKind::ReadsLikeTimeout);
-                if !may_be_success {
-                    return Ok(());
-                }
-                self.writes[write].call
-            }
-            // No response is stored (`None`), so the guard reports that a person has confirmed the effect.
-            ReplyContent::Replay(label, None) => label.call,
-            _ => return Ok(()),
-        };
+        let Some(answering_call) = self.call_whose_success_is_reported(reply) else { return Ok(()) };
 
         let request = &self.requests[request_index];
         // The tool has run for this very request, so nothing is lost.
@@ -43,14 +26,35 @@ impl Observer {
         }
 
         // The guard has reused the success of an earlier call. That is right only if the call has an identical write,
-        // whose result was not yet outdated when the client made this request. If the call ran more than once, any of
-        // its writes will do, because the journal keeps one result for the whole call.
+        // whose result was not yet outdated when the client made this request.
+        //
+        // A call can have two writes, as when it is sent again after a person has found no effect. Either will do,
+        // because the journal keeps one result for the whole call.
         let justifies_reply =
             |write| self.is_identical(write, request) && !request.writes_already_outdated.contains(write);
         if self.writes_of_call(answering_call).any(justifies_reply) {
             return Ok(());
         }
         Err("a write was lost, because another call's result answered it")
+    }
+
+    fn call_whose_success_is_reported(&self, reply: &ReplyContent) -> Option<CallId> {
+        match reply {
+            // The server's response to the request, to a running call that it waited for, or to a finished call.
+            ReplyContent::ServerResponse(text)
+            | ReplyContent::JoinedCallResponse(_, text)
+            | ReplyContent::Replay(_, Some(text)) => {
+                // The simulated server puts the number of the write into each response.
+                let (response, write) = ResponseKind::parse(text);
+                // `ReadsLikeTimeout` is a result whose text mentions a timeout. It may well be a success, such as
+                // "Saved the note 'Request timed out'".
+                let may_be_success = matches!(response, ResponseKind::Success | ResponseKind::ReadsLikeTimeout);
+                if may_be_success { Some(self.writes[write].call) } else { None }
+            }
+            // No response is stored (`None`), so the guard reports that a person has confirmed the effect.
+            ReplyContent::Replay(label, None) => Some(label.call),
+            _ => None,
+        }
     }
 
     /// A warning or a refusal may quote the responses to earlier calls. It must not quote a server that was started

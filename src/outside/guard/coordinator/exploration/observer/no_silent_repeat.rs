@@ -1,5 +1,5 @@
-//! The guard promises not to run a tool again unless the client has had the earlier result or a warning. The guard's
-//! model checker, a test with simulated clients, checks that promise whenever the tool is about to run.
+//! The guard promises never to duplicate an effect without its client's consent. The guard's model checker, a test with
+//! simulated clients, checks that promise whenever the tool is about to run.
 //!
 //! There are up to two clients, each with its own guard. They may differ in their working directory, as for two
 //! projects. Independently, they may differ in their environment variables, as for two databases.
@@ -11,20 +11,26 @@
 //! - A *possible retry* follows a write that was left in doubt, as by a timeout. It has the same directory or the same
 //!   arguments, or both.
 //!
-//! Suppose that write 0 emails "Hello":
+//! Suppose that a write has emailed "Hello":
 //!
-//! | The client got | The new request | It is | The tool normally may run |
+//! | The client got | It now asks for | May the tool run? | Because |
 //! |---|---|---|---|
-//! | "sent" | Anything | A new operation | At once |
-//! | "no such contact" | "Hi" | A new operation | At once |
-//! | "no such contact" | "Hello" | A repeat | After a warning |
-//! | A timeout | "Hi" | A possible retry | After a warning |
-//! | A timeout | "Hello" | A repeat and a possible retry | Not even after a warning |
-//! | A timeout | "Hello", from another directory | A possible retry | After a warning |
-//! | A timeout | "Hi", from another directory | A new operation | At once |
+//! | "sent" | Anything | Yes | The client wants a second email. |
+//! | "disk full" | "Hi" | Yes | This is neither a repeat nor a possible retry. |
+//! | "disk full" | "Hello" | After a warning | This is a repeat, and the first email may have gone out. |
+//! | A timeout | "Hi" | After a warning | This is a possible retry: "Hi" may be a rewording. |
+//! | A timeout | "Hello" | Normally not | This repeat must get the first write's result instead. |
 //!
-//! Below, `write` is always the earlier write, and `request` is the new request. `request.known_when_made` holds the
-//! outcomes that either client had got before that request, and the warnings that its own client may have got.
+//! Below, `write` is always the earlier write, and `request` is the new request. `request.known_when_made` says what
+//! the client is taken to have known when it made that request. It consists of these sets of writes:
+//!
+//! | Set | Contains the write if the client has got |
+//! |---|---|
+//! | `successes` | "sent" |
+//! | `apparent_failures` | An error such as "disk full", or a result after its timeout |
+//! | `ever_in_doubt` | A timeout, even if a result has followed |
+//! | `warned_about` | A warning about the write, in reply to "Hello" or "Hi" |
+//! | `warned_with_same_arguments` | A warning about the write, in reply to "Hello" |
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 
@@ -49,7 +55,7 @@ impl Observer {
         Ok(())
     }
 
-    /// Whether the write needs checking at all, whatever the arguments of the request.
+    /// Whether doing the write again could give this client an unwanted duplicate. The arguments are not compared yet.
     fn is_at_risk_of_duplicate(&self, write: usize, request: &Request) -> bool {
         let known = request.known_when_made;
         if !self.writes[write].may_have_effect() {
@@ -59,13 +65,13 @@ impl Observer {
         if known.successes.contains(write) {
             return false;
         }
-        if self.has_same_env_vars(write, request.guard) {
-            return true;
-        }
+        self.has_same_env_vars(write, request.guard) || self.may_be_retry_after_restart(write, request)
+    }
 
-        // A write with other environment variables is normally someone else's. The exception is a client that has
-        // restarted with new variables, and is now retrying. That is possible if the write went wrong, and nobody still
-        // waits for it.
+    /// A write with other environment variables is normally another client's. But a client may time out, restart with
+    /// new variables, and retry. That is possible only if the write went wrong, and nobody still waits for it.
+    fn may_be_retry_after_restart(&self, write: usize, request: &Request) -> bool {
+        let known = request.known_when_made;
         let went_wrong = known.ever_in_doubt.contains(write) || known.apparent_failures.contains(write);
         let is_awaited =
             self.requests.iter().any(|other| other.status == RequestStatus::Waiting && self.is_identical(write, other));
@@ -76,7 +82,7 @@ impl Observer {
         self.has_arguments(write, request.arguments_index) && self.is_same_directory(write, request.guard)
     }
 
-    /// Whether the server has yet to respond, and no person has ended the wait by checking the effect or pressing Stop.
+    /// A write counts as running until the server responds, a person checks its effect, or a person presses Stop.
     fn is_still_running(&self, write: usize) -> bool {
         self.running_writes.contains(write)
             && !self.has_person_checked(write)
@@ -88,17 +94,17 @@ impl Observer {
         if self.must_wait_for_person(write) {
             return false;
         }
-        // A failed write may be repeated at once if a later write may have fixed the cause, as "add contact" does for
-        // the error "no such contact".
+        // A failed write may be repeated at once if a later write may have fixed the cause, as "empty trash" does for
+        // the error "disk full".
         if known.apparent_failures.contains(write) && self.possibly_fixed_failures.contains(write) {
             return true;
         }
-        // Any other repeat needs a warning first, and that warning must have answered an identical request.
-        known.warned_about_on_repeat.contains(write) && self.is_warning_enough_for_repeat(write, request)
+        // Any other repeat needs a warning first, and that warning must have answered a "Hello".
+        known.warned_with_same_arguments.contains(write) && self.is_warning_enough_for_repeat(write, request)
     }
 
-    /// Whether the tool may run again for a repeat whose client has been warned. It may only if the guard cannot
-    /// usefully answer with the earlier write's result.
+    /// A repeat should normally get the earlier write's result. In the four cases below, that result is of no use, so
+    /// the tool may run again after a warning.
     fn is_warning_enough_for_repeat(&self, write: usize, request: &Request) -> bool {
         // The client cannot be given the write's result, which may be for another database.
         if !self.has_same_env_vars(write, request.guard) {
@@ -108,7 +114,7 @@ impl Observer {
         if self.outdated_writes.contains(write) {
             return true;
         }
-        // The client already has a result, such as "no such contact", and wants another try.
+        // The client already has a result, such as "disk full", and wants another try.
         if request.known_when_made.apparent_failures.contains(write) {
             return true;
         }
@@ -125,7 +131,7 @@ impl Observer {
         if !request.known_when_made.ever_in_doubt.contains(write) {
             return false;
         }
-        // In the write's directory, any arguments are suspected. In another directory, only identical ones are.
+        // In the write's directory, both "Hello" and "Hi" are suspected. In another directory, only "Hello" is.
         self.is_same_directory(write, request.guard) || self.has_arguments(write, request.arguments_index)
     }
 
@@ -134,8 +140,7 @@ impl Observer {
         if self.must_wait_for_person(write) {
             return false;
         }
-        // The write was in doubt, but a result such as "no such contact" has arrived since. The request may be a
-        // correction, so this check demands no warning.
+        // A result such as "disk full" has arrived since the timeout, so this check demands no warning.
         if known.apparent_failures.contains(write) {
             return true;
         }
@@ -144,7 +149,7 @@ impl Observer {
             known.warned_about.contains(write)
         } else {
             // In another directory, only "Hello" is suspected, so the warning must have answered a "Hello".
-            known.warned_about_on_repeat.contains(write)
+            known.warned_with_same_arguments.contains(write)
         }
     }
 

@@ -66,10 +66,9 @@ impl Observer {
             return false;
         }
         // Each client may be warned only once.
-        let was_already_warned = self
-            .requests
-            .iter()
-            .any(|request| request.guard == guard && request.knowledge_gained.warned_about_on_repeat.contains(write));
+        let was_already_warned = self.requests.iter().any(|request| {
+            request.guard == guard && request.knowledge_gained.warned_with_same_arguments.contains(write)
+        });
         !was_already_warned
     }
 }

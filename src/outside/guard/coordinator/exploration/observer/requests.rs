@@ -5,19 +5,17 @@
 //! way, and then `Done`. If the client gives up without telling the guard, the request is `TimedOut`, and any reply to
 //! it is *late*.
 //!
-//! A *write* is one execution of the tool. [`ClientKnowledge`] consists of sets of writes:
+//! A *write* is one execution of the tool. [`ClientKnowledge`] consists of sets of writes, which can overlap:
 //!
-//! | The client | The write is added to | Without a further warning, the guard may then send |
-//! |---|---|---|
-//! | reads "sent" | `successes` | Any email |
-//! | reads "no such contact", or gets a late result | `apparent_failures` | A different email |
-//! | gets a warning about the write | `warned_about` | A different email |
-//! | times out | `ever_in_doubt` | No email, as even a different one may be a reworded retry |
+//! | If the client | The write is added to |
+//! |---|---|
+//! | reads "sent" | `successes` |
+//! | reads "no such contact" | `apparent_failures` |
+//! | gets a warning about the write | `warned_about` |
+//! | times out | `ever_in_doubt` |
 //!
-//! A write can be in several sets, as after a timeout and then a late result. The first matching row then applies.
-//!
-//! This file also notes two other things. A write is *outdated* once the guard must no longer reuse its result.
-//! *Trouble* is an event such as a timeout or a crash, without which the guard must not ask a person to check a write.
+//! This file also notes any *trouble*, such as a timeout or a crash. The guard may normally ask a person to check a
+//! write only after such trouble.
 
 use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, WriteSet};
 use crate::guard::coordinator::ReplyContent;
@@ -50,7 +48,7 @@ impl Observer {
         self.check_no_result_from_other_environment(index, answer)?;
 
         // A warning can quote an earlier result, such as "sent". A client that reads it and still asks again wants a
-        // second email, so the guard must no longer reuse that result.
+        // second email, so that result is now *outdated*: the guard must no longer reuse it.
         self.outdated_writes.extend(self.results_quoted_in_warning(index, answer));
 
         let conveyed = self.knowledge_from_reply(index, answer)?;
@@ -60,7 +58,7 @@ impl Observer {
                 request.knowledge_gained = conveyed;
                 request.status = RequestStatus::JustAnswered;
             }
-            // By default, the guard does not know the client's real timeout, and may assume that a late reply is read.
+            // By default, the guard does not know the client's real timeout, and may assume that a late result is read.
             RequestStatus::TimedOut if self.setup.assumes_late_replies_are_read => {
                 request.learn_from_late_reply(conveyed);
             }
@@ -120,16 +118,16 @@ impl Observer {
         }
     }
 
-    /// The client stops waiting for a request.
+    /// The client stops waiting for a request, and drops any result that was on its way.
     fn leave_without_outcome(&mut self, index: usize) {
         let identical = self.writes_identical_to(index);
         let Request { known_when_made, knowledge_gained, .. } = &mut self.requests[index];
-        // The client cannot tell which write was made for this request. So every identical write now has an unknown
-        // outcome, unless the client had seen that write succeed before it made the request.
+        // The client asked for the email "Hello", and any write of "Hello" may have served that request. All those
+        // writes are now in doubt, except those for which the client had already read "sent".
         knowledge_gained.ever_in_doubt = identical.filter(|write| !known_when_made.successes.contains(write));
 
-        // If a result was on its way, the client drops it. `warned_about` stays as it is, because the guard only
-        // promises to send its warning before the timeout.
+        // Erase the result, but keep `warned_about`. A warning that was sent in time counts even if the client drops
+        // it, because the guard cannot make a client read it.
         knowledge_gained.successes = WriteSet::NONE;
         knowledge_gained.apparent_failures = WriteSet::NONE;
     }
@@ -138,13 +136,16 @@ impl Observer {
     /// again, so that more states are equal, and the model checker has fewer to visit.
     pub(in super::super) fn forget_unneeded_knowledge(&mut self, unanswered_requests: &[usize]) {
         for (index, request) in self.requests.iter_mut().enumerate() {
-            // Keep the failures. If a waiting request still runs the tool, the observer notes which failures that write
-            // may fix.
+            // The failures are still needed. Suppose that "write file" has failed. A waiting "create folder" may yet
+            // fix the cause, and a repeat of "write file" then needs no warning.
             request.knowledge_gained = ClientKnowledge {
                 apparent_failures: request.knowledge_gained.apparent_failures,
                 ..ClientKnowledge::default()
             };
-            if !unanswered_requests.contains(&index) {
+
+            // These fields serve only to judge how the guard answers this request.
+            let is_settled = !unanswered_requests.contains(&index);
+            if is_settled {
                 request.known_when_made = ClientKnowledge::default();
                 request.writes_already_outdated = WriteSet::NONE;
                 request.has_executed = false;
@@ -164,7 +165,8 @@ impl Request {
         let mut apparent_failures = reply.apparent_failures;
         apparent_failures.extend(reply.successes);
 
-        // `warned_about` stays empty. The client may have missed a late warning, and must be warned again.
+        // A late warning does not count, so `warned_about` stays empty. If the client missed that warning, its next
+        // retry would be a silent duplicate, so the guard must warn again.
         self.knowledge_gained = ClientKnowledge { apparent_failures, ever_in_doubt, ..ClientKnowledge::default() };
     }
 }
