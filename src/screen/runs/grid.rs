@@ -82,7 +82,7 @@ pub struct Grid {
     /// How each of `strategies` makes its key. A `Strategy` alone cannot say whether its key is hashed or pinned.
     column_keys: Vec<ColumnKey>,
     /// Tells each cell how any further agents, such as a second worker, make their keys. Nothing else in it is used.
-    cell_template: RunSpec,
+    other_agents_keys: RunSpec,
 
     // No cell reads the next three fields. They record which strategies, faults and contracts the user can select, so
     // that a rebuilt grid offers the same ones.
@@ -115,7 +115,7 @@ pub struct Grid {
     hashed_and_pinned_outcomes: OnceLock<Option<[(Tally, OutcomeKind); 2]>>,
 
     /// The times `[requested, shown]` at the last switch of cell. They differ if, for example, the new run ends
-    /// earlier.
+    /// earlier. `select_cell` has an example.
     pub clock: [Time; 2],
 }
 

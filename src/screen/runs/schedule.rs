@@ -12,7 +12,7 @@
 //!
 //! In a *hold*, the simulated clock stands still. A *tick* is one simulated second.
 //!
-//! Building a schedule takes time in proportion to the events in its span. Every query is a binary search.
+//! Building a schedule takes time in proportion to the events that it plays. Every query is a binary search.
 
 mod captions;
 mod divide;
@@ -41,7 +41,7 @@ pub struct PlaybackRange {
     /// Whether playback ignores the events that the agent cannot see. If a page hides the ledger, a hold at a charge
     /// would give that charge away.
     pub holds_only_at_agent_events: bool,
-    /// A stop outside the span is ignored.
+    /// A stop outside the range is ignored.
     pub stop: Option<SpeakerStop>,
 }
 
@@ -95,12 +95,12 @@ pub struct PlaybackSchedule {
 }
 
 impl PlaybackSchedule {
-    pub fn new(runs: &[&Trace], pace: Pace, span: PlaybackRange) -> Self {
-        let start = span.start.min(span.end);
-        let stop = span.stop.filter(|stop| (start..=span.end).contains(&stop.at));
-        let range = PlaybackRange { start, stop, ..span };
+    pub fn new(runs: &[&Trace], pace: Pace, requested_range: PlaybackRange) -> Self {
+        let start = requested_range.start.min(requested_range.end);
+        let stop = requested_range.stop.filter(|stop| (start..=requested_range.end).contains(&stop.at));
+        let range = PlaybackRange { start, stop, ..requested_range };
 
-        let segments = divide::divide_span(runs, &pace, range);
+        let segments = divide::divide_range(runs, &pace, range);
         let captions = if pace.caption_hold.is_zero() { Vec::new() } else { captions::schedule(&segments) };
         let stop_time =
             segments.iter().find(|segment| segment.kind == SegmentKind::Stop).map(|stop| stop.playing_start);
@@ -111,7 +111,7 @@ impl PlaybackSchedule {
         self.range
     }
 
-    /// The whole playing time. It is zero for an empty span without a stop.
+    /// The whole playing time. It is zero for an empty range without a stop.
     pub fn duration(&self) -> Duration {
         self.segments.last().map_or(Duration::ZERO, Segment::playing_end)
     }

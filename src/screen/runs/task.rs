@@ -41,8 +41,10 @@ impl fmt::Debug for Spawner {
 
 /// The work of a [`Task`]. Dropping it ends the task without a result.
 pub struct Job {
-    /// Jobs with the same ID compute the same result, as when two players submit the same fix. A workshop's queue does
-    /// not interrupt one of them to run the other, because that would only start the same work again.
+    /// Jobs with the same ID compute the same result, as when two players submit the same fix.
+    ///
+    /// A workshop's queue can interrupt a job to give another its turn. It does not if both have the same ID, because
+    /// that would only start the same work again.
     pub result_id: Option<usize>,
     work: Box<dyn FnOnce() + Send>,
     is_cancelled: Box<dyn Fn() -> bool + Send>,
@@ -84,7 +86,7 @@ enum State<T> {
     Done,
 }
 
-/// The operations of a [`Task`] that do not depend on its result type.
+/// The operations of a [`Task`] that do not depend on its result type. Their names are released.
 pub trait AnyTask {
     /// Fetches the latest published result.
     fn poll(&mut self);
@@ -169,7 +171,7 @@ impl<T> Task<T> {
 
     /// Marks the task for a restart, even if it is stopped or done.
     pub(crate) fn mark_for_restart(&mut self) {
-        self.cancel_if_running(State::Due);
+        self.cancel_worker();
         self.state = State::Due;
     }
 
@@ -181,9 +183,17 @@ impl<T> Task<T> {
 
     /// Cancels a running worker and enters state `then`. Returns whether one was running.
     fn cancel_if_running(&mut self, then: State<T>) -> bool {
+        let was_running = self.cancel_worker();
+        if was_running {
+            self.state = then;
+        }
+        was_running
+    }
+
+    /// Tells a running worker to stop. Returns whether one was running.
+    fn cancel_worker(&self) -> bool {
         let State::Running(publisher) = &self.state else { return false };
         publisher.stop.store(true, Ordering::Relaxed);
-        self.state = then;
         true
     }
 }

@@ -88,7 +88,7 @@ impl GridBuilder {
         // The terse field names, such as `own` and `seen`, are released.
         let mut grid = Grid {
             base: chosen_run.base_scenario().clone(),
-            cell_template: cell_template(chosen_run),
+            other_agents_keys: without_drift(chosen_run),
 
             // The user's scenario is stored twice: as plain scenarios for the public API, and as whole specs.
             own: [&user_specs.opened, &user_specs.latest].map(|spec| spec.base_scenario().clone()),
@@ -170,7 +170,7 @@ impl Grid {
     /// Rebuilds this grid with another contract or other presets. The selection is kept if possible.
     ///
     /// Like every rebuilt grid, the result holds no recorded run. The app hands that run over whenever it replaces a
-    /// grid.
+    /// grid, so the flag `shows_seen` is kept.
     pub(crate) fn with_contract_and_sets(&self, contract: Contract, preset_sets: Sets) -> Self {
         let chosen_run =
             self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
@@ -206,8 +206,8 @@ fn replace_parts_with_same_name(opened: &RunSpec, latest: &RunSpec) -> RunSpec {
     })
 }
 
-/// The spec that each cell clones, and then fills with its own strategy and fault.
-fn cell_template(spec: &RunSpec) -> RunSpec {
+/// Makes `spec` cheaper to clone. Each cell clones it to get the other agents' keys.
+fn without_drift(spec: &RunSpec) -> RunSpec {
     // A drift can hold long arguments, which are slow to clone. It can go, because each cell replaces the strategy.
     spec.edited(|parts| parts.base_scenario.strategy.drift = None)
 }

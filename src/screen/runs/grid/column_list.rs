@@ -1,11 +1,19 @@
 //! Chooses the columns of the grid of runs: the preset strategies, and then the user's own.
 //!
-//! For example, a custom strategy gives five columns: four presets and the custom one. If the custom strategy times out
-//! after 10 s, the grid can *share* that timeout with the presets, so that none looks safe merely by waiting longer.
+//! For example, the user's strategy "mine" gives five columns: four presets and "mine". If "mine" times out after 10 s,
+//! the presets can be given that timeout too, so that none looks safe by waiting longer. This is the *shared timeout*.
 //!
-//! A [`StrategyColumn`] holds a strategy, and the kind of its key, such as hashed or pinned. Two columns are merged if
-//! their strategies are equal in every setting, whatever their kinds of key. The timeout is one of those settings, so
-//! "naive retry" with 30 s and "naive retry" with 10 s would be two columns.
+//! A [`StrategyColumn`] holds a strategy, and the kind of its key, such as hashed or pinned. No strategy is listed
+//! twice. If one is added again, the new column *replaces* the existing column, in the same position:
+//!
+//! | Existing column | New column | Result |
+//! |---|---|---|
+//! | "mine" with a hashed key | "mine" with a pinned key | Replaced, if the name and all other settings are equal |
+//! | `pinned-key` | `hashed-key` | Two columns, because the names differ |
+//! | `naive-retry` with 30 s | `naive-retry` with 10 s | Two columns, because the timeouts differ |
+//!
+//! There is one exception. `pinned-key` and its older form, `pinned-intent-key`, count as one preset despite their
+//! names.
 
 use retryscope_core::internal::spec::Policy;
 use retryscope_core::model::by_name::Preset as _;
@@ -16,7 +24,7 @@ use super::column::StrategyColumn;
 
 /// The grid's columns, from left to right.
 ///
-/// - `user_columns` holds the user's strategy as opened and as last edited. They are merged unless the edit changed it.
+/// - `user_columns` holds two versions of the user's strategy: as opened, and as last edited.
 /// - `chosen` is the column of the run on screen, which can be a preset or one of `user_columns`. It is always included
 ///   unchanged, so that one cell reproduces that run exactly.
 /// - `shared_timeout` is `None` if the presets keep their own timeouts.
@@ -29,10 +37,12 @@ pub(super) fn list_columns(
 ) -> Vec<StrategyColumn> {
     let mut columns = preset_columns(presets, shared_timeout);
 
+    // A column is left out if the model rewords its retry, and the strategy does not say whether that retry carries the
+    // old key or a new one. The column's outcomes would be guesses.
+    let is_left_out = |column: &StrategyColumn| model_rewords && column.is_ambiguous_under_rewording();
+    columns.retain(|column| !is_left_out(column));
+
     if model_rewords {
-        // Leave out each strategy whose outcome would be a guess. For example, a `PerIntent` key that is neither hashed
-        // nor pinned leaves open whether a reworded retry carries the old key or a new one.
-        columns.retain(|column| !column.is_ambiguous_under_rewording());
         // A rewording breaks a hashed key but not a pinned one. To show that, the grid needs a hashed key.
         let has_hashed_key = columns.iter().chain(user_columns).chain([chosen]).any(StrategyColumn::is_hashed);
         if !has_hashed_key {
@@ -42,36 +52,28 @@ pub(super) fn list_columns(
 
     for column in user_columns {
         if column == chosen {
-            // Add it unchanged, in its place among the user's columns.
+            // This only reserves the chosen column's position. The column is added again after the loop.
             replace_or_push(&mut columns, column.clone());
-            continue;
-        }
-        if model_rewords && column.is_ambiguous_under_rewording() {
-            continue;
-        }
-
-        if is_preset(presets, &column.strategy) {
-            // Suppose that the user opened "naive retry", and the presets now wait 10 s. The opened copy must wait 10 s
-            // too, so that it is merged with the preset's column.
-            replace_or_push(&mut columns, column.clone().with_timeout(shared_timeout));
-        } else {
-            replace_or_push(&mut columns, column.clone());
+        } else if !is_left_out(column) {
+            // A preset gets the shared timeout even if the user opened it. Otherwise, `naive-retry` could appear twice:
+            // with the shared 10 s, and with its own 30 s.
+            let new_timeout = if is_preset(presets, &column.strategy) { shared_timeout } else { None };
+            replace_or_push(&mut columns, column.clone().with_timeout(new_timeout));
         }
     }
 
-    // In a merge, the later column wins. So merge the chosen column last, even if it was already added, to keep its
-    // kind of key.
+    // Add the chosen column last, so that no other column can replace it.
     replace_or_push(&mut columns, chosen.clone());
     columns
 }
 
-/// The listed presets, followed by all other built-in strategies if `every_strategy` is set.
+/// The columns of `presets.strategies`. If the grid shows every built-in strategy, the remaining ones follow.
 fn preset_columns(presets: &ShownPresets, timeout: Option<SimDuration>) -> Vec<StrategyColumn> {
     let extra_presets = if presets.every_strategy { Strategy::known() } else { &[] };
     let mut columns = Vec::new();
     for preset in presets.strategies.iter().chain(extra_presets) {
         let column = StrategyColumn::of_preset(preset).with_timeout(timeout);
-        if index_to_merge_with(&columns, &column).is_none() {
+        if index_of_same_strategy(&columns, &column).is_none() {
             columns.push(column);
         }
     }
@@ -80,21 +82,21 @@ fn preset_columns(presets: &ShownPresets, timeout: Option<SimDuration>) -> Vec<S
 
 /// Whether `strategy` is one of the `presets`, with none of its settings changed.
 fn is_preset(presets: &ShownPresets, strategy: &Strategy) -> bool {
-    // This is `==`, except that `pinned-key` also equals its older form, `pinned-intent-key`.
+    // Unlike `==`, this comparison also matches `pinned-key` with `pinned-intent-key`.
     presets.strategies.iter().any(|preset| Policy::is_same_column(preset, strategy))
 }
 
-/// Merges `column` with an existing column by overwriting it, or else adds `column` on the right.
+/// Replaces the column that has the same strategy, or else adds `column` on the right.
 fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
-    match index_to_merge_with(columns, &column) {
+    match index_of_same_strategy(columns, &column) {
         Some(index) => columns[index] = column,
         None => columns.push(column),
     }
 }
 
-/// Finds the column with an equal strategy.
-fn index_to_merge_with(columns: &[StrategyColumn], column: &StrategyColumn) -> Option<usize> {
-    let same_strategy = columns.iter().position(|other| other.strategy == column.strategy);
-    // The preset `pinned-key` is also merged with its older form, if their timeouts are equal.
-    same_strategy.or_else(|| columns.iter().position(|other| other.is_same_pinned_key_preset(column)))
+/// Finds the column whose strategy has the same name and settings. Failing that, `pinned-key` and `pinned-intent-key`
+/// match each other, if their timeouts are equal.
+fn index_of_same_strategy(columns: &[StrategyColumn], column: &StrategyColumn) -> Option<usize> {
+    let exact_match = columns.iter().position(|other| other.strategy == column.strategy);
+    exact_match.or_else(|| columns.iter().position(|other| other.is_same_pinned_key_preset(column)))
 }

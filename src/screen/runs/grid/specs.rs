@@ -6,10 +6,12 @@
 //! |---|---|
 //! | The scenario | The grid's `base` scenario, with the column's strategy and the row's fault |
 //! | The first agent's *key source*, which says how it makes its key | The column |
-//! | The key sources of any other agents | The grid's `cell_template`, a spec that every cell starts from |
+//! | The key sources of any other agents | The grid's `other_agents_keys`, a spec that is stored only for them |
 //! | The circumstances, such as a restart | The grid. They are the same for every cell. |
 //!
 //! `spec.edited(|parts| …)` returns a copy of a spec, in which the closure has changed some parts.
+//!
+//! The end of the file has [`UserSpecs`], in which the grid keeps the user's own scenario.
 
 use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
 use retryscope_core::model::{Scenario, Strategy};
@@ -26,8 +28,8 @@ impl Grid {
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
         let strategy = &self.strategies[cell.strategy];
 
-        // Only the other agents' key sources are kept from the template. Everything else is replaced.
-        self.cell_template.edited(|parts| {
+        // Only the other agents' key sources are kept from this spec. Everything else is replaced.
+        self.other_agents_keys.edited(|parts| {
             parts.base_scenario = self.base_scenario_of(cell);
             parts.circumstances.clear();
 
@@ -39,15 +41,15 @@ impl Grid {
                 Some(ColumnKey::Source(source)) if makes_key_for(source, strategy) => {
                     parts.set_key_source(source.clone());
                 }
-                // `strategies` is public, so a user of the library can change or add a strategy after the grid was
-                // built. The column's key is then outdated or missing. Derive the key from the strategy instead.
+                // If the column's key does not suit the strategy, or is missing, derive a key from the strategy. This
+                // happens if a user of the library changes the public `strategies` after the grid was built.
                 Some(ColumnKey::Source(_)) | None => parts.set_key_source(Policy::from_strategy(strategy.clone()).key),
             }
         })
     }
 
     fn base_scenario_of(&self, cell: Cell) -> Scenario {
-        // `..self.base.clone()` would also copy the base's strategy, which can take much memory.
+        // Clone the fields one by one, to avoid cloning the base's strategy, which can take much memory.
         let Scenario { name, task, contract, network, horizon, seed, others, about, expect, .. } = &self.base;
         Scenario {
             strategy: self.strategies[cell.strategy].clone(),
@@ -71,8 +73,8 @@ impl Grid {
         }
         spec.edited(|parts| {
             circumstances.add_to(parts);
-            // The preset `pinned-key` does not count text as material if a retry only rewords it. The circumstances may
-            // have added such a rewording, so list the material arguments again.
+            // List the material arguments again, because the circumstances can change them. For example, `description`
+            // is no longer material once the model rewords it.
             if self.column_keys.get(cell.strategy) == Some(&ColumnKey::PinnedKeyPreset) {
                 parts.pin_key();
             }
@@ -81,7 +83,7 @@ impl Grid {
 
     /// A column's strategy, and the source of its key.
     pub(crate) fn policy(&self, column: usize) -> Policy {
-        // Every row gives the same policy, so use the row of the run that is open.
+        // A spec needs a fault too, so take that of the run that is open.
         let cell = Cell { strategy: column, fault: self.chosen.fault };
         self.spec_without_circumstances(cell).policy()
     }
@@ -118,7 +120,7 @@ impl Grid {
 
     /// Replaces the opened version of the user's scenario, after its file was reloaded. The latest edit stays.
     pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
-        // Update both of the grid's copies.
+        // `own` and `user_specs` each hold a copy, so update both.
         let [opened, _latest] = &mut self.own;
         *opened = reloaded.base_scenario().clone();
         self.user_specs.opened = reloaded;

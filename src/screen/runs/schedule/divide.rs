@@ -1,8 +1,10 @@
 //! Divides playback into *holds*, in which the simulated clock stands still, and *movements*, in which it advances.
 //!
-//! Playback goes from one [`PlaybackInstant`] to the next. There is an instant at each end of the period that plays, at
-//! each event, and at the *stop*, where a lesson page waits for the speaker. The [`Pace`] says how long each part
-//! plays.
+//! The *range* is the period of simulated time that plays. Playback goes from one [`PlaybackInstant`] to the next.
+//! There is an instant at each end of the range, at each event, and at the *stop*, where a lesson page waits for the
+//! speaker. The first hold is the *lead-in*, and the last is the *lead-out*.
+//!
+//! Each hold or movement is a [`Segment`], and the [`Pace`] says how long it plays.
 //!
 //! ```text
 //! 00:00 request sent               00:02 charge made                00:04 end
@@ -20,50 +22,53 @@ use super::instants::{self, PlaybackInstant};
 use super::segment::{Segment, SegmentKind};
 use crate::runs::pace::{Pace, Picture};
 
+/// The *latency* is the time that a message normally takes to cross the network.
+///
 /// Playback is scaled so that one latency always plays for the same time. On a very fast network, even a gap of 10 ms
 /// would then seem long, and be fast-forwarded. So any lower latency counts as this much.
 const LATENCY_MIN: SimDuration = SimDuration::ms(100);
-/// Without a length, a stop at the very end of the span could not be told from the end of playback.
+/// A stop plays for a moment, so that playback does not count as finished while it waits at the end of the range.
 const STOP_LENGTH: Duration = Duration::from_millis(1);
 
-/// The segments of a span, in order and without gaps.
-pub(super) fn divide_span(runs: &[&Trace], pace: &Pace, span: PlaybackRange) -> Vec<Segment> {
-    if span.start == span.end && span.stop.is_none() {
+/// The segments of a range, in order and without gaps.
+pub(super) fn divide_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -> Vec<Segment> {
+    if range.start == range.end && range.stop.is_none() {
         return Vec::new();
     }
     let latency = runs.iter().map(|run| run.scenario().network.latency).fold(LATENCY_MIN, Ord::max);
-    let instants = instants::in_span(runs, pace, span);
+    let instants = instants::in_range(runs, pace, range);
 
-    let mut segments = vec![Segment::hold(SegmentKind::LeadInOrOut, span.start, pace.lead_in)];
+    let mut segments = vec![Segment::hold(SegmentKind::LeadInOrOut, range.start, pace.lead_in)];
     for (index, instant) in instants.iter().enumerate() {
-        let is_stop = span.stop.is_some_and(|stop| stop.at == instant.at);
+        let is_stop = range.stop.is_some_and(|stop| stop.at == instant.at);
         if is_stop {
             segments.push(Segment::hold(SegmentKind::Stop, instant.at, STOP_LENGTH));
         }
+        // Only the lead-out follows the last instant.
         let Some(next) = instants.get(index + 1) else { break };
 
         if instant.has_activity {
-            segments.push(hold_at(instant, pace, span));
+            segments.push(hold_at(instant, pace, range));
         }
 
         let mut movements = movements(instant, next, pace, latency);
-        // If a request leaves at the stop, it pauses before it arrives, so that the audience can compare its key with
-        // the earlier one. This assumes that an event at the stop is the departure of the request that arrives next.
+        // If a request with a key leaves at the stop, playback pauses just before the request arrives. The audience can
+        // then compare its key with the earlier one. Any activity at the stop is taken to be that request's departure.
         let keyed_request_leaves = instant.has_activity && next.keyed_request_arrives;
         if is_stop && keyed_request_leaves {
             hold_before_arrival(&mut movements, pace.key_comparison_hold);
         }
         segments.extend(movements);
     }
-    segments.push(Segment::hold(SegmentKind::LeadInOrOut, span.end, pace.lead_out));
+    segments.push(Segment::hold(SegmentKind::LeadInOrOut, range.end, pace.lead_out));
 
     fit_to_pace(&mut segments, pace);
     segments
 }
 
 /// The hold in which the viewer takes in an instant's events, and reads its caption.
-fn hold_at(instant: &PlaybackInstant, pace: &Pace, span: PlaybackRange) -> Segment {
-    let length = if has_unseen_events(instant, span) { instant.hold_duration } else { Duration::ZERO };
+fn hold_at(instant: &PlaybackInstant, pace: &Pace, range: PlaybackRange) -> Segment {
+    let length = if has_unseen_events(instant, range) { instant.hold_duration } else { Duration::ZERO };
     if instant.has_caption {
         Segment::hold(SegmentKind::Caption, instant.at, length.max(pace.caption_hold))
     } else {
@@ -72,13 +77,13 @@ fn hold_at(instant: &PlaybackInstant, pace: &Pace, span: PlaybackRange) -> Segme
 }
 
 /// Whether an instant has events that were not already on screen during the stop or the lead-in.
-fn has_unseen_events(instant: &PlaybackInstant, span: PlaybackRange) -> bool {
-    match span.stop {
+fn has_unseen_events(instant: &PlaybackInstant, range: PlaybackRange) -> bool {
+    match range.stop {
         // A stop normally shows all events of its instant. A stop with an `event_limit` shows only the first few, such
         // as a timeout without its retry.
         Some(stop) if stop.at == instant.at => stop.event_limit.is_some(),
         // The lead-in has already shown the first instant.
-        _ => instant.at != span.start,
+        _ => instant.at != range.start,
     }
 }
 
@@ -92,6 +97,7 @@ fn movements(instant: &PlaybackInstant, next: &PlaybackInstant, pace: &Pace, lat
         |from: Time, to: Time| scaled(pace.message_crossing, to.since(from).as_ms().into(), latency.as_ms().into());
     let steady = |clock_from: Time, clock_to: Time| Segment {
         kind: SegmentKind::Steady,
+        // The clock on screen rounds down to whole seconds, but never below this time.
         last_event_at: instant.at,
         clock_from,
         clock_to,

@@ -33,36 +33,36 @@ pub(super) struct PlaybackInstant {
     pub(super) keyed_request_arrives: bool,
 }
 
-/// The instants in time order. `span` is the part of the runs that plays. Its start and end are always included, and so
-/// is its `stop`, at which a lesson page waits for the speaker.
-pub(super) fn in_span(runs: &[&Trace], pace: &Pace, span: PlaybackRange) -> Vec<PlaybackInstant> {
-    let mut instants = vec![PlaybackInstant::empty(span.start), PlaybackInstant::empty(span.end)];
-    instants.extend(span.stop.map(|stop| PlaybackInstant::empty(stop.at)));
+/// The instants in time order. `range` is the part of the runs that plays. Its start and end are always included, and
+/// so is its `stop`, at which a lesson page waits for the speaker.
+pub(super) fn in_range(runs: &[&Trace], pace: &Pace, range: PlaybackRange) -> Vec<PlaybackInstant> {
+    let mut instants = vec![PlaybackInstant::empty(range.start), PlaybackInstant::empty(range.end)];
+    instants.extend(range.stop.map(|stop| PlaybackInstant::empty(stop.at)));
 
     for run in runs {
-        for event in run.during(span.start, span.end) {
+        for event in run.during(range.start, range.end) {
             // A page that hides the ledger sets this flag, because a hold at a charge would give that charge away.
-            if span.holds_only_at_agent_events && !is_seen_by_agent(run, event) {
+            if range.holds_only_at_agent_events && !is_seen_by_agent(run, event) {
                 continue;
             }
             instants.push(PlaybackInstant::of_event(run, event, pace));
         }
 
         // A *step* is an action of the harness or of a person. It can happen at a time that has no event.
-        for step in steps::all(run).iter().filter(|step| (span.start..=span.end).contains(&step.at)) {
+        for step in steps::all(run).iter().filter(|step| (range.start..=range.end).contains(&step.at)) {
             let is_decision = matches!(step.kind, StepKind::PersonDecides { .. });
             let hold_duration = if is_decision { pace.turning_point_hold } else { Duration::ZERO };
-            let has_caption =
-                is_decision || matches!(step.kind, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
+            let harness_blocks_call = matches!(step.kind, StepKind::BlocksRepeat | StepKind::BlocksChangedCall(_));
             instants.push(PlaybackInstant {
                 has_activity: true,
                 hold_duration,
-                has_caption,
+                has_caption: is_decision || harness_blocks_call,
                 ..PlaybackInstant::empty(step.at)
             });
         }
     }
 
+    // Merge the instants that have the same time.
     instants.sort_by_key(|instant| instant.at);
     let groups = instants.chunk_by(|one, other| one.at == other.at);
     groups.filter_map(|group| group.iter().copied().reduce(PlaybackInstant::merged)).collect()
@@ -82,6 +82,7 @@ impl PlaybackInstant {
     }
 
     fn of_event(run: &Trace, event: &Event, pace: &Pace) -> Self {
+        // `nth` counts the effects of one operation from 1.
         let is_duplicate = |index: usize| run.ledger().get(index).is_some_and(|effect| effect.nth > 1);
         let hold_duration = match event.what {
             EventKind::Committed { charge, .. } if is_duplicate(charge.index()) => pace.duplicate_hold,
@@ -123,11 +124,14 @@ fn has_caption(event: &Event) -> bool {
     match event.what {
         EventKind::Sent(message) => {
             let is_lost = message.arrives_at().is_none();
-            is_lost || matches!(message.payload, Payload::Lookup { .. })
+            let is_lookup = matches!(message.payload, Payload::Lookup { .. });
+            is_lost || is_lookup
         }
         // These are routine: a message arrives, the agent backs off (`Paused`), or the service reads its ledger.
         // An effect from before the run is no news either, and nor is the end of the run.
         any_event!(Arrived | ArrivedToNobody | Paused | Read | Stood | Ended) => false,
+
+        // All the rest are news.
         // The agent tries, times out or reports.
         any_event!(AttemptStarted | Resending | TimedOut | LookupTimedOut | Reported)
         // The agent skips a lookup or a request, or it crashes and restarts.

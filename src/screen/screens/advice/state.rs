@@ -81,7 +81,7 @@ pub struct AdviceState {
     advice_before_fix: Option<SpecAdvice>,
 
     // The released API dictates the remaining fields, so the public ones cannot be renamed.
-    /// The background search. The app reads it through `search()`.
+    /// The background search, which finds the advice and a run to draw. The app reads it through `search()`.
     pub told: BackgroundTask<Assessment>,
     /// Whether the user asked for a fix. The app reads it through `is_fix_requested()`.
     pub mended: bool,
@@ -166,6 +166,7 @@ impl AdviceState {
     }
 
     fn asks_about_client(&self) -> bool {
-        !self.question().answers.iter().any(Answer::is_of_service)
+        let is_about_service = self.question().answers.iter().any(Answer::is_of_service);
+        !is_about_service
     }
 }

@@ -41,6 +41,7 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
             challenges.next_hint();
             ScreenReply::Handled
         }
+        // `Check` submits a fix or, in a game, claims that the level cannot be won.
         Action::Check => submission::submit(challenges, edit, spawner),
         // A game handles `PageForward` itself.
         Action::PageForward if challenges.game_on_screen().is_none() => {
@@ -104,6 +105,8 @@ fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> ScreenReply {
         challenges.toggle_field_editor();
         return ScreenReply::Handled;
     }
+
+    // If no game is on screen, the field editor is open.
     let Some(state) = challenges.game_on_screen() else { return return_to_game(challenges) };
 
     // Leave the game for the field editor, which starts from any tricks that the player has played.

@@ -5,7 +5,7 @@
 //!
 //! A background search finds a game's par. A win with that few tricks is *optimal*, or at par.
 //!
-//! A challenge starts with `open_selected`. There are three ways to get a grade:
+//! A challenge starts with `open_selected`. Three methods give a grade:
 //!
 //! | The player | In | Method |
 //! |---|---|---|
@@ -52,6 +52,7 @@ const PROGRESS_KEYS: &[(&str, &str)] = &[
     ("Hidden retries", "Beneath the agent"),
 ];
 
+/// The public fields here and in [`OpenChallenge`] are released, so they keep their names.
 #[derive(Debug)]
 pub struct Challenges {
     all: Vec<ChallengeSpec>,

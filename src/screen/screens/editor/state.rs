@@ -140,9 +140,9 @@ impl Edit {
 
         // Also offer an edited strategy, so that stepping to a preset and back restores the edits.
         self.custom_values.remember(&row);
-        let row = Row { accepts: self.custom_values.kinds_with_saved_values(&row), ..row };
+        let kinds = self.custom_values.kinds_with_saved_values(&row);
 
-        let candidates = steps::candidates(&row, way).into_iter().map(|value| match value {
+        let candidates = steps::candidates(&row, &kinds, way).into_iter().map(|value| match value {
             Value::Null => self.spec_without(&row.pointer),
             value => self.spec_with(&row.pointer, |target| *target = value),
         });

@@ -70,7 +70,10 @@ impl Why {
             advice: None,
             said: None,
         };
-        why.explain_charge(trace, last_duplicate.unwrap_or(snapshot.ledger.len().saturating_sub(1)));
+
+        // Fill in the causes and the fix.
+        let last_charge = snapshot.ledger.len().saturating_sub(1);
+        why.explain_charge(trace, last_duplicate.unwrap_or(last_charge));
         why
     }
 
@@ -105,7 +108,7 @@ impl Why {
     }
 
     const fn clear_selection(&mut self) {
-        self.link = self.links.len();
+        self.select_cause(self.cause_count());
     }
 
     pub(super) const fn is_cause_selected(&self, index: usize) -> bool {
@@ -118,14 +121,15 @@ impl Why {
 
     /// Selects the neighbouring cause, or the first or last one if none is selected.
     pub fn step(&mut self, _trace: &Trace, direction: StepDirection) {
-        self.link = match (self.selected_cause(), direction) {
-            (Some(_), _) => clamped_step(self.link, self.links.len(), direction),
+        let index = match (self.selected_cause(), direction) {
+            (Some(_), _) => clamped_step(self.link, self.cause_count(), direction),
             (None, StepDirection::Forward) => 0,
-            (None, StepDirection::Back) => self.links.len().saturating_sub(1),
+            (None, StepDirection::Back) => self.cause_count().saturating_sub(1),
         };
+        self.select_cause(index);
     }
 
-    /// Explains the neighbouring duplicate.
+    /// Explains the next or previous duplicate. After the last one comes the first.
     pub(crate) fn switch_duplicate(&mut self, trace: &Trace, direction: StepDirection) {
         let duplicates: Vec<usize> = self.duplicates().map(|charge| charge.id.index()).collect();
         if let Some(position) = duplicates.iter().position(|index| *index == self.explained_charge_index()) {
@@ -140,6 +144,7 @@ impl Why {
     /// Whether the screen explains the run's first duplicate. Also true if there is no duplicate.
     pub(crate) fn is_on_first_duplicate(&self) -> bool {
         let Some(first_duplicate) = self.duplicates().next() else { return true };
+        // The index is lower only if a user of the library has set the public field `charge` to an earlier charge.
         self.explained_charge_index() <= first_duplicate.id.index()
     }
 
@@ -178,7 +183,7 @@ impl Why {
         let causes = self.explanation(trace, &Snapshot::at(trace, self.explained_until())).causes;
         let links = causes.into_iter().zip(1..).map(|(cause, number)| Link {
             at: cause.at,
-            // `place` is where the stage marks the cause.
+            // `place` is where the stage marks the cause. `Agent`, `Step` and `Sender` are lines in the Agent column.
             kind: match cause.place {
                 StageAnchor::Arrow(_) | StageAnchor::Service(_) => LinkKind::Fault,
                 StageAnchor::Agent(_) | StageAnchor::Step(_) | StageAnchor::Sender(_) => LinkKind::Decision,
@@ -197,9 +202,10 @@ impl Why {
 /// twice. If the run has instead ended with a false report, the label is the name of its outcome.
 fn failure_label(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<&'static str> {
     let outcome = trace.worst();
+    let is_outcome_wrong = Judgement::of_outcome(outcome) == Judgement::Wrong;
     if snapshot.is_duplicate() {
         Some("duplicate")
-    } else if snapshot.ended && Judgement::of_outcome(outcome) == Judgement::Wrong {
+    } else if snapshot.ended && is_outcome_wrong {
         Some(outcome.words())
     } else {
         None

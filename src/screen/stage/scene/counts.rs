@@ -44,7 +44,8 @@ impl Scene<'_> {
         if each_has_effect {
             return None;
         }
-        wording::uneven_counts(self.trace.scenario().task.effect(), &self.snapshot.charged_each(), self.snapshot.ended)
+        let counts_per_operation = self.snapshot.charged_each();
+        wording::uneven_counts(self.trace.scenario().task.effect(), &counts_per_operation, self.snapshot.ended)
     }
 
     /// The failure to show for `charges`, which is an entry of `snapshot.charged_each()`. `None` if nothing is wrong so
@@ -78,7 +79,8 @@ impl Scene<'_> {
         if !self.snapshot.ended {
             return None;
         }
-        // Having no effect is acceptable if the agent admits it, by reporting "failed" or "unknown".
+        // Having no effect is acceptable if the agent admits it, by reporting "failed" or "unknown". The stage then
+        // shows no failure, although the run's verdict is still `Missing`.
         let worst_outcome = self.trace.worst();
         if worst_outcome.is_honest() { None } else { Some(Verdict::Missing) }
     }

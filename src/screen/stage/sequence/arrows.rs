@@ -95,6 +95,7 @@ impl Stage<'_> {
             if drawn_arrow.is_none()
                 && let Some(label) = self.remark(row_index, &passing)
             {
+                // A remark that does not fit is dropped.
                 let fitted = label.with_all_fields_optional().fit_to_width(label_area.width);
                 write_line(frame, label_area, &fitted.into_line());
             }
@@ -191,6 +192,7 @@ impl Stage<'_> {
             };
             let visible = VisibleLane { lane, x: x_of(lane), last_row, has_turned_to_receiver };
 
+            // Skip a lane that the previous one hides. This is a quick check, which does not find every hidden lane.
             let is_covered = visible_lanes.last().is_some_and(|previous| previous.covers(&visible, &rows_in_view));
             if !is_covered {
                 visible_lanes.push(visible);

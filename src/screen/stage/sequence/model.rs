@@ -171,7 +171,8 @@ impl Stage<'_> {
     /// If room is short, `writes` is dropped first, and then the wording is shortened.
     pub(super) fn one_row_call_label(&self, agent: AgentId, call: ModelCall) -> Label {
         let label = self.label_with_agent_name(agent).with_required(StyleRole::Title, [MODEL]);
-        let wording: Option<String> = self.longest_fitting_wording(agent, call, label.required_columns() + " ".len());
+        let columns_before_wording = label.required_columns() + " ".len();
+        let wording: Option<String> = self.longest_fitting_wording(agent, call, columns_before_wording);
 
         let is_changed = self.differs_from_original(agent, call);
         let verbs: &[&str] = if is_changed { &REWORDING_VERBS } else { &["writes"] };
@@ -197,7 +198,9 @@ impl Stage<'_> {
         }
 
         let appearance = self.scene.appearance;
-        let form = self.longest_fitting_wording(agent, call, label.required_columns() + IGNORED.len() + 2 * " ".len());
+        // In `model "Bill for March" ignored`, the wording has a word and a space on each side.
+        let columns_around_wording = label.required_columns() + IGNORED.len() + 2 * " ".len();
+        let form = self.longest_fitting_wording(agent, call, columns_around_wording);
         let struck_out = appearance.style(StyleRole::Title).add_modifier(Modifier::CROSSED_OUT);
         label
             .with_optional(FieldRank::Medium, StyleRole::Text, REWORDING_VERBS)
@@ -248,8 +251,8 @@ impl Stage<'_> {
 
     /// `model reads "Error: timed out"`, if that fits after `label`.
     pub(super) fn timeout_error_label(&self, label: &Label) -> Option<Label> {
-        let used_columns = label.clone().longest_line().width() + MODEL.len() + " ".len();
-        let room = usize::from(self.columns.agent_text().width).saturating_sub(used_columns);
+        let columns_before_error = label.clone().longest_line().width() + MODEL.len() + " ".len();
+        let room = usize::from(self.columns.agent_text().width).saturating_sub(columns_before_error);
         let error = first_fitting(TIMEOUT_ERRORS, room)?;
 
         let glyph = self.scene.appearance.glyph(Glyph::TimedOut);
@@ -295,7 +298,7 @@ impl Stage<'_> {
             || trace.strategy_of(agent).drift.as_ref().is_some_and(changes_only_prose)
     }
 
-    /// The lesson page's texts for an agent's calls. Only the first agent has any.
+    /// The lesson page's texts for an agent's calls, which are stored in `staging.model`. Only the first agent has any.
     fn script(&self, agent: AgentId) -> &[Text] {
         if agent.index() == 0 { &self.scene.staging.model } else { &[] }
     }

@@ -14,7 +14,8 @@
 //!
 //! A call's *wording* is the argument that the model rewords, here "March invoice". [`drawing`] adds the box.
 //!
-//! Each row is a [`Label`]. Its parts have alternative texts, or *forms*, of which the longest that fits is drawn.
+//! Each row is a [`Label`]. Its parts have alternative texts, or *forms*, listed longest first. The longest that fits
+//! is drawn.
 
 mod drawing;
 
@@ -39,7 +40,7 @@ const BOX_SIDES_COLUMNS: usize = 4;
 const BOX_COLUMNS_MAX: u16 = 56;
 
 impl Stage<'_> {
-    /// Whether this lesson page is about the record. Such a page highlights the requests' keys, and draws the box.
+    /// Whether this lesson page is about the record. Such a page compares the requests' keys, and draws the box.
     pub(super) fn is_about_record(&self) -> bool {
         self.compares_keys_or_arguments() && row_options(self.scene).draws_record_box
     }
@@ -104,16 +105,17 @@ impl Stage<'_> {
         if let Some(wording) = wording_forms.first() {
             arguments.retain(|argument| !is_same_text(wording, &argument.value));
         }
-        let mut forms_of_each = arguments.iter().map(|argument| self.saved_argument_forms(argument, saved)).peekable();
+        let mut forms_per_argument =
+            arguments.iter().map(|argument| self.saved_argument_forms(argument, saved)).peekable();
 
         // A long wording could fill the whole box. Shorten it to leave room for the first argument, here `acme`.
-        let shortest_of_first = forms_of_each.peek().and_then(|forms| forms.last());
-        let reserved_columns = shortest_of_first.map_or(0, |text| width(text) + " ".len());
+        let shortest_first_argument = forms_per_argument.peek().and_then(|forms| forms.last());
+        let reserved_columns = shortest_first_argument.map_or(0, |text| width(text) + " ".len());
         let wording = self.fitted_wording(&wording_forms, reserved_columns);
 
         // Only the wording is always drawn, because it is what the retry changes.
         let mut label = self.empty_label();
-        for forms in forms_of_each {
+        for forms in forms_per_argument {
             label = label.with_optional(FieldRank::High, StyleRole::Text, forms);
         }
         label.with_required(StyleRole::RECORD, wording)

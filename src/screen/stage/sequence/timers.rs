@@ -137,6 +137,10 @@ impl Stage<'_> {
         // A page that compares keys reserves room for a gauge: `new key ▰▰▱ 18 s`. Without one, its label and the
         // time would read as one phrase: `makes a new key 18 s`. Elsewhere, the gauge gets only what the label leaves.
         let reserved_for_gauge = if self.compares_keys_or_arguments() { " ".len() + GAUGE_CELLS_MIN } else { 0 };
+
+        // attempt 1 ▰▰▰▰▱▱ 18 s
+        // └──────────────┘        `before_time`, of which the label may take up to `label_columns`
+        //           └────┘        `spare_columns`
         let before_time = usize::from(columns) - width(&time);
         let label_columns = before_time.saturating_sub(reserved_for_gauge).max(label.required_columns());
         let line = label.fit_to_width(capped_u16(label_columns));
@@ -187,8 +191,8 @@ impl Stage<'_> {
             }
         }
 
-        // A stage that has scrolled draws no deadlines, because their position could give away that the run is about to
-        // end. A game always draws them, because its ending is not decided yet.
+        // A stage that has scrolled draws no deadlines. Scrolling stops at the last row, so a deadline's position could
+        // give away that the run is about to end. A game always draws them, because its ending is not decided yet.
         let is_scrolled = self.first_row_in_view > 0;
         if !is_scrolled || self.scene.is_game {
             self.draw_deadlines(frame, row_below_statuses);

@@ -1,7 +1,7 @@
 //! Writes the lines of the harness's pseudocode that use a pinned key's record. The pseudocode calls the record `op`.
 //!
-//! Before an attempt, the record may answer or stop the call. After an attempt, it allows the report "failed" only with
-//! proof that no attempt took effect. Without that proof, the report is "unknown".
+//! Before an attempt, the harness checks the record, and may return a saved result or stop the call. After an attempt,
+//! it reports "failed" only with proof that no attempt took effect. Without that proof, the report is "unknown".
 //!
 //! A check appears only if the run can need it. Here is the pseudocode of an agent that can restart. Each line that
 //! this file writes has its [`HarnessLineId`] on the right. The caller sorts all lines by those IDs.
@@ -28,7 +28,7 @@
 //! The end of the file says which of these lines the screen hides or highlights.
 
 use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
-use retryscope_core::internal::names::{MessageNames, RATE_LIMITED, REFUSED, RESET};
+use retryscope_core::internal::names::{MessageNames as AttemptResult, RATE_LIMITED, REFUSED, RESET};
 use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use retryscope_core::internal::steps::wait_before_resend;
 use retryscope_core::model::strategy::Reaction;
@@ -45,12 +45,13 @@ const NAME_COLUMNS: usize = 16;
 /// How the pseudocode says that no attempt can have taken effect.
 const NO_EFFECT: &str = "nothing can have run";
 
+/// `pin` holds the options of the pinned key, such as its lifetime and its material arguments.
 pub(super) fn lines(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
     [before_attempt(spec, pin), after_attempt(spec, pin), after_loop(spec)].concat()
 }
 
 fn before_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String)> {
-    let stop = if stops_with_break(spec) { "break" } else { code_for(Reaction::Escalate) };
+    let stop_statement = if stops_with_break(spec) { "break" } else { code_for(Reaction::Escalate) };
     let args_changed = material_name(spec, pin).map(|name| format!("{name} changed"));
     // If the service takes no keys, the harness *sends once*: it never repeats a request that may have taken effect.
     let cannot_resend = if pin.sends_once() { "already sent" } else { "key too old" };
@@ -59,25 +60,28 @@ fn before_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, Strin
     if can_start_after_success(spec) {
         // The order of the checks matters. A call with another amount is stopped even if the operation has succeeded.
         // An unchanged call gets that success even if its key is too old to resend.
-        lines.extend(args_changed.map(|changed| (HarnessLineId::ArgsChanged, format!("if {changed}: {stop}"))));
+        lines.extend(
+            args_changed.map(|changed| (HarnessLineId::ArgsChanged, format!("if {changed}: {stop_statement}"))),
+        );
         if has_circumstance(spec, CircumstanceKind::SecondWorker) {
             let longest_wait = wait_before_resend(spec.settings().strategy.timeout);
             lines.push((HarnessLineId::InFlight, format!("if op in flight: wait(up to {longest_wait})")));
         }
         lines.push((HarnessLineId::RecordCompleted, format!("if op has succeeded: {}", code_for(Reaction::Completed))));
-        lines.push((HarnessLineId::CannotResend, format!("if {cannot_resend}: {stop}")));
+        lines.push((HarnessLineId::CannotResend, format!("if {cannot_resend}: {stop_statement}")));
     } else {
-        // There is no success to look for, so one line is enough: `if amount changed or key too old: break`.
+        // No check for a success comes between the two conditions, so they share a line:
+        // `if amount changed or key too old: break`.
         let condition = match args_changed {
             Some(changed) => format!("{changed} or {cannot_resend}"),
             None => cannot_resend.to_owned(),
         };
-        lines.push((HarnessLineId::CannotResend, format!("if {condition}: {stop}")));
+        lines.push((HarnessLineId::CannotResend, format!("if {condition}: {stop_statement}")));
     }
 
-    // Once every attempt has been refused, the record holds "failed" as the final result. So even if the strategy
-    // retries, its next attempt returns "failed" without sending. A strategy that fails on a refusal needs no such
-    // line, because it has already returned.
+    // A strategy that does not fail on a refusal gets a check that the example above lacks:
+    // `if op was always refused: return "failed"`
+    // Once every attempt so far has been refused, the record holds "failed", so a retry returns that without sending.
     if !fails_on_refusal(spec) {
         lines.push((HarnessLineId::RecordFailed, format!("if op was always refused: {}", code_for(Reaction::Fail))));
     }
@@ -124,7 +128,8 @@ fn after_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String
         lines.push((HarnessLineId::Fail, format!("if {}, and {NO_EFFECT}: {failed}", any_of(&provable_failures))));
     }
 
-    // If an attempt may have run, those results give "unknown". So do the results on which the strategy escalates.
+    // If an attempt may have run, the results on which the strategy fails give "unknown" instead. They share a line
+    // with the results on which it escalates:
     // `if refused or reset: return "unknown: escalate"`
     let results_reported_as_unknown = results_leading_to(strategy, &[Reaction::Fail, Reaction::Escalate]);
     if !results_reported_as_unknown.is_empty() {
@@ -143,14 +148,12 @@ fn after_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(HarnessLineId, String
 }
 
 /// Whether this result can ever prove that its attempt had no effect. A timeout, for example, never can.
-///
-/// A result is identified by the constant that holds its names. `RATE_LIMITED` holds "rate limited" and "429".
-fn may_prove_no_effect(result: &MessageNames, pin: &PinOptions) -> bool {
+fn may_prove_no_effect(result: &AttemptResult, pin: &PinOptions) -> bool {
     match *result {
         // A refusal is proof. So is one kind of reset: a failure to connect.
         REFUSED | RESET => true,
-        // A 429 is proof only for a harness that sends once, which assumes that its SDK never resends. Otherwise, the
-        // SDK's first request may have charged, and only its second request got the 429.
+        // HTTP 429 is proof only for a harness that sends once, which assumes that its SDK never resends. Otherwise,
+        // the SDK's first request may have charged, and only its second request got the 429.
         RATE_LIMITED => pin.sends_once(),
         _ => false,
     }

@@ -21,16 +21,16 @@ pub(super) fn restart_reason(original: RunFacts<'_>, changed: RunFacts<'_>) -> O
 
     let is_resent_after_restart = changed.initiator_of_second_request() == Some(RetryInitiator::Restart);
     let attempts = changed.attempts_that_took_effect();
-    let both_took_effect = attempts.contains(&1) && attempts.contains(&2);
-    if is_resent_after_restart && both_took_effect {
+    let first_two_attempts_took_effect = attempts.contains(&1) && attempts.contains(&2);
+    if is_resent_after_restart && first_two_attempts_took_effect {
         return duplicate_after_restart(original, changed);
     }
 
     let is_resent_harmlessly = is_resent_after_restart && changed.effect_count() == 1;
-    let has_stable_hash = changed.has_hashed_key() && !changed.model_rewords();
+    let hashes_same_words = changed.has_hashed_key() && !changed.model_rewords();
     let is_blocked =
         changed.total_request_count() == 1 && changed.has_harness_step(|step| step == StepKind::BlocksRepeat);
-    let sentence = if is_resent_harmlessly && has_stable_hash && changed.key_prevents_duplicate() {
+    let sentence = if is_resent_harmlessly && hashes_same_words && changed.key_prevents_duplicate() {
         "The hash survives only because the restarted agent uses the same words as before."
     } else if is_resent_harmlessly && changed.has_pinned_key() && changed.key_prevents_duplicate() {
         "The key was saved before request 1, so the restarted agent sends the same key, and the service acts once."
@@ -69,18 +69,19 @@ fn duplicate_after_restart(original: RunFacts<'_>, changed: RunFacts<'_>) -> Opt
 }
 
 /// What if the customer buys it again? That adds an agent at the end of the list, with an operation of its own.
-pub(super) fn second_operation(changed: RunFacts<'_>) -> Option<String> {
+pub(super) fn second_operation_reason(changed: RunFacts<'_>) -> Option<String> {
     let noun = changed.effect_noun();
     let second_agent = changed.trace.agents().last()?;
-    let id = &changed.trace.task_of(second_agent).id;
+    let second_id = &changed.trace.task_of(second_agent).id;
     let first_id = &changed.trace.scenario().task.id;
     if changed.has_hashed_key() && changed.key_suppresses_effect_of(second_agent) {
         return Some(format!(
-            "Equal arguments give an equal hash, so the service takes {id} for a retry of {first_id}, and its {noun} is lost."
+            "Equal arguments give an equal hash, so the service takes {second_id} for a retry of {first_id}, and its {noun} is lost."
         ));
     }
 
-    // An effect without a request was in the ledger before the run.
+    // The remaining sentences apply only if the second operation took effect exactly once. An effect without a request
+    // does not count, because it was in the ledger before the run.
     let new_effect_count =
         changed.trace.ledger().iter().filter(|effect| effect.agent == second_agent && effect.request.is_some()).count();
     if new_effect_count != 1 {
@@ -88,7 +89,7 @@ pub(super) fn second_operation(changed: RunFacts<'_>) -> Option<String> {
     }
     if changed.trace.task_of(second_agent).args != changed.trace.scenario().task.args {
         return Some(format!(
-            "{id} is a new operation with its own ID in its arguments, so its {noun} is no duplicate."
+            "{second_id} is a new operation with its own ID in its arguments, so its {noun} is no duplicate."
         ));
     }
 
@@ -98,10 +99,10 @@ pub(super) fn second_operation(changed: RunFacts<'_>) -> Option<String> {
 /// Why the second operation took effect, although it looks like a retry of the first.
 fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) -> String {
     let noun = changed.effect_noun();
-    let id = &changed.trace.task_of(second_agent).id;
+    let second_id = &changed.trace.task_of(second_agent).id;
 
     let because_of_id =
-        |result: &str| format!("{id} has its own operation ID, so {result}, although the arguments are equal.");
+        |result: &str| format!("{second_id} has its own operation ID, so {result}, although the arguments are equal.");
 
     // A harness that sends each operation only once would block a repeat. Only the new ID lets this call through.
     if changed.harness_sends_once() {
@@ -110,7 +111,8 @@ fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) 
 
     // A hashed key ignores the operation ID. So the ID is the cause if a hashed key would lose the second effect.
     if changed.has_pinned_key() && changed.hash_would_suppress_effect_of(second_agent) {
-        // Mention the key only if it matters to the service.
+        // Mention the key only if the service stores keys. Otherwise, it is the harness that would lose the effect, for
+        // example by finding the same arguments in its cache of successes.
         return if changed.trace.scenario().contract.stores_keys() {
             because_of_id(&format!("it gets its own key and its own {noun}"))
         } else {
@@ -121,14 +123,14 @@ fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) 
     if changed.has_duplicate() {
         let first_id = &changed.trace.scenario().task.id;
         return format!(
-            "{id} is a new operation, so its {noun} is no duplicate. The service cannot tell it from the repeat of {first_id}."
+            "{second_id} is a new operation, so its {noun} is no duplicate. The service cannot tell it from the repeat of {first_id}."
         );
     }
-    format!("{id} is a new operation, so its {noun} is no duplicate, although the arguments are equal.")
+    format!("{second_id} is a new operation, so its {noun} is no duplicate, although the arguments are equal.")
 }
 
 /// What if two workers take the task? That adds an agent at the end of the list, with the same operation.
-pub(super) fn second_worker(changed: RunFacts<'_>) -> Option<String> {
+pub(super) fn second_worker_reason(changed: RunFacts<'_>) -> Option<String> {
     let first_worker = AgentId::default();
     let second_worker = changed.trace.agents().last()?;
 
@@ -140,10 +142,10 @@ pub(super) fn second_worker(changed: RunFacts<'_>) -> Option<String> {
     }
 
     let has_sent_harmlessly = changed.effect_count() == 1 && changed.has_sent(second_worker);
-    let has_stable_hash = changed.has_hashed_key() && !changed.model_rewords();
+    let hashes_same_words = changed.has_hashed_key() && !changed.model_rewords();
     let has_waited =
         changed.total_request_count() == 1 && changed.has_harness_step(|step| matches!(step, StepKind::Waits(_)));
-    let sentence = if has_sent_harmlessly && has_stable_hash && changed.key_prevents_duplicate() {
+    let sentence = if has_sent_harmlessly && hashes_same_words && changed.key_prevents_duplicate() {
         "The two hashes are equal only because both workers use exactly the same words."
     } else if has_waited && changed.pinning_prevents_request() {
         "The second worker finds the first one's request in the record, so it waits and sends nothing."

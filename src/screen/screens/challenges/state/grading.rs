@@ -72,7 +72,7 @@ impl Grading {
     }
 
     /// Whether the search for the par is still running. Unlike [`Self::awaits_par`], this is false as soon as the
-    /// search ends, even if its result has not been collected.
+    /// search ends, even if its result has not been collected. A seat's time limit stops no search while this is true.
     pub(crate) fn is_searching_for_par(&mut self) -> bool {
         let Some(search) = &mut self.par_search else { return false };
         search.task.poll();
@@ -130,8 +130,8 @@ impl<T: Clone + Send + 'static> Search<T> {
         let monitored_challenge = challenge.with_monitor(Arc::clone(&monitor));
         let worker_monitor = Arc::clone(&monitor);
 
-        // The ID lets the spawner recognise equal searches, so that it does not stop one just to start the same work
-        // again. Equal searches share a slot, so the slot's address serves as the ID.
+        // The ID lets the spawner recognise equal searches, so that it does not stop one player's search to run an
+        // equal search for another. Equal searches share a slot, so the slot's address serves as the ID.
         let search_id = Arc::as_ptr(&slot).addr();
         let mut task = Task::default();
         let initial_result = None;

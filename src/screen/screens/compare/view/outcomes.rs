@@ -60,8 +60,9 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
     // "Only run 4 ends with exactly one charge" needs proof that the other runs have several charges, or none.
     let all_are_judged = outcomes.runs.len() == compare.runs.rows.len();
     let mut other_runs = outcomes.runs.iter().filter(|run| run.kind != OutcomeKind::Right);
-    let has_duplicate_or_false_success = |run: &JudgedRun<'_>| is_unsafe(run.kind);
-    if all_are_judged && other_runs.all(has_duplicate_or_false_success) {
+    // `is_unsafe` means a duplicate, or a report of "completed" without a charge.
+    let others_have_wrong_count = other_runs.all(|run| is_unsafe(run.kind));
+    if all_are_judged && others_have_wrong_count {
         format!("{condition}, {}.", outcomes.which_are_right())
     } else {
         // Another run may have charged once too, and then reported "failed" or "unknown".
@@ -171,6 +172,7 @@ impl<'a> Outcomes<'a> {
 
 fn fault_name(run: &JudgedRun<'_>) -> String {
     let is_unnamed = run.row.trace.as_ref().is_some_and(|trace| !wording::is_named(&trace.scenario().fault));
+    // `subject` is the row's name, worded for use in a sentence.
     if is_unnamed { format!("the fault of run {}", run.number) } else { run.row.subject.clone() }
 }
 

@@ -37,46 +37,50 @@ const INITIAL_DURATION: &str = "30s";
 /// How many candidates are tried in one direction.
 const CANDIDATES_MAX: usize = 12;
 
-/// The values in one direction, nearest first. The editor takes the first valid one, and `null` removes the field.
+/// The values in one direction, nearest first. The editor takes the first that leaves the scenario valid. The value
+/// `null` removes the field.
 ///
-/// `row.accepts` must already include the saved objects, from [`CustomValues::kinds_with_saved_values`].
-pub(super) fn candidates(row: &Row, direction: StepDirection) -> Vec<Value> {
+/// `kinds` is `row.accepts` together with the saved objects, from [`CustomValues::kinds_with_saved_values`].
+pub(super) fn candidates(row: &Row, kinds: &[ValueKind], direction: StepDirection) -> Vec<Value> {
     let current = row.value_or_default().unwrap_or(&Value::Null);
-    let nearest = next_across_kinds(row, current, direction);
-    std::iter::successors(nearest, |value| next_across_kinds(row, value, direction)).take(CANDIDATES_MAX).collect()
+    let nearest = next_across_kinds(row, kinds, current, direction);
+    std::iter::successors(nearest, |value| next_across_kinds(row, kinds, value, direction))
+        .take(CANDIDATES_MAX)
+        .collect()
 }
 
-fn next_across_kinds(row: &Row, current: &Value, direction: StepDirection) -> Option<Value> {
-    let current_kind = exact_or_first_matching_kind(row, current);
+fn next_across_kinds(row: &Row, kinds: &[ValueKind], current: &Value, direction: StepDirection) -> Option<Value> {
+    let current_kind = exact_or_first_matching_kind(kinds, current);
     if let Some(index) = current_kind
-        && let Some(next) = next_within_kind(&row.accepts[index], current, direction)
+        && let Some(next) = next_within_kind(&kinds[index], current, direction)
     {
         return Some(next);
     }
 
-    // Go to the adjacent kind. An absent field has no kind (`None`), and comes before the first kind.
+    // Go to the adjacent kind. `current_kind` is `None` if the field is absent, or if its value matches no kind. Both
+    // cases come before the first kind.
     match (direction, current_kind) {
-        (StepDirection::Forward, None) => row.accepts.first().map(initial_value),
-        (StepDirection::Forward, Some(index)) => row.accepts.get(index + 1).map(initial_value),
+        (StepDirection::Forward, None) => kinds.first().map(initial_value),
+        (StepDirection::Forward, Some(index)) => kinds.get(index + 1).map(initial_value),
         // A step back from the first value removes an optional field, unless a default would take its place.
         (StepDirection::Back, None | Some(0)) => {
             let may_be_absent = row.is_optional() && row.default.is_none();
             if may_be_absent && !current.is_null() { Some(Value::Null) } else { None }
         }
-        (StepDirection::Back, Some(index)) => Some(initial_value(&row.accepts[index - 1])),
+        (StepDirection::Back, Some(index)) => Some(initial_value(&kinds[index - 1])),
     }
 }
 
-/// The index of the value's kind in `row.accepts`. `None` if no kind matches, as when the field is absent.
-fn exact_or_first_matching_kind(row: &Row, value: &Value) -> Option<usize> {
-    // If two strategies A and B are saved, the field accepts `[Composite(A), Composite(B)]`. They have the same shape,
-    // so the first match for B would be `Composite(A)`. Look for an equal object first.
-    let exact = row.accepts.iter().position(|kind| matches!(kind, ValueKind::Composite(initial) if initial == value));
-    exact.or_else(|| first_matching_kind(row, value))
+/// The index of the value's kind in `kinds`. `None` if no kind matches, as when the field is absent.
+fn exact_or_first_matching_kind(kinds: &[ValueKind], value: &Value) -> Option<usize> {
+    // Look for an equal object first. Suppose that `kinds` holds two saved strategies, `[Composite(A), Composite(B)]`.
+    // Both have the same JSON keys, so `first_matching_kind` would take B for A.
+    let exact = kinds.iter().position(|kind| matches!(kind, ValueKind::Composite(initial) if initial == value));
+    exact.or_else(|| first_matching_kind(kinds, value))
 }
 
-fn first_matching_kind(row: &Row, value: &Value) -> Option<usize> {
-    row.accepts.iter().position(|kind| is_of_kind(kind, value))
+fn first_matching_kind(kinds: &[ValueKind], value: &Value) -> Option<usize> {
+    kinds.iter().position(|kind| is_of_kind(kind, value))
 }
 
 fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
@@ -86,7 +90,7 @@ fn is_of_kind(kind: &ValueKind, value: &Value) -> bool {
         ValueKind::Span => value.as_str().is_some_and(|text| text.parse::<SimDuration>().is_ok()),
         ValueKind::Text => value.is_string(),
         ValueKind::Composite(initial) => match (initial, value) {
-            // An object needs every key of `initial`.
+            // An object matches if it has every key of `initial`, whatever the values.
             // For example, `{"a": 5, "b": 2}` is of the kind `Composite({"a": 1})`.
             (Value::Object(initial), Value::Object(value)) => initial.keys().all(|name| value.contains_key(name)),
             (Value::Array(_), Value::Array(_)) => true,
@@ -125,7 +129,7 @@ fn initial_value(kind: &ValueKind) -> Value {
     }
 }
 
-/// Parses typed text as one of the field's constants, a number, or a string.
+/// Parses typed text as one of the field's constants, a number, or a string. A constant is typed as it is shown.
 pub(super) fn parse_typed(row: &Row, text: &str) -> Value {
     let text = text.trim();
     for kind in &row.accepts {
@@ -151,24 +155,22 @@ pub(super) struct CustomValues {
 
 impl CustomValues {
     /// Saves the row's object or list, in place of any earlier version of it.
-    ///
-    /// `row.accepts` must be the field's original list, in which all versions of an object match the same kind.
     pub(super) fn remember(&mut self, row: &Row) {
         let Some(current @ (Value::Object(_) | Value::Array(_))) = &row.value else { return };
         let saved = self.by_json_pointer.entry(row.pointer.clone()).or_default();
-        let kind = first_matching_kind(row, current);
+        let kind = first_matching_kind(&row.accepts, current);
         // An earlier version has the same kind, and the same `name` in its JSON, such as "naive-retry-edited". A list
         // has no `name`, so both names are `null` and only the kind counts.
         let earlier_version = saved
             .iter_mut()
-            .find(|earlier| earlier["name"] == current["name"] && first_matching_kind(row, earlier) == kind);
+            .find(|earlier| earlier["name"] == current["name"] && first_matching_kind(&row.accepts, earlier) == kind);
         match earlier_version {
             Some(earlier) => *earlier = current.clone(),
             None => saved.push(current.clone()),
         }
     }
 
-    /// The new list for `row.accepts`. A kind that has saved values is replaced by one `Composite` for each of them.
+    /// A copy of `row.accepts`, in which a kind that has saved values is replaced by one `Composite` for each of them.
     ///
     /// For example, `[Constant("naive-retry"), Composite(initial)]` becomes
     /// `[Constant("naive-retry"), Composite(A), Composite(B)]` if the strategies A and B are saved.

@@ -39,13 +39,13 @@ struct Briefing<'a> {
 
 /// Returns the remaining area. A blank row follows each part, unless the screen `is_short`.
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, is_short: bool) -> Rect {
-    /// Two notes and three deadlines.
+    /// The *panel* has the code on the left. Its right side needs room for two notes and three deadlines.
     const PANEL_ROWS_MIN: usize = 5;
     /// The side-by-side panel is used only if it leaves this many rows for the stage and the prompt.
     const ROWS_BELOW_PANEL_MIN: u16 = 10;
 
-    let gap = u16::from(!is_short);
-    let below_goal = skip_rows(draw_goal(frame, area, input), gap.into());
+    let blank_rows = u16::from(!is_short);
+    let below_goal = skip_rows(draw_goal(frame, area, input), blank_rows.into());
     let game = input.state.game();
     let is_narrow = area.width < SIDE_BY_SIDE_COLUMNS_MIN;
     let code = CodeView::of_game(game, input.time_on_screen());
@@ -56,7 +56,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, is_
         return briefing.draw_stacked(frame, below_goal);
     }
 
-    let [panel, below_panel] = Layout::vertical([Length(panel_rows), Fill(1)]).spacing(gap).areas(below_goal);
+    let [panel, below_panel] = Layout::vertical([Length(panel_rows), Fill(1)]).spacing(blank_rows).areas(below_goal);
     briefing.draw_side_by_side(frame, panel);
     below_panel
 }
@@ -66,7 +66,7 @@ fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let appearance = input.view.appearance;
     let level = input.state.game().level();
     let goal = format!("Goal: {}", level.challenge().ask);
-    // `draw_headline` adds margins if it has spare rows. The goal wants none, so say that all rows are needed below.
+    // `draw_headline` turns spare rows into margins. The goal has no margins, so reserve all rows for the game.
     let rows_needed_below = usize::from(area.height);
     let below_goal = chrome::draw_headline(frame, area, appearance, &goal, rows_needed_below);
     let Some(target) = &input.result_to_reproduce else { return below_goal };
@@ -88,6 +88,7 @@ impl Briefing<'_> {
     fn draw_side_by_side(&self, frame: &mut Frame<'_>, area: Rect) {
         /// The columns beside the code's text, for the marker of the current line and the spaces.
         const CODE_PADDING: usize = 3;
+        const NOTE_MARGIN: usize = 1;
         const DIVIDER_COLUMNS: u16 = 1;
         const LONGEST_DEADLINE_COLUMNS: u16 = 31;
 
@@ -98,11 +99,11 @@ impl Briefing<'_> {
             Layout::horizontal([Max(code_columns), Min(DIVIDER_COLUMNS + LONGEST_DEADLINE_COLUMNS)]).areas(area);
         let [divider, side] = Layout::horizontal([Length(DIVIDER_COLUMNS), Fill(1)]).areas(side);
 
-        // The notes get the rows that the deadlines leave.
+        // The notes get the rows that the deadlines leave. A note that does not fit in full is skipped.
         let deadlines = self.deadlines();
         let mut lines = Vec::new();
         for note in self.game.level().notes() {
-            let note = wrap_styled(appearance, StyleRole::Text, note, usize::from(side.width) - 1);
+            let note = wrap_styled(appearance, StyleRole::Text, note, usize::from(side.width) - NOTE_MARGIN);
             if lines.len() + note.len() + deadlines.len() <= usize::from(side.height) {
                 lines.extend(note);
             }
@@ -120,7 +121,7 @@ impl Briefing<'_> {
     /// rows, for example, the stage and the prompt get 14, and the deadlines get 2. One row of notes leaves 3 for code.
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) -> Rect {
         const STAGE_AND_PROMPT_ROWS: usize = 14;
-        /// A level cannot be solved without its notes, so they may take this many rows from the stage.
+        /// The notes may take this many rows from the stage. If they still do not fit, none is shown.
         const EXTRA_ROWS_FOR_NOTES: usize = 2;
 
         let columns = width_inside_margins(area);
@@ -142,12 +143,14 @@ impl Briefing<'_> {
             notes.clear();
         }
 
+        // Even the shortest screen keeps one row, which shows the current line of code unless the notes take it.
         let rows_for_code_and_notes = height.saturating_sub(reserved_rows).max(1);
         let code_rows = rows_for_code_and_notes.saturating_sub(notes.len()).min(self.code.lines.len());
 
         let [notes_area, code, deadlines_area, below_briefing] = Layout::vertical([
             Length(capped_u16(notes.len())),
             Length(capped_u16(code_rows)),
+            // One row stays blank while there is no deadline.
             Length(capped_u16(deadlines.len().max(1))),
             Fill(1),
         ])

@@ -9,7 +9,7 @@
 //! │  ┃ × response lost┤   `Arrow::SingleRow`: a lost message stops short of its receiver
 //! │  ┗━━ request 1 ━━▶│   `Arrow::Landing`: from the lane to the receiver
 //!  └─── row_area ────┘
-//!      └ label_area ─┘    the part of the row to the right of the lanes
+//!      └ label_area ─┘    the part of the row to the right of the lanes, which never includes the row's first cell
 //! ```
 //!
 //! The *tail* of a line is the end at which the message starts, and the *head* is the other end.
@@ -97,6 +97,7 @@ impl Stage<'_> {
 
         // With several agents, a label can leave out the agent's name if the Agent column has it in the same row.
         let row_names_agent = row.agent_cell.is_some_and(|cell| cell.agent == message.agent);
+        // Any part of the label may be dropped to make it fit.
         let mut label = self.message_label(message, arrow, segment.role, row_names_agent).with_all_fields_optional();
         let mut free_cells = label_area.width;
 

@@ -80,6 +80,7 @@ fn warnings(findings: &Findings, conclusion: &SearchConclusion) -> Vec<String> {
         warnings.push("The longest runs were skipped: too many events.".to_owned());
     }
 
+    // If the service rejects every request, nothing is charged, so a search for a duplicate passes.
     if has_passed && conclusion.assumptions.is_always_rejected() {
         warnings.push("But this client never takes effect.".to_owned());
     }
@@ -116,7 +117,8 @@ fn assumption_sentence(conclusion: &SearchConclusion) -> Option<String> {
     }
     if conclusion.failure.is_some() {
         // For example, "It wrongly assumes that …".
-        return assumptions.describe_failed().into_iter().next();
+        let about_first_assumption = assumptions.describe_failed().into_iter().next();
+        return about_first_assumption;
     }
 
     if assumptions.relied_on.is_empty() {

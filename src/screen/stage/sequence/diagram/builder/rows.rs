@@ -201,6 +201,10 @@ impl<'a> RowsBuilder<'a> {
     }
 
     /// Routes a copy that the network makes of a request.
+    ///
+    /// - If possible, a slow copy branches off its original's arrow into a lane. So does any copy in runs side by side.
+    /// - Otherwise, a quick copy gets a row when it arrives.
+    /// - Otherwise, the copy departs from a new row.
     pub(super) fn send_copy(&mut self, copy: &Message, original: MessageId) {
         let Some(travel) = travel_time(copy) else { return self.push_lost(copy) };
         // A copy usually leaves together with its original. So the limit allows one quick trip for the original to

@@ -4,7 +4,7 @@
 //! rewords its retry as "Bill for March". Those words explain the run, so each call is *quoted*.
 //!
 //! The caller passes a [`QuoteNeed`]. A quote is `Needed` if the words matter, and `NotNeeded` if they do not. A call
-//! is `AlreadyShown` if it was drawn earlier, and then had to wait for another attempt.
+//! is `AlreadyShown` if it was drawn earlier, as when a second worker began to wait for the first worker's attempt.
 //!
 //! This file picks a [`CallLayout`], adds that layout's rows, and picks the [`AttemptText`] for the attempt's own row.
 //!
@@ -185,15 +185,23 @@ const fn record_layout(quote: Option<ModelCall>, request: SentRequest) -> CallLa
 
 fn attempt_text(trace: &Trace, layout: CallLayout, request: SentRequest) -> AttemptText {
     let is_new = request.is_record_new;
+    if matches!(layout, CallLayout::SavesRecord { .. } | CallLayout::ResendsRecord { .. }) {
+        // `harness then sends it`, or `harness resends the saved call`
+        return AttemptText::SendsBoxedRecord { args: request.args, is_new };
+    }
+    // The other layouts do not show the record, so if it matters, the attempt's row has to mention it.
+    if record_matters(trace, request.agent) {
+        // `harness saves and sends`, or `harness finds it, resends`
+        return AttemptText::MentionsRecord { is_new };
+    }
+
     match layout {
-        CallLayout::SavesRecord { .. } | CallLayout::ResendsRecord { .. } => {
-            AttemptText::SendsBoxedRecord { args: request.args, is_new }
-        }
-        // The other layouts do not show the record, so if it matters, the attempt's row has to mention it.
-        _ if record_matters(trace, request.agent) => AttemptText::MentionsRecord { is_new },
+        // `harness resends`
         CallLayout::UsualQuote { previous, .. } if previous == Some(request.args) => AttemptText::ResendsCall,
+        // `harness sends it`
         CallLayout::UsualQuote { .. } | CallLayout::SideBySideQuote { .. } => AttemptText::SendsCall,
-        CallLayout::None | CallLayout::ModelWantsEffect => AttemptText::NumberOnly,
+        // `attempt 1`
+        _ => AttemptText::NumberOnly,
     }
 }
 
