@@ -111,8 +111,7 @@ fn effect_despite_equal_arguments(changed: RunFacts<'_>, second_agent: AgentId) 
 
     // A hashed key ignores the operation ID. So the ID is the cause if a hashed key would lose the second effect.
     if changed.has_pinned_key() && changed.hash_would_suppress_effect_of(second_agent) {
-        // Mention the key only if the service stores keys. Otherwise, it is the harness that would lose the effect, for
-        // example by finding the same arguments in its cache of successes.
+        // Mention the key only if the service stores keys.
         return if changed.trace.scenario().contract.stores_keys() {
             because_of_id(&format!("it gets its own key and its own {noun}"))
         } else {
