@@ -4,16 +4,20 @@
 //! after a timeout, and the service ignores keys. [`advise`](super::advise()) simulates both under many faults, and
 //! fills in an [`Advice`]:
 //!
-//! | Field | Says | In the example |
+//! | Field | Holds | In the example |
 //! |---|---|---|
-//! | `now` | How the policy fares today | A lost response causes a duplicate. |
-//! | `mend` | What would make it safe | The service honours keys, and the client pins its key. |
-//! | `meanwhile` | What the client can do until then | It sends once, and asks a person after a timeout. |
+//! | `now` | The results of the current policy | A lost response causes a duplicate. |
+//! | `mend` | The *remedy*, which would make it safe | The service honours keys, and the client pins its key. |
+//! | `meanwhile` | A *stopgap* to use until then | The client sends once, and asks a person after a timeout. |
 //!
-//! These field names are released. Read `mend` as "fix", and `meanwhile` as "stopgap".
+//! The *recommended* policy is the one that the user should run today. It depends on the [`Remedy`]:
 //!
-//! The *recommended* policy is the one that the user should adopt today. In the example, that is the stopgap, because
-//! the service still ignores keys. The stopgap is not safe: the network can deliver its one request twice.
+//! | Remedy | Meaning | Recommended policy | Is it called safe? |
+//! |---|---|---|---|
+//! | `Unneeded` | Nothing has to change. | The current policy | Yes |
+//! | `Policy` | A new policy is enough. | The new policy | Yes |
+//! | `Answers` | The service has to change too. | The stopgap | No |
+//! | `None` | No remedy was found. | The stopgap | No |
 
 use super::Answer;
 use super::spec::SpecAdvice;
@@ -27,7 +31,10 @@ pub struct Advice {
     pub scenario: Scenario,
     /// The outcomes of the current policy under all the faults that were tried.
     pub now: SweepResult,
-    /// What has to change. [`judge`](super::judge) does not look for a fix, and always leaves this as `Unneeded`.
+    /// What has to change.
+    ///
+    /// The function [`judge`](super::judge) gives only a verdict, so it leaves this as `Unneeded` even if the policy is
+    /// unsafe.
     pub mend: Remedy,
     /// A stopgap policy that limits the harm, with its outcomes. It is offered if the remedy is `Answers` or `None`.
     pub meanwhile: Option<Fix>,
@@ -36,12 +43,11 @@ pub struct Advice {
 /// What has to change for a client to be safe.
 #[derive(Clone, Debug)]
 pub enum Remedy {
-    /// Nothing has to change. The current policy is recommended.
+    /// Nothing has to change.
     Unneeded,
-    /// Only the retry policy has to change. The [`Fix`] holds the recommended policy and its outcomes.
+    /// Only the retry policy has to change. The [`Fix`] holds the new policy and its outcomes.
     Policy(Fix),
-    /// More than the retry policy has to change. Normally the service has to, and the stopgap is recommended until it
-    /// does. A change can also be on the user's side, such as saving the key so that it survives a crash.
+    /// More than the retry policy has to change.
     Answers {
         /// The changes, as new answers to the questionnaire, such as that the service honours keys.
         answers: Vec<Answer>,
@@ -50,7 +56,7 @@ pub enum Remedy {
         /// The policy that is safe in the new `scenario`.
         mend: Fix,
     },
-    /// No change was found that makes the client safe. The stopgap is recommended.
+    /// No change was found that makes the client safe.
     None,
 }
 
@@ -68,10 +74,8 @@ impl Advice {
 
     /// The user's scenario with the recommended policy.
     ///
-    /// A [`Scenario`] cannot express a pinned key, so such a policy is approximated:
-    ///
-    /// - A pinned client that resends gets one key for all attempts (`per-intent`).
-    /// - A pinned client that sends once gets a single attempt, which has no key if the service stores none.
+    /// A [`Scenario`] cannot express a pinned key, so it gets the closest plain strategy. If the recommended client
+    /// resends, that strategy uses one key for all attempts. If the client sends once, it makes a single attempt.
     pub fn recommended(&self) -> Scenario {
         // `recommended_scenario` comes without a fault, so put the user's fault back.
         Scenario { fault: self.scenario.fault.clone(), ..SpecAdvice::from(self).recommended_scenario() }
@@ -79,22 +83,23 @@ impl Advice {
 
     /// The results of the recommended policy against today's service.
     pub(super) fn recommended_results(&self) -> &SweepResult {
-        if let Remedy::Policy(safe_policy) = &self.mend {
-            return &safe_policy.swept;
-        }
-        match &self.meanwhile {
-            Some(stopgap) => &stopgap.swept,
+        let new_policy = match &self.mend {
+            Remedy::Policy(safe_policy) => Some(safe_policy),
+            Remedy::Unneeded | Remedy::Answers { .. } | Remedy::None => self.meanwhile.as_ref(),
+        };
+        match new_policy {
+            Some(Fix { swept: results, .. }) => results,
             None => &self.now,
         }
     }
 
-    /// Whether the user can be safe today, by making only the changes that are in their own hands.
-    ///
-    /// This judges the remedy in `mend`, and does not look at the stopgap.
+    /// Whether the user can be safe today, without waiting for the service to change.
     pub fn is_recommendation_safe(&self) -> bool {
         match &self.mend {
             Remedy::Policy(_) => true,
             Remedy::Answers { answers, .. } => {
+                // This is always true for a remedy from `advise`. Only a deprecated search also proposes answers that
+                // the user can act on alone, such as saving the key.
                 let service_must_change = answers.iter().any(Answer::is_of_service);
                 !service_must_change
             }

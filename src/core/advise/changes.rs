@@ -5,7 +5,7 @@
 //! instruction is "Remove the lookup before a retry". Any differences that the answers miss are described afterwards.
 
 use super::questionnaire::{ATTEMPTS, CLIENT_KEY, LOOKUP};
-use super::{Question, answered, questions};
+use super::{Question, answered as with_answers_applied, questions};
 use crate::model::number::counted;
 use crate::model::strategy::habit::Habit;
 use crate::model::strategy::{KeyPolicy, OnExhausted, Verify};
@@ -33,33 +33,33 @@ pub fn changes(scenario: &Scenario, fix: &Fix) -> Vec<String> {
         has_key_instruction |= question.id.as_str() == CLIENT_KEY;
     }
 
-    // Follow the instructions so far, to see what is still missing. The questions do not cover every setting, so the
-    // new answers may conflict with an old setting. If they do, compare the fix with the unchanged strategy.
-    let mut partly_fixed = match answered(scenario, &new_answers) {
+    // Build the strategy that the user would have after following the instructions so far. Each remaining difference
+    // from the fix needs another instruction. If the new answers alone give an invalid scenario, count none as covered.
+    let mut covered_by_instructions = match with_answers_applied(scenario, &new_answers) {
         Ok(with_new_answers) => with_new_answers.strategy,
         Err(_) => scenario.strategy.clone(),
     };
 
     // To stop a retry from changing its arguments, the user has to pin the key.
-    let stops_changing_arguments = partly_fixed.drift.is_some() && fix.strategy.drift.is_none();
+    let stops_changing_arguments = covered_by_instructions.drift.is_some() && fix.strategy.drift.is_none();
     if stops_changing_arguments && fix.strategy.key == KeyPolicy::PerIntent {
         if !has_key_instruction {
             instructions.insert(0, pin_the_key());
         }
-        // Mark this change as done, so that `habit_changes` does not repeat it.
-        partly_fixed.drift = None;
+        // Mark this change as covered, so that `habit_changes` does not repeat it.
+        covered_by_instructions.drift = None;
     }
 
-    if partly_fixed.transport != fix.strategy.transport {
+    if covered_by_instructions.transport != fix.strategy.transport {
         let sdk_instruction = match fix.strategy.transport {
             Some(_) => "Make SDK and proxy retries send the same key",
             None => "Turn off SDK and proxy retries",
         };
         instructions.push(sdk_instruction.to_owned());
-        partly_fixed.transport.clone_from(&fix.strategy.transport);
+        covered_by_instructions.transport.clone_from(&fix.strategy.transport);
     }
 
-    instructions.extend(habit_changes(scenario, &partly_fixed, &fix.strategy));
+    instructions.extend(habit_changes(scenario, &covered_by_instructions, &fix.strategy));
     instructions
 }
 

@@ -116,6 +116,26 @@ pub fn default_task(contract: &Contract) -> Task {
     }
 }
 
+/// Describes the key of a client whose retries change the arguments, for example from $49 to $99.
+///
+/// Returns `None` if the client needs no special text.
+fn changed_arguments_text(strategy: &Strategy) -> Option<&'static str> {
+    if strategy.key != KeyPolicy::PerIntent {
+        return None;
+    }
+    // The drift holds the new arguments, and says whether the client recomputes its key from them.
+    let drift = strategy.drift.as_ref()?;
+    let recomputes_key = drift.key_follows;
+
+    // One listed answer, `hashed`, adds a drift itself: a reworded description. That answer keeps its own text.
+    let comes_from_listed_answer = *drift == rewording::drift_of_hashed_answer();
+    if comes_from_listed_answer {
+        return None;
+    }
+
+    Some(if recomputes_key { "a hash of arguments that change" } else { "one key, with arguments that change" })
+}
+
 impl Question {
     /// The index of the answer that matches the scenario, if any.
     pub fn given(&self, scenario: &Scenario) -> Option<usize> {
@@ -125,7 +145,7 @@ impl Question {
 
     /// The text of the matching answer, or the scenario's own value if none matches.
     pub fn answer_text(&self, scenario: &Scenario) -> String {
-        // A client whose retries change the arguments gets a text that says so, even if a listed answer matches.
+        // A client whose retries change the arguments may need a special text, even if a listed answer matches.
         if self.id == CLIENT_KEY
             && let Some(text) = changed_arguments_text(&scenario.strategy)
         {
@@ -202,26 +222,6 @@ impl Answer {
     pub fn apply(&self, scenario: &Scenario) -> Result<Scenario, json::Errors> {
         answered(scenario, &[self])
     }
-}
-
-/// Describes the key of a client whose retries change the arguments, for example from $49 to $99.
-///
-/// Returns `None` if the client needs no special text.
-fn changed_arguments_text(strategy: &Strategy) -> Option<&'static str> {
-    if strategy.key != KeyPolicy::PerIntent {
-        return None;
-    }
-    // The drift holds the new arguments, and says whether the client recomputes its key from them.
-    let drift = strategy.drift.as_ref()?;
-    let recomputes_key = drift.key_follows;
-
-    // One listed answer, `hashed`, adds a drift itself: a reworded description. That answer keeps its own text.
-    let comes_from_listed_answer = *drift == rewording::drift_of_hashed_answer();
-    if comes_from_listed_answer {
-        return None;
-    }
-
-    Some(if recomputes_key { "a hash of arguments that change" } else { "one key, with arguments that change" })
 }
 
 /// Applies all answers. Fails if they contradict each other or the scenario.

@@ -10,6 +10,9 @@
 //! If the service needs no change, step 2 is skipped, and a client that passes step 1 is the remedy. In every other
 //! case, the changed client is offered as a stopgap, even if no remedy is found.
 //!
+//! To pass either step, the policy must cause no duplicate and no false report. In step 1, it must also complete the
+//! task if nothing fails, because a policy that is the whole remedy is reported as safe.
+//!
 //! A model may reword its retries, which the recipe is meant to survive. So both checks add a rewording if they can.
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -37,7 +40,6 @@ pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64
     let client_only = run_safety_check(&spec_with_fixed_client(spec), stop, progress);
     let changes = Changes::to_pass_safety_check(spec);
     if changes.service_changes().is_empty() {
-        // A policy that is the whole remedy is reported as safe, which also promises that the task can complete.
         let is_safe = rules_out_harm(&client_only) && completes_without_faults(&client_only);
         return if is_safe {
             RecipeTrial { remedy: Remedy::Policy(client_only), stopgap: None }
@@ -136,7 +138,7 @@ pub(super) fn closest_scenario(spec: &RunSpec) -> Scenario {
     let mut scenario = without_rewording(spec).to_scenario();
     for strategy in scenario.strategies_mut() {
         strategy.drift = None;
-        // JSON reports keep the name that earlier releases gave to a fixed strategy.
+        // A saved spec calls this strategy "recipe". JSON reports keep the name from earlier releases.
         strategy.name = Text::new("mended");
     }
     scenario

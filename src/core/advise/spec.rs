@@ -26,36 +26,12 @@ use crate::search::safety::{ExtraRuns, Failure, sweep};
 #[derive(Clone, Debug)]
 pub struct SpecAdvice {
     spec: RunSpec,
-    /// The outcomes of the current policy (`now`), and its fix (`mend`). This released type cannot hold a pinned key or
-    /// a circumstance, so `spec` is kept beside it.
+    /// The outcomes of the current policy (`now`), its remedy (`mend`), and a stopgap (`meanwhile`). This released type
+    /// cannot hold a pinned key or a circumstance, so `spec` is kept beside it.
     results: Advice,
     /// Besides fault plans, the safety check tries some extra runs, such as an agent crash. `results` does not keep
     /// those runs, so they are simulated again when a report first needs them.
     extra_runs: OnceLock<ExtraRuns>,
-}
-
-/// The user's client and service, without the stated fault or the outcome that the file expects.
-pub fn without_fault_or_expectations(spec: &RunSpec) -> RunSpec {
-    spec.edited(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
-}
-
-/// The run into which the search injects faults. It has no stated fault or expectations, and its requests can overlap.
-pub(super) fn searched_spec(spec: &RunSpec) -> RunSpec {
-    spec.edited(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
-}
-
-/// The searched run, with the stated fault put back.
-pub(super) fn with_stated_fault(spec: &RunSpec) -> RunSpec {
-    searched_spec(spec).with_fault(spec.base_scenario().fault.clone())
-}
-
-/// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
-pub(super) fn with_time_for_requests_to_overlap(scenario: &Scenario) -> Scenario {
-    let mut scenario = scenario.clone();
-    if scenario.contract.in_progress == InProgress::BothRun && scenario.contract.processing.is_zero() {
-        scenario.contract.processing = UNLOCKED_PROCESSING_MIN;
-    }
-    scenario
 }
 
 impl SpecAdvice {
@@ -72,7 +48,7 @@ impl SpecAdvice {
     /// Like [`Self::judge`]. It adds each simulated run to `progress`.
     pub fn judge_with_progress(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Self {
         let mut outcomes = sweep::check(&searched_spec(spec), &bounds(spec.settings()), stop, progress);
-        add_failure_under_stated_fault(&mut outcomes, &with_stated_fault(spec));
+        add_failure_under_stated_fault(&mut outcomes, &searched_spec_with_stated_fault(spec));
 
         let scenario = without_fault(&spec.to_scenario());
         // `Unneeded` is a placeholder here. If the policy is unsafe, `with_fix` replaces it.
@@ -144,7 +120,7 @@ impl SpecAdvice {
         // If the service rejects every request, the policy does no harm, but it never works. `smallest_failure` looks
         // only for harm, so ask the extra runs about that case.
         let example_failure = self.smallest_failure().or_else(|| extra_runs.failure_if_always_rejected(forbidden));
-        extra_runs.judge_assumptions(&with_stated_fault(&self.spec), forbidden, example_failure.as_ref())
+        extra_runs.judge_assumptions(&searched_spec_with_stated_fault(&self.spec), forbidden, example_failure.as_ref())
     }
 
     /// The run that shows the verdict best. For a safe policy, that is the lost response which it survives.
@@ -161,7 +137,7 @@ impl SpecAdvice {
     }
 
     pub(super) fn searched_spec_with_stated_fault(&self) -> RunSpec {
-        with_stated_fault(&self.spec)
+        searched_spec_with_stated_fault(&self.spec)
     }
 
     pub(super) const fn current_policy_results(&self) -> &SweepResult {
@@ -209,6 +185,30 @@ impl HasSpec for SpecAdvice {
     }
 }
 
+/// The user's client and service, without the stated fault or the outcome that the file expects.
+pub fn without_fault_or_expectations(spec: &RunSpec) -> RunSpec {
+    spec.edited(|parts| parts.base_scenario = without_fault(&parts.base_scenario))
+}
+
+/// The run into which the search injects faults. It has no stated fault or expectations, and its requests can overlap.
+pub(super) fn searched_spec(spec: &RunSpec) -> RunSpec {
+    spec.edited(|parts| parts.base_scenario = with_time_for_requests_to_overlap(&without_fault(&parts.base_scenario)))
+}
+
+/// The searched run, with the stated fault put back.
+pub(super) fn searched_spec_with_stated_fault(spec: &RunSpec) -> RunSpec {
+    searched_spec(spec).with_fault(spec.base_scenario().fault.clone())
+}
+
+/// Gives a service that does not lock its keys some processing time. Otherwise two requests could never overlap.
+pub(super) fn with_time_for_requests_to_overlap(scenario: &Scenario) -> Scenario {
+    let mut scenario = scenario.clone();
+    if scenario.contract.in_progress == InProgress::BothRun && scenario.contract.processing.is_zero() {
+        scenario.contract.processing = UNLOCKED_PROCESSING_MIN;
+    }
+    scenario
+}
+
 fn lost_response() -> Fault {
     Fault::preset("lost-ack").expect("a preset")
 }
@@ -221,18 +221,18 @@ fn lost_response() -> Fault {
 /// 1. A failure from the search that the client can prevent, such as a duplicate after a lost response.
 /// 2. This run, because the user asked about its fault.
 /// 3. A failure from the search that only the service can prevent.
-fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec) {
-    let file_plan = &file_run.base_scenario().fault.plan;
-    if file_plan.is_empty() {
+fn add_failure_under_stated_fault(results: &mut SweepResult, stated_run: &RunSpec) {
+    let stated_plan = &stated_run.base_scenario().fault.plan;
+    if stated_plan.is_empty() {
         return;
     }
     let client_can_prevent_example =
-        results.example_failure().is_some_and(|(plan, _)| !needs_service_change(file_run.settings(), plan));
+        results.example_failure().is_some_and(|(plan, _)| !needs_service_change(stated_run.settings(), plan));
     if client_can_prevent_example {
         return;
     }
 
-    let Ok(trace) = file_run.simulate() else {
+    let Ok(trace) = stated_run.simulate() else {
         results.mark_inconclusive();
         return;
     };
@@ -247,5 +247,5 @@ fn add_failure_under_stated_fault(results: &mut SweepResult, file_run: &RunSpec)
         results.plans += 1;
         results.count_failing_plan();
     }
-    results.set_example_failure(file_plan, outcome);
+    results.set_example_failure(stated_plan, outcome);
 }

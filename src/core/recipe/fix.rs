@@ -28,11 +28,6 @@ use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::{SimDuration, Time};
 use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
 
-/// The advice for a service that replays errors. [`Changes`] omits it, because such a service causes no
-/// duplicate and no false report.
-pub const STORED_ERROR: &str = "The service stores errors under the key, so every resend gets the stored error. Either \
-                                it stores only successes, or a person decides whether to start again with a new key.";
-
 /// Changes after which a run is right, or ends in an honest unknown.
 #[derive(Clone, Debug)]
 pub struct RunFix {
@@ -58,6 +53,7 @@ pub fn find(run: &RunSpec) -> Option<RunFix> {
     let mut applied: Vec<FixChange> = recommended.client_steps().collect();
     let mut postponed = Vec::new();
     let client_is_enough = is_corrected_by(run, &applied);
+    // The remaining steps are the service's changes, and the client's switch to resending.
     if client_is_enough {
         postponed.extend(recommended.service_steps_then_resend());
     } else {
@@ -95,6 +91,11 @@ pub fn fails_because_of_key(trace: &Trace) -> bool {
     };
     trace.worst() == OutcomeKind::HonestFailure && trace.events().iter().any(is_about_key)
 }
+
+/// The advice for a service that replays errors. [`Changes`] omits it, because such a service causes no
+/// duplicate and no false report.
+pub const STORED_ERROR: &str = "The service stores errors under the key, so every resend gets the stored error. Either \
+                                it stores only successes, or a person decides whether to start again with a new key.";
 
 /// Whether a task is left undone only because the service replays a stored error.
 pub fn fails_because_of_stored_error(trace: &Trace) -> bool {
@@ -162,6 +163,7 @@ fn longer_timeout_is_enough(run: &RunSpec, recommended: &Changes) -> bool {
 
     // Try twice the timeout, and then a timeout as long as the whole original run.
     [timeout + timeout, run_duration].into_iter().any(|longer| {
+        // A sum can exceed `MAX`, which is only the longest time that a scenario may state.
         let longer = longer.min(SimDuration::MAX);
         is_right_with_timeout(run, longer) || is_right_with_timeout(&recommended.spec_with_client_changes(), longer)
     })

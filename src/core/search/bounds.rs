@@ -161,7 +161,7 @@ pub enum Delays {
 /// A fixed limit on the delay of any message. Only a run in which a person decides unknown outcomes has such a limit.
 ///
 /// That person waits for late requests before looking in the ledger. The wait can be long enough only if delays have a
-/// maximum, so the scenario's horizon serves as that maximum.
+/// maximum, so the scenario's horizon also serves as that maximum. With a horizon of 120 s, no delay exceeds 120 s.
 pub(super) fn delay_limit(spec: &RunSpec) -> Option<SimDuration> {
     spec.participants().can_person_decide().then(|| spec.settings().horizon)
 }

@@ -114,7 +114,7 @@ pub fn without_copies(mut bounds: Bounds) -> Bounds {
 
 /// Everything that a check with these extra runs leaves out, as a comma-separated list.
 pub fn describe_untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> String {
-    untested_given_file_fault(FileFault::NotCovered, spec, bounds, extra)
+    untested_given_stated_fault(StatedFault::NotCovered, spec, bounds, extra)
 }
 
 /// Whether the caller's verdict also covers the fault that the user's scenario file states. The safety check itself
@@ -122,7 +122,7 @@ pub fn describe_untested(spec: &RunSpec, bounds: &Bounds, extra: &ExtraRuns) -> 
 ///
 /// For example, suppose that the file states an outage, and the check tries no outages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum FileFault {
+pub(crate) enum StatedFault {
     /// The list of untested things says "outages beyond the file's own".
     Covered,
     /// The list says "outages", and names the command that would run the file's outage.
@@ -130,15 +130,15 @@ pub(crate) enum FileFault {
 }
 
 /// Like [`describe_untested`], for a caller that may also have run the fault in the scenario file.
-pub(crate) fn untested_given_file_fault(
-    file_fault: FileFault,
+pub(crate) fn untested_given_stated_fault(
+    stated_fault: StatedFault,
     spec: &RunSpec,
     bounds: &Bounds,
     extra: &ExtraRuns,
 ) -> String {
     let mut names: Vec<String> = main_gaps(spec, bounds, extra).into_iter().map(str::to_owned).collect();
     if bounds.faults > 0 {
-        names.extend(untested_faults(spec, bounds, extra).map(|hazard| name_of_fault(hazard, spec, file_fault)));
+        names.extend(untested_faults(spec, bounds, extra).map(|hazard| name_of_fault(hazard, spec, stated_fault)));
     }
     let circumstances = CircumstanceKind::VARIANTS.iter().filter_map(|kind| untested_circumstance(*kind, spec, extra));
     names.extend(circumstances.map(str::to_owned));
@@ -159,15 +159,15 @@ pub(crate) fn untested_given_file_fault(
 }
 
 /// Names an untested kind of fault. If the scenario file states such a fault, the name mentions that one too.
-fn name_of_fault(hazard: Hazard, spec: &RunSpec, file_fault: FileFault) -> String {
+fn name_of_fault(hazard: Hazard, spec: &RunSpec, stated_fault: StatedFault) -> String {
     let name = hazard.name();
     let is_in_file = Hazard::all_in(&spec.base_scenario().fault.plan).any(|stated| stated == hazard);
     if !is_in_file {
         return name.to_owned();
     }
-    match file_fault {
-        FileFault::Covered => format!("{name} beyond the file's own"),
-        FileFault::NotCovered => format!("{name} (`retryscope check` runs the file's own)"),
+    match stated_fault {
+        StatedFault::Covered => format!("{name} beyond the file's own"),
+        StatedFault::NotCovered => format!("{name} (`retryscope check` runs the file's own)"),
     }
 }
 

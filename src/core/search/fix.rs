@@ -73,6 +73,7 @@ impl SweepResult {
         }
         let Self { never_works: gave_up_with, does_nothing: lacks_effect, .. } = *self;
         match gave_up_with {
+            // The policy does not give up, and forbidden outcomes were handled above.
             None => Baseline::Works,
             Some(OutcomeKind::HonestUnknown) if !lacks_effect => Baseline::Escalates,
             Some(_) => Baseline::DoesHarmOrNothing,
@@ -192,6 +193,16 @@ struct FaultlessRuns {
     gave_up_with: Option<OutcomeKind>,
 }
 
+impl FaultlessRuns {
+    const fn add_run(&mut self, gave_up_with: Option<OutcomeKind>, lacks_effect: bool) {
+        match gave_up_with {
+            Some(outcome) => self.gave_up_with = Some(outcome),
+            None => self.any_completed = true,
+        }
+        self.any_lacks_effect |= lacks_effect;
+    }
+}
+
 /// Like [`run_plans`], but the caller has a say in which failure is shown.
 ///
 /// The failure with the lowest `rank` is shown. For example, a caller can give a duplicate a lower rank than a false
@@ -221,12 +232,9 @@ pub(super) fn run_ranked_plans<R: Ord>(
         swept.count_plan(count_calls(events), has_outcome);
 
         if plan.is_empty() {
-            match agent_outcomes().find(|kind| gives_up(*kind)) {
-                Some(outcome) => faultless.gave_up_with = Some(outcome),
-                None => faultless.any_completed = true,
-            }
-            faultless.any_lacks_effect |=
-                participants.agents().any(|agent| totals.verdict_of(agent.task) == Verdict::Missing);
+            let gave_up_with = agent_outcomes().find(|kind| gives_up(*kind));
+            let lacks_effect = participants.agents().any(|agent| totals.verdict_of(agent.task) == Verdict::Missing);
+            faultless.add_run(gave_up_with, lacks_effect);
         }
 
         let forbidden = agent_outcomes().filter(|kind| is_forbidden(*kind)).min_by_key(|kind| rank(plan, *kind));

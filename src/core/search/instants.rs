@@ -72,8 +72,8 @@ pub struct Sweep {
 }
 
 impl Sweep {
-    /// Splits `from..=until` into ranges with the same order of events. Returns `(ranges, is_complete)`,
-    /// in which the flag is false if the sweep gave up after [`CROSSINGS_MAX`].
+    /// Splits `from..=until` into *stretches*, which are ranges with the same order of events. Returns
+    /// `(ranges, is_complete)`, in which the flag is false if the sweep gave up after [`CROSSINGS_MAX`].
     ///
     /// `run` simulates an arrival at the given time into an empty event list. `plan` holds the other faults.
     pub fn stretches(
@@ -86,6 +86,8 @@ impl Sweep {
         let mut ranges: Vec<TimeRange> = Vec::new();
         self.previous_run.clear();
         let mut at = from;
+        // If the runs for 30.000 s and 30.001 s differ, the next time to try is 30.001 s. That run is already in
+        // `shifted_run`, so it need not be simulated again.
         let mut can_reuse_shifted_run = false;
         for _ in 0..CROSSINGS_MAX {
             if at > until {
@@ -112,7 +114,6 @@ impl Sweep {
 
             std::mem::swap(&mut self.previous_run, &mut self.current_run);
             at = last + SimDuration::ms(1);
-            // If 30.000 s and 30.001 s differ, the next time to try is 30.001 s, which `look_ahead` has just simulated.
             can_reuse_shifted_run = matches!(ahead, LookAhead::ChangesAtOnce);
         }
         (ranges, false)

@@ -36,7 +36,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use self::delay::{DelaySource, RandomDelay};
 use super::bounds::FaultKind;
 use super::chances::{Chances, Lateness};
-use super::instants::{Sweep, TimeRange, add_end_of_pause};
+use super::instants::{Sweep as RangeSplitter, TimeRange, add_end_of_pause};
 use super::walk::Target;
 use crate::model::fault::FaultPlan;
 use crate::model::spec::RunSpec;
@@ -156,7 +156,7 @@ fn enumerate_runs(spec: &RunSpec, chances: &Chances, cut: f64, stop: &AtomicBool
         chances,
         prune_below: cut,
         simulator: Simulator::default(),
-        range_splitter: Sweep::default(),
+        range_splitter: RangeSplitter::default(),
         sums: Odds::default(),
         last_run: Vec::new(),
         problem: None,
@@ -229,13 +229,14 @@ enum Choice {
 /// ```
 ///
 /// To avoid copies, all levels edit one plan. The level that chooses a pause or a fault adds it, and later removes it.
+/// The length of an earlier delay is not restored, so each branch writes that length again before it runs.
 struct Tree<'a> {
     participants: &'a Participants<'a>,
     chances: &'a Chances,
     prune_below: f64,
     simulator: Simulator,
     /// Splits the lengths of a delay into ranges with one order of events each.
-    range_splitter: Sweep,
+    range_splitter: RangeSplitter,
     sums: Odds<CompensatedSum>,
     last_run: Vec<Event>,
     problem: Option<TooManyEvents>,

@@ -23,7 +23,7 @@ use crate::advise::{
 use crate::model::spec::RunSpec;
 use crate::model::strategy::{OnExhausted, Reaction};
 use crate::model::{Contract, Scenario, Strategy, Text};
-use crate::search::fix::{Fix, is_wrong, least_wrong};
+use crate::search::fix::{Fix, is_wrong as is_duplicate_or_false_report, least_wrong};
 use crate::search::{Bounds, safety};
 
 pub(super) fn find(scenario: &Scenario, stop: &AtomicBool) -> Remedy {
@@ -43,7 +43,7 @@ pub(super) fn least_harmful(scenario: &Scenario, stop: &AtomicBool) -> Option<Fi
     let bounds = bounds(scenario);
     // Give the service's work a duration, so that the search can find a race between two requests with one key.
     let mut scenario = with_time_for_requests_to_overlap(scenario);
-    let best = least_wrong(&scenario, &bounds, is_wrong, stop)?.strategy;
+    let best = least_wrong(&scenario, &bounds, is_duplicate_or_false_report, stop)?.strategy;
 
     // Make the policy ask a person if all its attempts fail. The search cannot be relied on to choose that: it injects
     // only two faults, so it may never see a third attempt fail.
@@ -111,7 +111,7 @@ fn smallest_policy_fix(scenario: &Scenario, bounds: &Bounds, stop: &AtomicBool) 
         safety::variants::passing_safety_check(
             &Scenario { strategy, ..with_time_for_requests_to_overlap(scenario) },
             bounds,
-            is_wrong,
+            is_duplicate_or_false_report,
             stop,
         )
     });

@@ -20,7 +20,7 @@ use crate::model::number::thousands;
 use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
 use crate::recipe::fix::{AdviceLine, Changes, SendOnceReason};
 use crate::search::assumption::{self, if_clause_suffix};
-use crate::search::coverage::{self, FileFault};
+use crate::search::coverage::{self, StatedFault};
 use crate::search::fix::SweepResult;
 use crate::search::safety::assumed::describe_harm;
 use crate::search::safety::{ExtraRuns, sweep};
@@ -62,18 +62,18 @@ impl SpecAdvice {
     /// Part 2: how the fixed client fares against today's service.
     fn describe_fixed_client(&self, changes: &Changes) -> Vec<String> {
         let fixed_client = self.recommended_spec();
-        let outcomes = self.results().recommended_results();
-        let passed_check = outcomes.passes();
+        let check = self.results().recommended_results();
+        let passed_check = check.passes();
         if passed_check && changes.service_changes().is_empty() {
-            return vec![describe_safe_fix(&fixed_client, outcomes), self.not_tested_after_fix(changes, &fixed_client)];
+            return vec![describe_safe_fix(&fixed_client, check), self.not_tested_after_fix(changes, &fixed_client)];
         }
 
         // Describe the harm with the simplest example. First try a model that repeats its call exactly. If the harm
         // does not occur then, let the model reword its retries, as it did in the check.
-        let remaining_harm = reproduce_and_describe_harm(&without_rewording(&fixed_client), outcomes)
-            .or_else(|| reproduce_and_describe_harm(&fixed_client, outcomes));
+        let remaining_harm = reproduce_and_describe_harm(&without_rewording(&fixed_client), check)
+            .or_else(|| reproduce_and_describe_harm(&fixed_client, check));
         // For example, "It escalates to a person even without faults."
-        let problem_without_faults = outcomes.baseline_problem().map(str::to_owned);
+        let problem_without_faults = check.baseline_problem().map(str::to_owned);
         remaining_harm.into_iter().chain(problem_without_faults).collect()
     }
 
@@ -85,11 +85,11 @@ impl SpecAdvice {
 
         // The user's scenario file may state a fault of its own, such as an outage. Simulate that fault separately. If
         // the fixed client survives it, do not list it as untested.
-        let survives_file_fault = changes.fixed_client_survives(self.spec());
-        let file_fault = if survives_file_fault { FileFault::Covered } else { FileFault::NotCovered };
+        let survives_stated_fault = changes.fixed_client_survives(self.spec());
+        let stated_fault = if survives_stated_fault { StatedFault::Covered } else { StatedFault::NotCovered };
 
         let client_with_fault = fixed_client.with_fault(self.spec().base_scenario().fault.clone());
-        let untested = coverage::untested_given_file_fault(file_fault, &client_with_fault, &bounds, &extra_runs);
+        let untested = coverage::untested_given_stated_fault(stated_fault, &client_with_fault, &bounds, &extra_runs);
         format!("Not tested: {untested}.")
     }
 
@@ -104,20 +104,20 @@ impl SpecAdvice {
 
 /// For example: "With these changes it is safe in all 500 simulated runs, with a restart, if the service's work never
 /// outlasts its 60 s lock. This assumes that keys never expire."
-fn describe_safe_fix(fixed_client: &RunSpec, outcomes: &SweepResult) -> String {
-    let runs = thousands(outcomes.plans);
+fn describe_safe_fix(fixed_client: &RunSpec, check: &SweepResult) -> String {
+    let runs = thousands(check.plans);
     let also_tried = if fixed_client.rewording().is_some() { "a reworded retry and a restart" } else { "a restart" };
     let if_clauses = if_clause_suffix(&assumption::of(fixed_client));
-    let closing_caveats = general_caveats(fixed_client.settings(), outcomes);
+    let closing_caveats = general_caveats(fixed_client.settings(), check);
     format!(
         "With these changes it is safe in all {runs} simulated runs, with {also_tried}{if_clauses}.{closing_caveats}"
     )
 }
 
-/// Simulates the failure in `outcomes` again, on `run`, and says "It can still …". `None` if there is no failure, or if
+/// Simulates the failure in `check` again, on `run`, and says "It can still …". `None` if there is no failure, or if
 /// the failure does not recur.
-pub(in crate::advise) fn reproduce_and_describe_harm(run: &RunSpec, outcomes: &SweepResult) -> Option<String> {
-    let failure = sweep::rebuild_failure(run, &bounds(run.settings()), outcomes)?;
+pub(in crate::advise) fn reproduce_and_describe_harm(run: &RunSpec, check: &SweepResult) -> Option<String> {
+    let failure = sweep::rebuild_failure(run, &bounds(run.settings()), check)?;
 
     // A client that sends once has done all that it can. If the network delivers its request twice to a service without
     // keys, say that only the service can help.

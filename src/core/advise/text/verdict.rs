@@ -15,7 +15,7 @@ use crate::advise::spec::SpecAdvice;
 use crate::model::kind::words;
 use crate::model::spec::HasSpec as _;
 use crate::search::assumption::if_clause_suffix;
-use crate::search::coverage::{self, FileFault};
+use crate::search::coverage::{self, StatedFault};
 use crate::search::safety::assumed::describe_harm;
 
 impl SpecAdvice {
@@ -80,8 +80,8 @@ impl SpecAdvice {
     /// A sentence that names what the check has left out.
     pub fn untested_sentence(&self) -> String {
         // The check has also run the fault that the user's file states, so do not list that fault as untested.
-        let untested = coverage::untested_given_file_fault(
-            FileFault::Covered,
+        let untested = coverage::untested_given_stated_fault(
+            StatedFault::Covered,
             &self.searched_spec_with_stated_fault(),
             &self.bounds(),
             self.extra_runs(),

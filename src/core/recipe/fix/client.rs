@@ -36,7 +36,7 @@ pub(crate) fn recipe_for_this_run(spec: &RunSpec) -> Vec<ClientChange> {
 
     let mut changes = match lifetime::longest_safe_resend_period(&with_timeout) {
         Some(SimDuration::ZERO) => recipe_for_sending_once(&with_timeout),
-        resend_period => recipe_for_resending(&with_timeout, resend_period),
+        key_lifetime => recipe_for_resending(&with_timeout, key_lifetime),
     };
     changes.extend(timeout_change);
 
@@ -137,7 +137,7 @@ fn changes_for_honest_reports(pinned_spec: &RunSpec) -> Vec<ClientChange> {
     let mut changes = vec![ClientChange::DropArgumentCache, ClientChange::DropLookupByArguments];
 
     // A client that reports "completed" after a timeout is guessing. It should retry instead, or report unknown if the
-    // key's lifetime in `pinned_spec` leaves no time for a retry.
+    // key's lifetime in `pinned_spec` leaves no time for a retry. Each candidate is one such replacement.
     changes.extend(GuessedReportFix::candidates_for(pinned_spec).map(ClientChange::StopGuessing));
     changes.extend([ClientChange::EscalateFailedLookup, ClientChange::ReportRefusalAsFailed]);
     changes

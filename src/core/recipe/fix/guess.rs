@@ -70,10 +70,7 @@ impl UnclearEvent {
         // The harness does not resend once the key's lifetime has passed. An error can come at once, but a timeout
         // cannot: with a lifetime of 20 s and a timeout of 30 s, only an error leaves time to retry.
         let shortest_attempt = if self == Self::Timeout { strategy.timeout } else { SimDuration::ZERO };
-        let earlier_pauses = 0;
-        // The closure picks a length from the range that jitter allows.
-        let shortest_backoff = strategy.backoff.pause(earlier_pauses, |shortest, _longest| shortest);
-        let earliest_retry = shortest_attempt + shortest_backoff;
+        let earliest_retry = shortest_attempt + shortest_first_backoff(strategy);
         let is_in_time =
             pinned_run.key_source_of(agent).pin_options().is_none_or(|pin| earliest_retry < pin.key_lifetime);
         is_in_time && strategy.max_attempts.get() > 1
@@ -83,7 +80,7 @@ impl UnclearEvent {
         let contract = &pinned_run.settings().contract;
         let (_, strategy, _) = pinned_run.settings().agent_settings(agent.index());
 
-        let response_can_change = match self {
+        let retry_can_get_result = match self {
             Self::Conflict => {
                 // A conflict (409) may mean only that the first request is still running, which is temporary.
                 let may_mean_still_running = contract.in_progress == InProgress::Conflict;
@@ -95,20 +92,25 @@ impl UnclearEvent {
             Self::ServerError => contract.stores == StoredOutcomes::Successes,
             Self::Timeout | Self::BrokenConnection | Self::Unavailable => true,
         };
-        // Even if the response stays the same, a lookup before the retry can find the effect.
+        // Even if the retry only gets the same error, a lookup before the retry can find the effect.
         let has_lookup =
             strategy.verify == Verify::ByKey && contract.reads.by_key && contract.reads.path == ReadPath::Works;
-        response_can_change || has_lookup
+        retry_can_get_result || has_lookup
     }
 }
 
-/// Replaces one guess with one honest reaction, after every event for which that reaction is right.
-///
-/// There is one fix for each pair of a guess and its replacement. The fix from `Fail` to `Retry` may tell the user:
+/// The shortest pause before attempt 2 that jitter allows.
+fn shortest_first_backoff(strategy: &Strategy) -> SimDuration {
+    let earlier_pauses = 0;
+    strategy.backoff.pause(earlier_pauses, |shortest, _longest| shortest)
+}
+
+/// One instruction to stop guessing, such as:
 ///
 /// > After a timeout or a broken connection, retry instead of reporting "failed".
 ///
-/// An event after which a retry is useless is left to the fix from `Fail` to `Escalate`.
+/// Here, the `guess` is `Fail`, and its `replacement` is `Retry`. This fix covers only the events after which a retry
+/// helps. For the other events, a second fix replaces `Fail` with `Escalate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GuessedReportFix {
     guess: Reaction,

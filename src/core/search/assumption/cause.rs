@@ -68,6 +68,8 @@ fn worded_for_run(mut assumption: Assumption, run: &Trace, duplicates: &[Duplica
 ///
 /// Suppose that duplicate 1 has an expired key, and duplicate 2 is a second worker's. Blame by origin gives
 /// `[[], [StartedOnce]]`. The trial finds `KeyRetention`, which fills the gap: `[KeyRetention, StartedOnce]`.
+///
+/// The trial judges the run as a whole. So if there are several gaps, all its findings go into the first.
 fn blamed_in_order(
     duplicates: &[Duplicate],
     by_trial: Vec<AssumptionKind>,
@@ -234,7 +236,8 @@ impl AssumptionKind {
             Self::FailedIsFinal | Self::OneKeySource => remove_second_workers(parts),
             // "Every request ends before a person looks in the ledger."
             Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
-            // "A request arrives before its key expires."
+            // "A request arrives before its key expires." This is `RequestTime` for a client that stops resending its
+            // pinned key in time, and `KeyRetention` for any other client.
             Self::RequestTime | Self::KeyRetention => parts.base_scenario.contract.retention = Retention::Forever,
             // "Two requests with one key never run at the same time."
             Self::NoOverlap => {

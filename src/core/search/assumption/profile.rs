@@ -89,7 +89,8 @@ pub(super) struct SdkProfile {
 
 #[derive(Debug)]
 pub(super) struct ServiceProfile {
-    /// How long it keeps a key. `None` if keys never expire.
+    /// How long the service keeps a key. `None` if keys never expire. In contrast, a pinned key's *lifetime* is how
+    /// long the harness may resend it.
     pub(super) retention: Option<SimDuration>,
     pub(super) locking: KeyLocking,
     pub(super) refuses_changed_arguments: bool,
@@ -318,7 +319,8 @@ impl ClientProfile {
         let attempts = max_attempts.get();
         // Pauses never shrink from one attempt to the next, so the pause after the last attempt is the longest. The
         // closure picks the longest pause that jitter allows.
-        let longest_backoff = backoff.pause(attempts, |_shortest, longest| longest);
+        let earlier_pauses = attempts;
+        let longest_backoff = backoff.pause(earlier_pauses, |_shortest, longest| longest);
         let longest_lookup = *verify_after + service.read_lag + *timeout;
         // Arguments that change from attempt 3 on never change in a client with two attempts.
         let reachable_drift =

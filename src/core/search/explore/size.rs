@@ -27,21 +27,15 @@ use crate::search::walk::every_plan_while;
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, EventKind};
 
-// Three ways to guess a run's critical delays from its number of events.
-
-/// A late message can arrive just before each event, or just after it.
-const WORST_CASE_DELAYS_PER_EVENT: u64 = 2;
-/// A cautious guess, for a run whose critical delays are never counted.
-const HIGH_GUESS_DELAYS_PER_EVENT: u64 = 1;
-/// An optimistic guess, for a quick test of whether the search is far too large.
-const LOW_GUESS_EVENTS_PER_DELAY: u64 = 4;
-
 /// Whether the estimated size of the search is at most [`Bounds::PLANS_MAX`].
 pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
     is_spec_affordable(&RunSpec::from_scenario(scenario.clone()), bounds)
 }
 
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
+    /// A late message can arrive just before each event, or just after it.
+    const WORST_CASE_DELAYS_PER_EVENT: u64 = 2;
+
     let participants = &spec.participants();
     // As a shortcut, accept a search that is small even with the longest possible run. That needs no simulation.
     let most_critical_delays = WORST_CASE_DELAYS_PER_EVENT * u64::from(EVENTS_MAX);
@@ -67,6 +61,9 @@ fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
 
 /// Estimates the size from one run, which normally has no fault.
 fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+    /// Guess one critical delay for every 4 events. That is optimistic, but catches a search that is far too large.
+    const LOW_GUESS_EVENTS_PER_DELAY: u64 = 4;
+
     let mut plan = FaultPlan::default();
     // An outage makes the agent retry. So if the search includes outages, measure a run in which one never ends.
     if let Some(&response) = bounds.outages.first() {
@@ -82,7 +79,8 @@ fn estimate_from_run_length(participants: &Participants<'_>, bounds: &Bounds) ->
 
 /// Estimates the size by counting the critical delays of each kind of late message, on the first call alone.
 fn estimate_from_first_call(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
-    // If the user has listed the delays, `estimate_from_run_length` has already used their exact number.
+    // If the user has listed the delays, there is nothing to count. `Bounds::at_most` then ignores any guess, and
+    // uses their exact number in the other estimates.
     if matches!(bounds.delays, Delays::Listed(_)) {
         return 0;
     }
@@ -131,10 +129,14 @@ fn estimate_after_one_fault(participants: &Participants<'_>, bounds: &Bounds) ->
 /// Long runs are slow to simulate. A plan whose run has 500 events is therefore as much work as 5 typical plans.
 const EVENTS_PER_TYPICAL_RUN: u64 = 100;
 
-/// The size of the search if every first fault gave a run like `run`, to which `other_faults` are then added.
+/// The size of the search if every first fault gave a run like `run`.
+///
+/// `other_faults` is the search's bounds with one fault fewer.
 fn size_after_first_fault(run: &[Event], participants: &Participants<'_>, other_faults: &Bounds) -> u64 {
     let event_count = run.len() as u64;
-    let plans = plans_at_most(participants, other_faults, event_count * HIGH_GUESS_DELAYS_PER_EVENT);
+    // The critical delays of this run are never counted, so make the cautious guess of one for each event.
+    let critical_delays = event_count;
+    let plans = plans_at_most(participants, other_faults, critical_delays);
 
     // `run` has its fault on call 1. The real search puts that fault on each call, and also varies the pauses.
     let places_for_first_fault = u64::from(other_faults.calls);

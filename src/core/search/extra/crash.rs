@@ -8,9 +8,6 @@
 //!
 //! A run can have several agents. An agent without a strategy of its own *inherits* the first agent's strategy,
 //! including the `crash` field.
-//!
-//! That field holds only one crash. If it is already taken, the circumstance `agent-restarts` can add a *second crash*
-//! at another time. The second crash belongs to the first agent's strategy, so it reaches only agents that use it.
 
 mod hint;
 
@@ -39,8 +36,8 @@ enum CrashScope {
 
 /// The runs in which each agent crashes in turn. An agent that causes no effect has no worst moment, and is skipped.
 pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<(AgentId, Result<Trace, TooManyEvents>)> {
-    // A circumstance such as `second-worker` may add an agent, which has to crash too. Write such agents into the
-    // scenario, where their strategies can be edited. A second crash fits no field, so it remains a circumstance.
+    // A circumstance such as `second-worker` may add an agent, which has to crash too. Only `base_scenario()` can be
+    // edited, so write the circumstances into it. It then has the same agents and strategies as `settings()`.
     let spec = &spec.with_circumstances_inlined();
 
     let mut runs = Vec::new();
@@ -54,19 +51,19 @@ pub(in crate::search) fn runs(spec: &RunSpec) -> Vec<(AgentId, Result<Trace, Too
     runs
 }
 
-/// `None` if the agent causes no effect.
+/// Simulates a crash at the time of the agent's first effect. Returns `None` if the agent causes no effect.
 fn crash_at_worst_moment(spec: &RunSpec, agent: AgentId, scope: CrashScope) -> Result<Option<Trace>, TooManyEvents> {
     // Simulate the agent without its crash, to learn when its request takes effect.
     let faultless = with_fault_plan(spec, FaultPlan::default());
     let uninterrupted = with_crash(&faultless, agent, scope, None).simulate()?;
-    let Some((committed_at, call)) = first_commit(&uninterrupted, agent) else { return Ok(None) };
+    let Some((effect_at, call)) = first_effect(&uninterrupted, agent) else { return Ok(None) };
 
     let scenario = spec.settings();
     let crash_settings = strategy_of(scenario, agent).crash.clone().unwrap_or(DEFAULT_CRASH);
-    let mut crash = Crash { at: committed_at.since(Time::ZERO), ..crash_settings };
+    let mut crash = Crash { at: effect_at.since(Time::ZERO), ..crash_settings };
     let mut plan = FaultPlan::default();
-    // Without latency there is no moment between the commit and its response, so the agent would report before
-    // it crashes. Lose the response instead, and crash 1 ms after the commit, while the agent is still waiting.
+    // Without latency there is no moment between the effect and its response, so the agent would report before
+    // it crashes. Lose the response instead, and crash 1 ms after the effect, while the agent is still waiting.
     if scenario.network.latency.is_zero() {
         // The extra millisecond must not exceed the longest time that a scenario may state.
         crash.at = (crash.at + SimDuration::ms(1)).min(SimDuration::MAX);
@@ -76,12 +73,19 @@ fn crash_at_worst_moment(spec: &RunSpec, agent: AgentId, scope: CrashScope) -> R
 }
 
 /// The crashes to try. In each case, the given agent's first effect sets the time of the crash.
+///
+/// Normally, each agent crashes alone. More cases are needed if several agents have a *second crash*, which the
+/// circumstance `agent-restarts` adds to a strategy that already has a `crash` field.
+///
+/// Suppose that agent B inherits agent A's strategy, which has a second crash at 60 s. B's worst moment is at 1 s:
+///
+/// | Scope | B uses | B crashes at |
+/// |---|---|---|
+/// | `OneAgent` | A strategy of its own, which gets no second crash | 1 s |
+/// | `SharedStrategy` | A's strategy | 1 s and 60 s |
 fn crash_cases(spec: &RunSpec) -> Vec<(AgentId, CrashScope)> {
-    // Each agent crashes alone.
     let mut cases: Vec<_> = spec.agent_ids().map(|agent| (agent, CrashScope::OneAgent)).collect();
 
-    // Those cases never crash an inheriting agent twice: `OneAgent` gives it a strategy of its own, which the second
-    // crash does not reach. So if several agents have a second crash, also test them while they share their strategy.
     let crashing_twice: Vec<AgentId> = spec.agent_ids().filter(|agent| has_second_crash(spec, *agent)).collect();
     let agents_share_second_crash = crashing_twice.len() > 1;
     if agents_share_second_crash {
@@ -97,7 +101,7 @@ fn has_second_crash(spec: &RunSpec, agent: AgentId) -> bool {
 }
 
 /// The time and the call of the agent's first effect.
-fn first_commit(run: &Trace, agent: AgentId) -> Option<(Time, Call)> {
+fn first_effect(run: &Trace, agent: AgentId) -> Option<(Time, Call)> {
     run.events().iter().filter(|event| event.agent == agent).find_map(|event| {
         let EventKind::Committed { request, .. } = event.what else { return None };
         let Payload::Request { call, .. } = run.message(request).payload else { return None };
@@ -145,7 +149,8 @@ fn with_shared_strategy(spec: &RunSpec, new_strategy: Strategy) -> RunSpec {
         // An agent cannot crash before it starts. An agent that starts after the new crash therefore keeps a copy of
         // the original strategy.
         for (agent_index, other) in (1..).zip(&spec.base_scenario().others) {
-            if new_strategy.crash.as_ref().is_some_and(|crash| crash.at < other.starts_at) {
+            let starts_after_crash = new_strategy.crash.as_ref().is_some_and(|crash| other.starts_at > crash.at);
+            if starts_after_crash {
                 parts.ensure_own_strategy(agent_index);
             }
         }
@@ -153,7 +158,7 @@ fn with_shared_strategy(spec: &RunSpec, new_strategy: Strategy) -> RunSpec {
     })
 }
 
-/// The crash of a run from [`runs`], as a clause.
+/// Describes a run from [`runs`], for example as "the agent crashes after the charge, and starts over".
 pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String {
     let strategy = strategy_of(scenario, agent);
     let crash = strategy.crash.as_ref().unwrap_or(&DEFAULT_CRASH);
@@ -169,7 +174,8 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
     scenario.task.effect().substitute_nouns(&clause)
 }
 
-/// Describes the crash of an agent that restarts after the service has forgotten its key, as a clause.
+/// Describes another kind of crash, in which the agent stays down until the service has forgotten its key. That run is
+/// a witness, and is built in `search::assumption`.
 pub(in crate::search) fn describe_late_restart(scenario: &Scenario, agent: AgentId) -> String {
     let downtime = strategy_of(scenario, agent).crash.as_ref().unwrap_or(&DEFAULT_CRASH).resume_after.human();
     let agent_name = agent_name(scenario, agent);

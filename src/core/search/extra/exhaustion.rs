@@ -63,14 +63,14 @@ pub(in crate::search) fn runs(spec: &RunSpec, allowed_delays: &Delays) -> Exhaus
 }
 
 /// Whether [`describe_abridged`] shortens the plan.
-pub(in crate::search) fn is_long_plan(plan: &FaultPlan) -> bool {
+pub(in crate::search) fn is_too_long_to_list(plan: &FaultPlan) -> bool {
     plan.calls.len() > CALLS_DESCRIBED
 }
 
 /// Describes a plan in which all calls after the first have the same fault. A long list ends in "the same up to call
 /// 9".
 pub(in crate::search) fn describe_abridged(plan: &FaultPlan) -> String {
-    if !is_long_plan(plan) {
+    if !is_too_long_to_list(plan) {
         return plan.describe();
     }
     // Call 1 has its own fault, and call 2 shows the fault of all later calls.

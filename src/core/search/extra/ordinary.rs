@@ -1,8 +1,8 @@
 //! A fixed list of everyday faults, such as a 503, that the safety check tries on every policy. Reports call them
 //! "ordinary events".
 //!
-//! [`Hazard`] lists every kind of fault that can be simulated. [`FaultKind`] lists only the kinds that the user can
-//! select for a search. 12 hazards are ordinary for a call, and 2 for a lookup.
+//! The list has 12 faults for a call, and 2 for a lookup. Each is a variant of [`Hazard`], which names every fault that
+//! can be simulated. The smaller enum [`FaultKind`] names only the faults that the user can select for a search.
 //!
 //! | Plans | Number |
 //! |---|---|
@@ -52,7 +52,7 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
         let participants = variant.participants();
         let mut seen_outcomes = BTreeSet::new();
         for plan in &plans {
-            // Simulate the plan without recording a trace.
+            // Simulate the plan without recording a trace. The tally gives the outcome of each agent.
             let Ok(tally) = simulator.count_under(&participants, plan, settings.seed) else {
                 coverage.has_skipped_runs = true;
                 continue;

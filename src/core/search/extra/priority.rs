@@ -8,15 +8,15 @@ use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
 use crate::search::fix::is_unsafe;
 use crate::trace::OutcomeKind;
 
-/// The failure with the lowest value is shown: the fields are compared in order, and `false` comes first.
+/// The failure with the lowest rank is shown: the fields are compared in order, and `false` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::search) struct FailurePriority {
+pub(in crate::search) struct FailureRank {
     needs_service_change: bool,
     /// A false failure does less harm than a duplicate or a false success.
     is_minor: bool,
 }
 
-impl FailurePriority {
+impl FailureRank {
     pub(in crate::search) fn of(settings: &Scenario, plan: &FaultPlan, kind: OutcomeKind) -> Self {
         Self { needs_service_change: needs_service_change(settings, plan), is_minor: !is_unsafe(kind) }
     }

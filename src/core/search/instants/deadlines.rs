@@ -36,7 +36,8 @@ pub(super) fn collect_times(
 
     times_ms.clear();
     for event in events {
-        let strategy = participants.spec(event.agent).strategy;
+        let agent_settings = participants.spec(event.agent);
+        let strategy = agent_settings.strategy;
         let at = event.at;
         let attempts = &mut attempts_by_agent[event.agent.index()];
         let resends = &mut resends_by_agent[event.agent.index()];
@@ -55,7 +56,7 @@ pub(super) fn collect_times(
             EventKind::AttemptStarted { .. } => {
                 *attempts += 1;
                 *resends = 0;
-                // The earliest time for a lookup about this attempt, without and with the service's read lag.
+                // A lookup is due `verify_after` after the attempt starts. A client may also wait out the read lag.
                 add_time(at + strategy.verify_after);
                 add_time(at + strategy.verify_after + contract.reads.lag);
             }
@@ -88,8 +89,8 @@ pub(super) fn collect_times(
                     }
                 }
             }
-            // The end of the whole wait was added above, but the backoff can end sooner. For example, the backoff ends
-            // at 31 s, and the client waits on until its lookup is due at 60 s.
+            // A client may wait for two things at once: its backoff ends at 31 s, and its lookup is due at 60 s. The
+            // event's `scheduled_end` is then 60 s, so add the end of the backoff too.
             EventKind::Paused { .. } => {
                 let earlier_pauses = attempts.saturating_sub(1);
                 add_time(at + shortest_pause(&strategy.backoff, earlier_pauses));
@@ -113,12 +114,12 @@ pub(super) fn collect_times(
     add_scheduled_times(participants, plan, times_ms);
 }
 
-/// The length of a backoff. With jitter, this is only a lower bound, because events record only the whole wait.
+/// The length of a backoff. No event records the length that jitter has chosen, so this takes the shortest possible.
 fn shortest_pause(backoff: &Backoff, earlier_pauses: u32) -> SimDuration {
     backoff.pause(earlier_pauses, |shortest, _longest| shortest)
 }
 
-/// Adds the times that are known before the run: a repeated turn, each agent's start and crashes, and the outages.
+/// Adds the times that are known before the run: when each agent starts or crashes, and the outages.
 fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_ms: &mut Vec<u64>) {
     // `rules` holds what a plain `Scenario` cannot express: circumstances, and pinned or hashed keys.
     let rules = participants.rules();
@@ -128,7 +129,7 @@ fn add_scheduled_times(participants: &Participants<'_>, plan: &FaultPlan, times_
         times_ms.push(settings.starts_at.as_ms());
         times_ms.extend(pinned_key_deadlines(participants, agent, settings.starts_at).map(Time::as_ms));
         times_ms.extend(settings.strategy.crash.as_ref().map(|crash| crash.at.as_ms()));
-        // The circumstance `agent-restarts` can add a restart to the crash in the strategy.
+        // The circumstance `agent-restarts` can make the agent crash a second time.
         let additional_restart = rules.and_then(|rules| rules.for_agent(agent).additional_restart);
         times_ms.extend(additional_restart.map(|crash| crash.at.as_ms()));
     }
@@ -141,21 +142,26 @@ fn stored_key_deadlines(contract: &Contract, stored_at: Time) -> impl Iterator<I
     [contract.retention.limit(), contract.lock.limit()].into_iter().flatten().map(move |period| stored_at + period)
 }
 
-/// The harness's three deadlines for a pinned key. Other keys have none.
+/// The harness's three deadlines for a pinned key, counted from `start`. Other keys have none.
 ///
-/// 1. The end of a short wait for the result of an attempt that is still in flight. The wait counts from that attempt,
-///    or from the start or restart of the agent that waits.
-/// 2. A margin of 1 s after that wait. The harness waits only if it could still send the key at that time.
-/// 3. The end of the key's lifetime, which counts from the attempt that first sent the key.
+/// Suppose that two workers share a record, and their timeout is 30 s. Worker A first sends the key at 0 s. Worker B
+/// sees in the record that A's request is in flight, so B waits briefly for A's result before it resends.
 ///
-/// For simplicity, all three are counted from every start, restart and attempt. The needless times are harmless.
+/// | Deadline | Example | Meaning |
+/// |---|---|---|
+/// | `end_of_wait` | 10 s | B stops waiting, and resends the key. |
+/// | `end_of_margin` | 11 s | B allows 1 s for that resend. If the key expires by then, B skips the wait. |
+/// | `key_expiry` | 23 h | The key is too old, so neither worker resends it. |
+///
+/// The callers pass every time from which the harness might count: an agent's start, its restarts and its attempts.
 fn pinned_key_deadlines(participants: &Participants<'_>, agent: AgentId, start: Time) -> impl Iterator<Item = Time> {
-    let timeout = participants.spec(agent).strategy.timeout;
+    let agent_settings = participants.spec(agent);
+    let timeout = agent_settings.strategy.timeout;
     let pin = participants.rules().and_then(|rules| rules.for_agent(agent).key_source.pin_options());
     pin.into_iter().flat_map(move |pin| {
         let end_of_wait = start + wait_before_resend(timeout);
         let end_of_margin = end_of_wait + SENDING_MARGIN;
-        let end_of_key_lifetime = start + pin.key_lifetime;
-        [end_of_wait, end_of_margin, end_of_key_lifetime]
+        let key_expiry = start + pin.key_lifetime;
+        [end_of_wait, end_of_margin, key_expiry]
     })
 }

@@ -113,7 +113,7 @@ impl ExtraRuns {
                 continue;
             }
 
-            // Choose the run that illustrates this assumption best.
+            // The assumption now has its place in the report. Its example may come from any of the three sources.
             let explains_file_failure = file_causes.iter().any(|cause| cause.index == *index);
             let example = if explains_file_failure && let Some(file_failure) = &file_failure {
                 // The user asked about this very run.

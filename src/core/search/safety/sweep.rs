@@ -20,21 +20,21 @@ use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Scenario};
 use crate::search::assumption::witness::JudgedRun;
 use crate::search::bounds::{Bounds, Forbid};
-use crate::search::extra::priority::FailurePriority;
+use crate::search::extra::priority::FailureRank;
 use crate::search::extra::{exhaustion, with_fault_plan};
 use crate::search::fix::{self, SweepResult, is_wrong as is_duplicate_or_false_report};
 use crate::trace::OutcomeKind;
 
 /// Checks for a duplicate or any false report. Each simulated plan is added to `progress`.
 pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress: &AtomicU64) -> SweepResult {
-    // The search calls this once for each plan.
+    // The search calls this once for each plan, and stops if it returns true.
     let count_plan_and_poll_stop = || {
         progress.fetch_add(1, Ordering::Relaxed);
         stop.load(Ordering::Relaxed)
     };
     // Of several failures, the user is shown the one with the lowest rank. The ranking prefers a failure that the
     // client can prevent, and then the more harmful failure.
-    let rank_failure = |plan: &FaultPlan, outcome| FailurePriority::of(spec.settings(), plan, outcome);
+    let rank_failure = |plan: &FaultPlan, outcome| FailureRank::of(spec.settings(), plan, outcome);
 
     let mut result = fix::run_ranked_plans(
         spec,
@@ -62,12 +62,12 @@ pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepRes
     // Judge the run as the search did: count the charges, and do not check details such as their amounts.
     let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
 
-    // The trigger was not stored either. A long plan from an extra run repeats one fault on call after call, so report
-    // it as `Exhaustion`. Any other plan is reported as an ordinary one.
-    let is_long_extra_run = exhaustion::is_long_plan(plan) && extra_runs.has_plan(plan);
-    let trigger = if is_long_extra_run { Trigger::Exhaustion } else { Trigger::Faults };
+    // The trigger decides how the failure is described. `Faults` lists every fault, which suits up to 3 faulty calls.
+    // `Exhaustion` abridges the repeated faults of a longer extra run: "…; the same up to call 9".
+    let should_abridge = exhaustion::is_too_long_to_list(plan) && extra_runs.has_plan(plan);
+    let trigger = if should_abridge { Trigger::Exhaustion } else { Trigger::Faults };
 
-    // Both calls below return a failure only if it has a forbidden outcome, so forbid just the stored outcome.
+    // Look for a run with exactly the stored outcome, by treating only that outcome as forbidden.
     let forbidden = [Forbid::Kind(*stored_outcome)];
     let failure_from_plan_alone = failure_of(trigger, &run, &forbidden);
     failure_from_plan_alone.or_else(|| extra_runs.failure(&forbidden))
@@ -78,8 +78,10 @@ impl ExtraRuns {
         self.runs.iter().any(|extra| extra.run.trace.scenario().fault.plan == *plan)
     }
 
-    /// Adds these runs to the result of the search. Any run may become the failure that is shown. The totals count
-    /// plans, so they include the `Exhaustion` runs, which are just longer plans.
+    /// Adds these runs to the result of the search, in two ways:
+    ///
+    /// - Any failing run may replace the failure that is shown.
+    /// - An `Exhaustion` run is added to the totals, unless the search has already counted its plan.
     pub(super) fn merge_outcomes_into(
         &self,
         result: &mut SweepResult,
@@ -92,15 +94,16 @@ impl ExtraRuns {
             result.mark_inconclusive();
         }
 
-        let mut shown_rank = result.example_failure().map(|(plan, kind)| FailurePriority::of(settings, plan, *kind));
+        let mut shown_rank = result.example_failure().map(|(plan, kind)| FailureRank::of(settings, plan, *kind));
         for ExtraRun { trigger, run, .. } in &self.runs {
             let scenario = run.trace.scenario();
             let plan = &scenario.fault.plan;
 
-            // Show the failure with the lowest rank. On a tie, the earlier failure stays.
+            // A run has one outcome for each agent. Take the forbidden outcome with the lowest rank, and show it if it
+            // ranks lower than the failure that is shown so far.
             let forbidden = run.outcomes.iter().copied().filter(|kind| is_forbidden(*kind));
             let run_failure =
-                forbidden.map(|kind| (FailurePriority::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
+                forbidden.map(|kind| (FailureRank::of(scenario, plan, kind), kind)).min_by_key(|(rank, _)| *rank);
             if let Some((rank, kind)) = run_failure
                 && shown_rank.is_none_or(|shown| rank < shown)
             {
@@ -112,7 +115,8 @@ impl ExtraRuns {
             if is_new_plan {
                 // The totals include the most calls in any run, and how many runs end in outcomes such as "unknown".
                 let calls = exhaustion::MessageCount::of(&run.trace).calls;
-                result.count_plan(calls, |outcome| run.outcomes.contains(&outcome));
+                let run_has_outcome = |outcome| run.outcomes.contains(&outcome);
+                result.count_plan(calls, run_has_outcome);
                 if run_failure.is_some() {
                     result.count_failing_plan();
                 }
@@ -121,8 +125,8 @@ impl ExtraRuns {
     }
 }
 
-/// Whether an `Exhaustion` plan is so small that the search has counted it already. For example, if a client makes two
-/// attempts, losing every request takes only two faults.
+/// Whether an `Exhaustion` plan is within the bounds of the search. For example, if a client makes two attempts, losing
+/// every request takes two faults. A search with up to 3 faults has already counted that plan.
 fn is_counted_by_search(plan: &FaultPlan, bounds: &Bounds) -> bool {
     // The search injects a limited number of faults, and none into lookups.
     plan.len() <= bounds.faults as usize && plan.lookups.is_empty()

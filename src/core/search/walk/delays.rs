@@ -24,6 +24,8 @@ impl PlanWalk<'_> {
     /// Adds a child for each arrival time to try, for each message whose delay is undecided.
     ///
     /// `next_pause` is the first pause whose length is undecided.
+    ///
+    /// Fails if a run has so many events that the search for its stretches gives up, which it does after 20,000 steps.
     pub(super) fn branch_on_late_arrivals(
         &mut self,
         node: &PlanNode,
@@ -41,16 +43,10 @@ impl PlanWalk<'_> {
             // A delay normally starts when the message is sent.
             let Some(delay_start) = start_of_delay(events, target, kind, latency) else { continue };
             let Some(latest) = self.latest_arrival(delay_start, next_pause) else { continue };
-            let late_from = if kind == FaultKind::Copied {
-                // A copy's delay starts when the original request arrives, and the two may arrive together.
-                delay_start
-            } else {
-                // With a latency of 2 s, a message sent at 10 s is late from 12.001 s on.
-                delay_start + latency + SimDuration::ms(1)
-            };
             // Decisions are made in the order of simulated time. The node's `frontier` marks its latest decision, and
             // the arrival must not come before that.
-            let earliest = late_from.max(node.frontier.earliest_arrival(target, events));
+            let earliest =
+                earliest_late_arrival(kind, delay_start, latency).max(node.frontier.earliest_arrival(target, events));
 
             // `self.sweep` finds the stretches by simulating several arrival times, and comparing their `trial_events`.
             let mut trial_plan = node.plan.clone();
@@ -77,7 +73,7 @@ impl PlanWalk<'_> {
 
     /// The last arrival time to try, which is normally one horizon after the last report. `None` if the run has no
     /// report to count from.
-    fn latest_arrival(&self, start_of_delay: Time, next_pause: Option<JitteredPause>) -> Option<Time> {
+    fn latest_arrival(&self, delay_start: Time, next_pause: Option<JitteredPause>) -> Option<Time> {
         let horizon = self.participants.scenario.horizon;
         let last_report = self.node_events.iter().rfind(|event| matches!(event.what, EventKind::Reported(_)))?;
         let latest = match next_pause {
@@ -91,7 +87,7 @@ impl PlanWalk<'_> {
         // delays have a fixed maximum. So in such a run, the horizon also serves as the longest delay.
         if self.participants.can_person_decide() {
             let longest_delay = horizon;
-            return Some(latest.min(start_of_delay + longest_delay));
+            return Some(latest.min(delay_start + longest_delay));
         }
         Some(latest)
     }
@@ -149,5 +145,16 @@ fn start_of_delay(events: &[Event], target: Target, kind: FaultKind, latency: Si
             .find(|event| matches!(event.what, EventKind::Sent(message) if message.answers() == Some(id)))
             .map(|event| event.at),
         _ => Some(sent_at),
+    }
+}
+
+/// The first time at which an arrival counts as this kind of fault.
+fn earliest_late_arrival(kind: FaultKind, delay_start: Time, latency: SimDuration) -> Time {
+    if kind == FaultKind::Copied {
+        // A copy's delay starts when the original request arrives, and the two may arrive together.
+        delay_start
+    } else {
+        // With a latency of 2 s, a message sent at 10 s is late from 12.001 s on.
+        delay_start + latency + SimDuration::ms(1)
     }
 }

@@ -22,6 +22,8 @@ use crate::trace::Event;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Frontier {
     /// The last pause whose length is decided. Everything before its start is decided too.
+    ///
+    /// It is kept apart from the other three kinds of decision, because it still applies after they are made.
     last_pause: Option<PauseStart>,
     /// The last decision since `last_pause`, or since the start of the run.
     last_decision: Option<Decision>,
@@ -90,20 +92,18 @@ impl Frontier {
     /// The targets that are sent after the last decision, and so may still get a fault.
     pub(super) fn later_targets(&self, events: &[Event]) -> impl Iterator<Item = Target> {
         let start_index = self.last_pause.map_or(0, |pause| pause.event_index);
-        let mut remaining = &events[start_index..];
-        if let Some(Decision::Fault(faulty)) = self.last_decision {
-            remaining = events_after_sending(faulty, remaining);
-        }
+        let since_pause = &events[start_index..];
+        // A fault is decided at an event, so skip past that event. The other decisions are made at a `Moment`.
+        let (remaining, decided_moment) = match &self.last_decision {
+            None => (since_pause, None),
+            Some(Decision::Fault(faulty)) => (events_after_sending(*faulty, since_pause), None),
+            Some(Decision::Arrival(_, moment) | Decision::OutageChange(moment)) => (since_pause, Some(moment)),
+        };
 
         remaining.iter().filter_map(move |event| {
             let target = Target::sent_in(event)?;
-            match &self.last_decision {
-                // `remaining` already starts after the last pause or fault.
-                None | Some(Decision::Fault(_)) => Some(target),
-                Some(Decision::Arrival(_, moment) | Decision::OutageChange(moment)) => {
-                    moment.is_before(target, event.at).then_some(target)
-                }
-            }
+            let is_sent_later = decided_moment.is_none_or(|moment| moment.is_before(target, event.at));
+            is_sent_later.then_some(target)
         })
     }
 

@@ -24,9 +24,9 @@ pub(super) fn treat_rewording_as_retry(parts: &mut SpecParts) {
     // In the recipe's own options, the amount is material, and the description is not.
     let recommended = PinOptions::recommended_for(parts);
 
-    let mut wording_arguments = arguments_that_may_be_reworded(parts);
     // A scenario's rewording can set any argument, even the amount. Such an argument has to stay material.
-    wording_arguments.retain(|name| !recommended.is_material(name));
+    let wording_arguments: Vec<String> =
+        arguments_that_may_be_reworded(parts).into_iter().filter(|name| !recommended.is_material(name)).collect();
 
     change_pin_options(parts, |options| {
         let treats_wording_as_material = wording_arguments.iter().any(|name| options.is_material(name));
@@ -46,13 +46,14 @@ fn arguments_that_may_be_reworded(parts: &SpecParts) -> Vec<String> {
         names.extend(rewording.retry_arguments().keys().cloned());
     }
 
-    // If the client has an SDK that retries, allow for a rewording even if the scenario states none. With such an SDK,
-    // a material description can cause a duplicate:
+    // If the client has an SDK that retries, allow for a rewording even if the scenario states none.
+    //
+    // The harness accepts a material change without asking a person if it believes that nothing was charged. An SDK
+    // can make that belief false:
     //
     // 1. The SDK's first request charges, but gets no response. Its resend cannot connect.
     // 2. The harness sees only "cannot connect", and concludes that nothing was charged.
-    // 3. The model rewords the description. Since nothing seems to be charged, the harness allows this material change,
-    //    and sends the call under a new key.
+    // 3. The model rewords a material description. The harness sends that call under a new key, and charges again.
     let has_sdk = parts.policies().any(|(strategy, _)| strategy.transport.is_some());
     if has_sdk {
         names.extend(Rewording::default_for(&parts.base_scenario.task).retry_arguments().keys().cloned());

@@ -2,8 +2,8 @@
 //! assumption in its verdict: "Safe, if …". Each assumption is returned as an [`AssumptionRow`], if the agent needs it.
 //!
 //! A request that cannot connect has had no effect. The harness then marks the key's record as *ready*, which means
-//! that any worker may send the operation as if it were new. After a timeout or an error response, the record is
-//! normally not ready.
+//! that any worker may send the operation again. It keeps its key unless a material argument changes. After a timeout
+//! or an error response, the record is normally not ready.
 //!
 //! If the service takes no keys, the agent *sends once*: it never repeats a request that may have had an effect. Such
 //! an agent also marks its record as ready after a 429, because otherwise every rate limit would need a person.

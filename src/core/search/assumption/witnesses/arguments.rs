@@ -42,6 +42,8 @@ pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
 }
 
 /// Decides whether a run with a reworded retry affects the verdict, and how the report describes it.
+///
+/// A run that is returned unchanged does affect the verdict.
 fn with_role_in_report(run: Witness, profile: &AgentProfile) -> Witness {
     // If the user's scenario says that the model rewords, the policy has to survive that.
     if profile.stated_rewording.is_some() {
@@ -51,7 +53,8 @@ fn with_role_in_report(run: Witness, profile: &AgentProfile) -> Witness {
     if !profile.key_follows_arguments() {
         return run.for_illustration_only();
     }
-    // The usual reason is a hashed key. For that case, the report has a special text: "the key is hashed; …".
+    // A hashed key has a special text in the report: "the key is hashed; …". The only other key that can follow the
+    // arguments is `AfterFirst`, which is sent only with retries.
     if profile.key_source().is_hashed() { run.reported_as(Trigger::Rewording) } else { run }
 }
 
@@ -60,7 +63,7 @@ fn reworded_retries(profile: &AgentProfile, faultless_run: Witness) -> impl Iter
     let delay = late_message_delay(faultless_run.settings());
     let run = faultless_run.with_circumstance(Circumstance::Rewording(profile.rewording_or_default()));
 
-    // The first attempt seems to fail, because its effect is hidden or its request is still on the way.
+    // The first attempt seems to fail, through a late request or one of the `FAULTS_THAT_HIDE_AN_EFFECT`.
     let first_attempt = 1..=profile.client.requests_per_attempt();
     let faults = [LostResponse, LateRequest(delay), ErrorAfterEffect, ResetResponse];
     let mut all = Vec::from(faults.map(|fault| run.clone().with_fault_on_calls(first_attempt.clone(), fault)));

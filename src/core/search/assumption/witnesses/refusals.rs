@@ -11,7 +11,8 @@
 //! - [`second_workers_after_failure`]: the agent reports "failed", and another worker then carries out the operation.
 //! - [`refused_resends`]: a request charges, and only the SDK's resend of it is refused.
 //!
-//! Not every system has a second worker, so a run with one never changes the verdict of `explore`.
+//! Not every system has a second worker, so a run with one never changes the verdict of `explore`. It only
+//! illustrates what could go wrong.
 
 use super::{
     FAULTS_THAT_HIDE_AN_EFFECT, ONE_MS, ONE_SECOND, longest_run_duration, processing_within_timeout, slow_service,
@@ -48,8 +49,8 @@ pub(super) fn second_workers_after_failure(profile: &AgentProfile) -> Vec<Witnes
 pub(super) fn refused_resends(profile: &AgentProfile) -> Vec<Witness> {
     let mut unnoticed_effects =
         Vec::from(FAULTS_THAT_HIDE_AN_EFFECT.map(|fault| Witness::of_profile(profile).with_fault_on_call(1, fault)));
-    // The network copies call 1, and the copy gets a 409 because the original is still being processed. The SDK sees
-    // that 409 first and resends, while the original goes on to charge.
+    // An effect can also go unnoticed if the network copies call 1. The copy gets a 409, because the original is still
+    // being processed. The SDK sees that 409 first and resends, while the original goes on to charge.
     unnoticed_effects
         .push(slow_service(profile, processing_within_timeout(profile)).with_fault_on_call(1, CopyAfter(ONE_MS)));
 
@@ -100,6 +101,8 @@ fn then_expired_key(run: &Witness, refusal: InjectedFault, profile: &AgentProfil
     //                                attempt 1    attempt 2    calls to refuse
     //   the SDK stops at a refusal   calls 1-2    call 3       2-3
     //   the SDK resends              calls 1-3    calls 4-6    2-6
+    //
+    // In the first row, each attempt has one refused call. The `+ 1` is call 1, which took effect.
     let calls_if_sdk_stops = profile.client.attempts + 1;
     fewest_and_most(calls_if_sdk_stops, calls_in_all_attempts(profile))
         .map(|last_call| with_second_worker_at(run.clone().with_fault_on_calls(2..=last_call, refusal), after_expiry))

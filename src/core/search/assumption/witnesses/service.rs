@@ -34,8 +34,8 @@ pub(super) fn expired_keys(profile: &AgentProfile) -> Vec<Witness> {
 fn restarts_after_expiry(profile: &AgentProfile, retention: SimDuration) -> [Witness; 2] {
     let lifetime_exceeds_retention = profile.pin_options().is_some_and(|pin| pin.key_lifetime > retention);
 
-    // With this downtime, the resend arrives just as the service forgets the key. That exposes even a lifetime that is
-    // only slightly too long.
+    // The time until the crash and this downtime add up to the retention, so the resend arrives just as the service
+    // forgets the key. That exposes even a lifetime that is only slightly too long.
     let shortest_downtime = saturating_sub(retention, time_until_agent_crash(profile));
     // A round number, such as 24 h, is easier for the user to read, so it is tried first.
     let round_downtime = retention;
@@ -93,7 +93,9 @@ pub(super) fn expired_locks(profile: &AgentProfile) -> Vec<Witness> {
 pub(super) fn service_crashes(profile: &AgentProfile) -> Vec<Witness> {
     let crash = || Witness::of_profile(profile).with_fault_on_call(1, ServiceCrash);
     vec![
+        // The agent retries. Only in this run is the service's crash the sole cause.
         crash().reported_as(Trigger::ServiceCrash),
+        // The network delivers a copy.
         crash().with_fault_on_call(1, CopyAfter(profile.service.processing + ONE_SECOND)),
         with_restart(crash(), profile),
         with_second_worker_at(crash(), round_trip(profile) + ONE_MS),
