@@ -49,10 +49,10 @@ pub(crate) struct LoggedCall<'a> {
     pub rerun_fingerprint: Option<Fingerprint>,
     pub key: Option<Fingerprint>,
     pub arguments: Option<&'a Arguments>,
-    /// The conversation, or else the OpenTelemetry trace.
+    /// The conversation, or else the OpenTelemetry trace. The retry of a failed call is first sought in this scope.
     pub scope: Fingerprint,
-    /// The stretch of work that the call belongs to: one prompt in a conversation, or one OpenTelemetry trace. `None`
-    /// for a tool that agents repeat on purpose.
+    /// One prompt of the conversation, or else the whole trace. After a success, an equal call counts as a repeat only
+    /// within the same turn. `None` for a tool that agents repeat on purpose.
     pub turn: Option<Fingerprint>,
     /// How long after a success an equal call in the same turn still counts as the same task.
     pub repeat_window: u64,
@@ -139,10 +139,10 @@ pub(crate) fn group_into_tasks(calls: &[LoggedCall<'_>]) -> Vec<TaskMembership> 
     history.link_by_operation_id_or_rerun();
     history.link_by_key();
 
-    // Of the remaining calls, a retry has the same payload, or is the next compatible call after a failure.
-    history.link_by_payload_within_scope();
+    // Of the remaining calls, a retry has the same content, or is the next compatible call after a failure.
+    history.link_by_content_within_scope();
     history.link_by_order_within_scope(SearchPass::CertainLinks);
-    history.link_by_payload_across_scopes();
+    history.link_by_content_across_scopes();
 
     // The weakest rules come last, so that they cannot take a call that has a better match.
     history.link_despite_new_ids();
@@ -205,11 +205,11 @@ impl LoggedCall<'_> {
 
     /// The route and the content, apart from the IDs that the caller made up. `None` if the call has no such ID.
     fn request_without_ids(&self) -> Option<Fingerprint> {
-        let payload = self.arguments.and_then(Arguments::fingerprints_without_made_up_ids);
-        if payload.is_none() && self.route_without_ids.is_none() {
+        let payload_without_ids = self.arguments.and_then(Arguments::fingerprints_without_made_up_ids);
+        if payload_without_ids.is_none() && self.route_without_ids.is_none() {
             return None;
         }
-        let content = payload.map(|payload| payload.essential).or_else(|| self.content_hash());
+        let content = payload_without_ids.map(|payload| payload.essential).or_else(|| self.content_hash());
         Some(Fingerprint::of((self.route_without_ids.unwrap_or(self.route), content)))
     }
 }
@@ -286,7 +286,7 @@ impl History<'_> {
         }
     }
 
-    fn link_by_payload_within_scope(&mut self) {
+    fn link_by_content_within_scope(&mut self) {
         let mut latest = HashMap::new();
         for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.operation_id.is_none()) {
             let Some(content) = call.content_hash() else { continue };
@@ -301,7 +301,7 @@ impl History<'_> {
     }
 
     /// Links a failed call to a later one with the same content in another scope.
-    fn link_by_payload_across_scopes(&mut self) {
+    fn link_by_content_across_scopes(&mut self) {
         let mut failed: HashMap<Fingerprint, usize> = HashMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             let Some(content) = call.content_hash() else { continue };

@@ -4,13 +4,22 @@
 //! [`estimate`] counts effects from those. For example, the successes `{"id": 1}` and `{"id": 2}` prove two effects,
 //! while status 504 followed by `{"id": 1}` means one or two.
 //!
-//! It is not always clear which id is the object's. Take the body `{"requestId": 9, "authorId": 7, "commentId": 1}`:
+//! It is not always clear which id is the object's. Each id that could be is a *candidate*. Take the body
+//! `{"authorId": 7, "commentId": 1, "reqId": 5, "requestId": 9}`:
 //!
-//! - `requestId` is ignored, because a name like that clearly identifies something else.
-//! - The other two are *candidate ids*.
-//! - The first candidate, `authorId`, is taken for the object's id. It is the *primary id*. If it changes, the response
-//!   is about another object.
-//! - `commentId` is a *further id*. If only that changes, there may be another object, but this is not proven.
+//! - `authorId` is the first candidate, and is taken for the object's id. It is the *primary id*.
+//! - `commentId` is another candidate: a *further id*.
+//! - `reqId` is a further id too. But it probably identifies only the request, so it is also called a *tracing id*.
+//! - `requestId` certainly identifies the request, so it is no candidate.
+//!
+//! A second response is compared with that body as follows:
+//!
+//! | What has changed | A second object is | The methods that return true |
+//! |---|---|---|
+//! | Nothing, or `requestId` | Ruled out | `is_surely_same_object` |
+//! | `reqId` | Unlikely | `differs_only_in_further_id` |
+//! | `commentId` | Suspected | `differs_only_in_further_id`, `suggests_second_object` |
+//! | `authorId` | Proven | `is_distinct_from` |
 
 use std::collections::HashSet;
 
@@ -96,8 +105,7 @@ struct BodyFingerprints {
     /// The primary id together with the further ids.
     candidate_ids: Fingerprint,
     has_several_ids: bool,
-    /// The candidates without *tracing ids* such as `reqId`, which probably identify only the request. `None` if fewer
-    /// than two remain, since there is then no further id to compare.
+    /// The candidates without the tracing ids. `None` if fewer than two remain, so that there is no further id.
     non_tracing_ids: Option<Fingerprint>,
     /// How many candidates are `null`, as in `"paymentId": null`.
     null_id_count: usize,
@@ -189,16 +197,17 @@ impl Response {
             && body.candidate_ids != other_body.candidate_ids
     }
 
-    /// A stricter `same_object`, for recognising a replay: no further id may have changed either.
+    /// Whether the primary id or `Location` is the same, and no further id has changed. This recognises a replay.
     pub(crate) fn is_surely_same_object(&self, other: &Self) -> bool {
         self.same_object(other) == Some(true) && !self.differs_only_in_further_id(other)
     }
 
-    /// A stricter `differs_only_in_further_id`, for suspecting a duplicate despite equal primary ids. A new `commentId`
-    /// counts. A new `reqId` does not, because even a replay may have one.
+    /// Whether the primary ids are equal, but a further id such as `commentId` has changed. A new tracing id does not
+    /// count, because even a replay may have one.
     pub(crate) fn suggests_second_object(&self, other: &Self) -> bool {
-        let [ids, other_ids] = [self, other].map(|response| response.body?.non_tracing_ids);
-        self.differs_only_in_further_id(other) && ids.zip(other_ids).is_some_and(|(ids, other_ids)| ids != other_ids)
+        let (Some(body), Some(other_body)) = (self.body, other.body) else { return false };
+        let (Some(ids), Some(other_ids)) = (body.non_tracing_ids, other_body.non_tracing_ids) else { return false };
+        self.differs_only_in_further_id(other) && ids != other_ids
     }
 
     /// Whether `later` has fewer null ids, as when an order's `paymentId` has been set since.
@@ -317,8 +326,8 @@ pub fn object_id(body: &Value) -> Option<String> {
     })
 }
 
-/// Lists the ids, at any depth, that could identify the returned object. An object with a plain `id` contributes only
-/// that one. Fields whose name `is_ignored` are skipped.
+/// Lists the ids, at any depth, that could identify the returned object. Fields whose name `is_ignored` are skipped.
+/// A field named just `id` hides its object's other ids, so `{"id": 7, "workerId": 1}` gives only 7.
 fn candidate_ids(value: &Value, is_ignored: fn(&str) -> bool) -> Vec<String> {
     match value {
         Value::Object(_) if !value["id"].is_null() => vec![unquoted_text(&value["id"])],
@@ -394,7 +403,8 @@ pub fn estimate<'a>(responses: impl IntoIterator<Item = &'a Response>) -> Effect
 
                 // The first success proves an effect. A later one must clearly describe another object, which "Already
                 // done" after "Created order 1" does not.
-                if first_success.is_some_and(|first| !response.is_distinct_from(first)) {
+                let may_repeat_first = first_success.is_some_and(|first| !response.is_distinct_from(first));
+                if may_repeat_first {
                     continue;
                 }
                 first_success.get_or_insert(response);

@@ -5,7 +5,7 @@
 //! options, and passes them in as *declared* secrets.
 //!
 //! A [`Masker`] reads its input twice. The first [`MaskingPass`] collects the secrets, and the second replaces them,
-//! also where nothing marks them. An unmarked occurrence is an *echo*. In
+//! even if no name such as `password` precedes them. Such an occurrence is an *echo*. In
 //! `{"hint": "it is hunter22", "password": "hunter22"}`, the echo in the hint comes before the `password` field, so one
 //! pass would miss it.
 
@@ -36,8 +36,9 @@ pub(crate) struct Masker {
     mode: Mode,
     /// The secrets of the earlier inputs of [`Masker::mask_and_remember`], in the order in which they were found.
     remembered: KnownSecrets,
-    /// The length of `remembered` when each idempotency key was first seen.
-    secrets_known_at_first_attempt: HashMap<Fingerprint, usize>,
+    /// The length of `remembered` when each idempotency key was first seen, so that a retry can be masked like its
+    /// first attempt.
+    secret_count_at_first_attempt: HashMap<Fingerprint, usize>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -105,7 +106,7 @@ impl Masker {
         // A retry must be masked like its first attempt, or it would look like a changed request. So if three secrets
         // were known at the first attempt, the retry uses only the first three remembered secrets.
         let usable_count = match idempotency_key {
-            Some(key) => *self.secrets_known_at_first_attempt.entry(key).or_insert(self.remembered.len()),
+            Some(key) => *self.secret_count_at_first_attempt.entry(key).or_insert(self.remembered.len()),
             None => self.remembered.len(),
         };
         secrets.include_remembered(&self.remembered, usable_count);

@@ -11,8 +11,8 @@
 //!
 //! A call joins an earlier task of the same caller by the first rule that applies:
 //!
-//! 1. Both have the same endpoint and the same operation ID, such as an order number. The ID is *explicit* if the user
-//!    has chosen the field that holds it. Otherwise, the lab's mock payment API uses the customer as the ID.
+//! 1. Both have the same endpoint and the same operation ID, such as an order number. An *explicit* ID comes from the
+//!    task field. Without a task field, the lab's mock payment API uses the customer as the ID.
 //! 2. The idempotency key is the same, and so is the stable payload.
 //! 3. The exact payload is the same, whatever the key.
 //! 4. The client has had no success yet. The key is the same, and so is the essential payload.
@@ -49,9 +49,11 @@ pub(super) struct Task {
     pub was_faulted: bool,
     /// Whether the client sent it again after a success, with no key or operation ID to show that it is a repeat.
     pub is_repeated_after_success: bool,
-    /// Whether it began while another task had failed, and had not yet succeeded through a retry.
+    /// Whether it began while another task had failed, and had not yet succeeded through a retry. This task may then be
+    /// that retry in other words.
     pub began_while_other_task_awaited_retry: bool,
-    /// Whether it began with a key (or else an operation ID) that was last used by a call that failed.
+    /// Whether it began with a key (or else an operation ID) that was last used by a call that failed. That is a
+    /// stronger sign of a reworded retry.
     pub previous_call_with_key_failed: bool,
 }
 
@@ -106,8 +108,7 @@ pub(super) struct GroupedCall {
 pub(super) struct Tasks {
     pub all: Vec<Task>,
     pub calls: Vec<GroupedCall>,
-    /// Whether the task of any call is a guess. That is so unless the call has an explicit operation ID, or has a key
-    /// and matches its task's first call in both key and payload.
+    /// Whether at least one call was assigned to its task by a guess.
     pub has_uncertain_grouping: bool,
     /// Set by `--expect 2` or more, with which the user says how many effects the client intends.
     pub user_expects_several_operations: bool,
@@ -143,7 +144,8 @@ impl Tasks {
         let is_marked_as_repeat = reuses_first_calls_key || identity.has_explicit_operation_id();
         task.is_repeated_after_success |= task.client_saw_success() && !is_marked_as_repeat;
 
-        // Starting a task is a guess too, if the call has neither a key nor an ID: it may be a reworded retry.
+        // A call's task is certain if the call has an explicit operation ID, or the first call's key and payload. With
+        // neither an ID nor a key, even a call that starts a task may really be a reworded retry.
         let has_original_payload = identity.payload.stable == task.identity.payload.stable;
         let is_task_certain = identity.has_explicit_operation_id() || (reuses_first_calls_key && has_original_payload);
         self.has_uncertain_grouping |= !is_task_certain;
@@ -192,7 +194,8 @@ impl Tasks {
 
     /// The index of a call's task under the four rules above.
     fn find_or_start_task(&mut self, identity: &Identity) -> usize {
-        // All rules share one map, so each starts its hash with an arbitrary tag.
+        // All rules share one map, so each starts its hash with a tag. The tags only have to differ, and their text
+        // has no meaning.
         const ID_TAG: &str = "name";
         const KEY_AND_STABLE_TAG: &str = "request";
         const EXACT_TAG: &str = "payload";
@@ -294,15 +297,16 @@ impl Tasks {
         }
     }
 
-    /// Whether a call has another route or essential payload than its task's first call, although the client had no
-    /// failure to retry. For example, calls are grouped by account, and a successful charge of 20 is followed by a
-    /// charge of 35. If the calls overlap, neither follows the other's success, so two successes count as well.
+    /// Whether a call seems to be a second operation, although it has joined an earlier task.
+    ///
+    /// With `--key account`, rule 1 makes one task of a charge of 20 and a charge of 35. The changed call is probably
+    /// no retry if it was sent after the first had succeeded, or if both succeeded.
     pub(super) fn changes_payload_despite_success(&self, call: &GroupedCall) -> bool {
         let has_several_successes = self.all[call.task].successes > 1;
         call.has_essential_change && (call.follows_success || has_several_successes)
     }
 
-    /// Whether an earlier task used this task's [`GroupedCall::key_or_operation_id`].
+    /// Whether an earlier task used the same key or operation ID, so that this task may be its retry.
     pub(super) fn earlier_task_has_same_key(&self, task: usize) -> bool {
         self.key_use(task).is_some_and(|usage| usage.first_task != task)
     }
@@ -316,12 +320,14 @@ impl Tasks {
         self.all[task].identity.key_or_operation_id().map(|key| &self.key_uses[&key])
     }
 
-    /// Whether the client received several successes for a task that has an idempotency key.
+    /// Whether the client received several successes for a task that has an idempotency key. The client may have
+    /// placed two identical orders under one key.
     pub(super) fn has_repeated_success_under_idempotency_key(&self) -> bool {
         self.all.iter().any(|task| task.successes > 1 && task.identity.key.is_some())
     }
 
     /// Whether this task's key was first used by another task that has succeeded, with the same caller and endpoint.
+    /// The client may have placed two different orders under one key.
     pub(super) fn reuses_idempotency_key_of_completed_task(&self, task: usize) -> bool {
         let identity = &self.all[task].identity;
         let Some(idempotency_key) = identity.key else { return false };

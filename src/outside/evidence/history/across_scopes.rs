@@ -95,9 +95,11 @@ impl History<'_> {
             .iter()
             .copied()
             .filter(|later| self.can_be_linked_as_retry(*later) && is_in_retry_window(call, &self.calls[*later]));
-        let first_match =
-            candidates.clone().find_map(|later| Some((later, self.reason_to_link_across_scopes(index, later)?)));
-        let Some((later, link)) = first_match else { return };
+        let first_match = candidates.clone().find_map(|later| {
+            let reason = self.reason_to_link_across_scopes(index, later)?;
+            Some((later, reason))
+        });
+        let Some((later, reason)) = first_match else { return };
 
         let other_candidates = candidates.filter(|other| *other != later).map(|other| &self.calls[other]);
         let is_busy = is_route_busy(call, &self.calls[later], other_candidates);
@@ -105,7 +107,7 @@ impl History<'_> {
         if is_busy && !is_logged_by_client {
             return;
         }
-        self.link(index, later, if is_busy { LinkReason::PossibleRetry } else { link });
+        self.link(index, later, if is_busy { LinkReason::PossibleRetry } else { reason });
     }
 
     /// `None` if `later` cannot be the retry of `earlier`.
@@ -135,13 +137,13 @@ impl History<'_> {
         let has_new_key = known_to_differ(earlier_call.key, later_call.key);
 
         // As within one trace, another payload or another client rules out a retry.
-        let link = self.reason_to_link(earlier, later)?;
+        let reason = self.reason_to_link(earlier, later)?;
         let is_typical_retry = is_new_trace_expected && is_soon && !has_new_key;
-        Some(if is_typical_retry { link } else { LinkReason::PossibleRetry })
+        Some(if is_typical_retry { reason } else { LinkReason::PossibleRetry })
     }
 }
 
-/// Whether similar calls are so frequent that the supposed `retry` of `call` may as well be somebody else's.
+/// Whether similar calls are so frequent that the supposed `retry` of `call` may equally be somebody else's.
 ///
 /// Suppose that `call` ends at 0 s, and `retry` is sent at 2 s. The route is busy if any other similar call is sent by
 /// 2 s.
@@ -167,7 +169,8 @@ fn is_in_retry_window(earlier: &LoggedCall<'_>, later: &LoggedCall<'_>) -> bool 
     later.sent_at <= earlier.ended_at.saturating_add(RETRY_WINDOW_NS)
 }
 
-/// Whether the log has nothing on a call but its route and how it ended for the client.
+/// Whether the log has nothing on a call but its route and how it ended for the client. The server's side of a call
+/// would be further evidence, because it shows that the request arrived.
 fn has_only_route(call: &LoggedCall<'_>) -> bool {
     let has_payload_or_labels =
         call.arguments.is_some_and(|arguments| arguments.fingerprints.is_some() || !arguments.labels.is_empty());

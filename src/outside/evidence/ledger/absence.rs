@@ -8,12 +8,15 @@
 //! | An order reuses the key of a completed order, and gets that order's response | `MistakenForOtherTask` |
 //! | An order gets 500, and a different order then takes effect | `Unknown` |
 //!
-//! If a retry has a new access token or new wording, the lab lists the original and the retry as two tasks. Only one
-//! of the two needs an effect, so this file looks for the other. An *original* is a task whose client received no
-//! success. A [`LinkRule`] names what it must have in common with its retry. In those names:
+//! If a retry has a new access token or new wording, the lab lists it as a task of its own. The task that it retries is
+//! its *original*, for which the client received no success. Only one of the two needs an effect. So this file asks
+//! whether a task has a possible original, or a possible retry, that did take effect.
 //!
-//! - The *caller* is the access token, and the *key* is the idempotency key.
-//! - *Similar requests* have the same route and payload, apart from free text such as a `note`.
+//! A [`LinkRule`] says what the two tasks must have in common. The main rules are:
+//!
+//! - `SimilarRequestWithSameKey`: the idempotency key, the operation ID if there is one, the route and the payload. The
+//!   access token may differ, and so may free text such as a `note`.
+//! - `SameCallerAndKey`: the access token and the idempotency key. The payload may differ.
 
 mod success;
 
@@ -62,12 +65,12 @@ impl Judge<'_> {
 
     /// This task may be a retry. The original took effect, and the service then recognised the idempotency key.
     fn explain_as_deduplicated_retry(&self, retry: usize) -> Option<AbsenceReason> {
-        if self.retry_links.original_took_effect(retry, LinkRule::SimilarRequestWithSameKey) {
+        if self.retry_links.has_possible_original_with_effect(retry, LinkRule::SimilarRequestWithSameKey) {
             return Some(self.explain_similar_request_with_same_key(retry));
         }
         // The key is the same, but the payload is not. After "a book", this task may be the retry "one book", or a new
         // order for "a lamp".
-        if self.retry_links.original_took_effect(retry, LinkRule::SameCallerAndKey) {
+        if self.retry_links.has_possible_original_with_effect(retry, LinkRule::SameCallerAndKey) {
             return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
         None
@@ -79,25 +82,25 @@ impl Judge<'_> {
         if !self.ledger.failed_for_client(original) {
             return None;
         }
-        if self.retry_links.retry_took_effect(original, LinkRule::SimilarRequestWithSameKey) {
+        if self.retry_links.has_possible_retry_with_effect(original, LinkRule::SimilarRequestWithSameKey) {
             return Some(self.explain_similar_request_with_same_key(original));
         }
         // The key is the same, but the payload is not. The later task may be a reworded retry, or a new order.
-        if self.retry_links.retry_took_effect(original, LinkRule::SameCallerAndKey) {
+        if self.retry_links.has_possible_retry_with_effect(original, LinkRule::SameCallerAndKey) {
             return Some(AbsenceReason::Unknown(Doubt::PossibleRetry));
         }
         None
     }
 
-    /// Another task took effect with a similar request and the same key, but perhaps with another access token.
+    /// Another task took effect with a similar request, the same key, and the same operation ID if there is one.
     fn explain_similar_request_with_same_key(&self, task: usize) -> AbsenceReason {
-        // An operation ID is *explicit* if it comes from the task field, such as `order_id`. The link rule also
-        // requires equal IDs, so if this task is for order 7, the other task is too.
-        let both_have_same_id = self.ledger.task_identity(task).has_explicit_operation_id();
-        if both_have_same_id {
+        // If both tasks name order 7 in their task field, they are one operation.
+        let has_task_field = self.ledger.task_identity(task).has_explicit_operation_id();
+        if has_task_field {
             return AbsenceReason::SameOperationAsTaskWithEffect;
         }
-        // The client may have refreshed its access token for a retry. Or two customers may have picked the same key.
+        // Without an ID, the two tasks may be one customer who refreshed an access token, or two customers who picked
+        // the same key.
         AbsenceReason::Unknown(Doubt::PossibleRetry)
     }
 
@@ -106,7 +109,7 @@ impl Judge<'_> {
         if self.was_resent_with_credentials_or_input(task) {
             return AbsenceReason::SameOperationAsTaskWithEffect;
         }
-        if self.retry_links.retry_took_effect(task, LinkRule::SimilarRequestWithSameKey) {
+        if self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequestWithSameKey) {
             return self.explain_similar_request_with_same_key(task);
         }
 
@@ -120,9 +123,9 @@ impl Judge<'_> {
         if self.retry_links.any_possible_retry_took_effect(task) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
-        // This task may itself be the retry of an order that took effect under the same `order_id`. But here the
-        // requests need not be similar, so it may also be another operation on that order, such as a refund.
-        if self.retry_links.original_took_effect(task, LinkRule::SameOperationId) {
+        // Another task for the same `order_id` took effect, but its client saw no success. This task may be its retry,
+        // or a separate operation such as a refund.
+        if self.retry_links.has_possible_original_with_effect(task, LinkRule::SameOperationId) {
             return AbsenceReason::Unknown(Doubt::PossibleRetry);
         }
         // A job may have run again, and sent a completed order with a new key or timestamp.
@@ -138,15 +141,11 @@ impl Judge<'_> {
         if !self.was_asked_for_credentials_or_input(task) {
             return false;
         }
-        let rule = if self.ledger.tasks.all[task].client_saw_rejection() {
-            // After a 401, the client may resend with a new token, and so look like another caller.
-            LinkRule::SameRouteAndPayload
-        } else {
-            // The client was only asked for input, or the 401 never reached it. It had no reason to change its token,
-            // so the retry must come from the same caller.
-            LinkRule::SimilarRequestFromSameCaller
-        };
-        self.retry_links.retry_took_effect(task, rule)
+        // A client that has received a 401 may fetch a new access token. Any other retry must keep the token.
+        let may_have_new_token = self.ledger.tasks.all[task].client_saw_rejection();
+        let rule =
+            if may_have_new_token { LinkRule::SameRouteAndPayload } else { LinkRule::SimilarRequestFromSameCaller };
+        self.retry_links.has_possible_retry_with_effect(task, rule)
     }
 
     /// The tasks that have no effect, and may have needed one.
@@ -154,8 +153,8 @@ impl Judge<'_> {
         let without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
         without_effect.filter(|task| match self.absence_reason(*task) {
             AbsenceReason::SameOperationAsTaskWithEffect => false,
-            // A login needs no effect. But `POST /backup/orders` resembles the counted orders, so it may be a lost
-            // write although the count does not cover it.
+            // The count does not cover this endpoint. That is fine for a login, but raises a doubt for a request that
+            // looks like a write, such as `POST /backup/orders`.
             AbsenceReason::LikelyRead => self.doubt_about_uncounted_endpoint(*task).is_some(),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => true,
         })

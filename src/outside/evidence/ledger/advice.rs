@@ -79,13 +79,14 @@ impl Ledger {
     fn operation_id_if_keyless(&self, call: usize) -> Option<Fingerprint> {
         let call = &self.tasks.calls[call];
         // A task's identity holds the ID and the key of its first call. Later calls have that ID too.
-        let first_call = self.task_identity(call.task);
-        let operation_id = first_call.explicit_operation_id()?;
-        if first_call.key.is_some() {
+        let first_identity = self.task_identity(call.task);
+        let operation_id = first_identity.explicit_operation_id()?;
+        if first_identity.key.is_some() {
             return None;
         }
 
         // A retry may add a key. Each call stores only one value: its key if it has one, and otherwise its ID.
+        // So any value but the ID is a key.
         let has_added_key = call.key_or_operation_id != Some(operation_id);
         if has_added_key { None } else { Some(operation_id) }
     }

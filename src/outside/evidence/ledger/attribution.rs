@@ -7,10 +7,13 @@
 //! - When a delivery finishes, if that delivery is the likely cause. Otherwise, the delivery becomes a *candidate*.
 //! - When the batch ends. Each effect that is left goes to the candidate with the best [`CandidateRank`].
 //!
+//! The best rank is `FirstSuccess`: the delivery succeeded, and its task has no effect yet. Ambiguous errors and most
+//! repeats come next. Two of the worst ranks are `ResponseDeniesEffect` (a 400) and `LikelyRead` (a login).
+//!
 //! For example, `POST /orders` has ordered a book, and its retry now runs beside a first `POST /orders` for a lamp:
 //!
-//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, and `POST /orders` is
-//!    known to write, so the lamp is credited at once. That is a *guess*: the effect could be a second book.
+//! 1. The lamp's order succeeds, and the count has risen by one. The lamp has no effect yet, and `POST /orders` has
+//!    had one before, so the lamp is credited at once. That is a *guess*: the effect could be a second book.
 //! 2. The book's retry succeeds, and the count has risen again. The book already has its effect, so the retry only
 //!    becomes a candidate.
 //! 3. The batch ends, and the remaining effect goes to the book's retry.
@@ -41,12 +44,14 @@ pub(super) struct Attribution {
     pub batch_has_several_tasks: bool,
     /// Whether the service has been seen to write after responding.
     pub service_writes_late: bool,
-    /// The endpoints, such as `PUT /orders/ID`, that were credited with an effect without any guess.
+    /// The endpoints, such as `PUT /orders/ID`, that were credited with an effect without any guess. This file only
+    /// fills this set, for later checks. It decides by `endpoints_with_credited_effect`, which has guesses too.
     pub endpoints_with_certain_effect: HashSet<Fingerprint>,
 }
 
 impl Attribution {
-    /// Whether only one task can have raised the count.
+    /// Whether only one task can have raised the count: no other task is in the batch, and no earlier task's write
+    /// is expected to arrive late.
     const fn has_one_possible_writer(&self) -> bool {
         !self.batch_has_several_tasks && !self.service_writes_late
     }
@@ -110,15 +115,17 @@ impl Ledger {
             return false;
         }
 
-        // A repeat, like the book's retry, is credited at once only if it has clearly written again.
-        if self.candidate_rank(id) != CandidateRank::FirstSuccess {
+        // Any success but its task's first is treated as a repeat, like the book's retry. A repeat is credited at once
+        // only on strong evidence, such as a response that names a second order.
+        let is_first_success = self.candidate_rank(id) == CandidateRank::FirstSuccess;
+        if !is_first_success {
             return self.is_clear_duplicate(id);
         }
         if self.attribution.has_one_possible_writer() {
             return true;
         }
         // Another task may have raised the count, and not every success writes: `POST /login` adds no order. So this
-        // delivery's endpoint must be known to write.
+        // delivery's endpoint must have had an effect before.
         self.endpoint_has_credited_effect(task)
     }
 
@@ -126,6 +133,7 @@ impl Ledger {
     fn close_batch(&mut self) {
         while self.attribution.uncredited_effects > 0 {
             // If the whole batch is one bulk request, such as an order for three books, it may have all three effects.
+            // Otherwise, each effect goes to the best candidate that is left.
             match self.lone_bulk_request().or_else(|| self.take_best_candidate()) {
                 Some(cause) => self.credit_counted_effect(cause),
                 None => self.credit_without_candidate(),
@@ -150,7 +158,7 @@ impl Ledger {
         self.credit_counted_effect(latest_with_effect.unwrap_or(latest));
     }
 
-    /// A wrong guess can hide a dropped write. This saves two signs of that, which are judged after the run.
+    /// Saves two facts about the batch. The verdict uses them to check whether a wrong guess has hidden a lost write.
     fn record_batch_for_verdict(&mut self) {
         for delivery in &mut self.deliveries[self.attribution.batch_start..] {
             // If tasks overlapped, one task may have been credited with the effect of another.
@@ -171,7 +179,7 @@ impl Ledger {
 
         self.attribution.uncredited_effects -= 1;
         self.credit_effect(id, EffectCause::ThisDelivery);
-        // This endpoint is now known to write, so other requests to it no longer look like reads.
+        // This endpoint has now had an effect, so other requests to it no longer look like reads.
         self.rerank_candidates_of(self.endpoint(self.deliveries[id].task));
     }
 
@@ -198,9 +206,10 @@ impl Ledger {
         if self.has_effect(self.deliveries[id].task) {
             return false;
         }
+        let any_endpoint_has_effect = !self.endpoints_with_credited_effect.is_empty();
         match self.candidate_rank(id) {
             // The delivery's endpoint, say `POST /login`, has never raised the count, while another endpoint has.
-            CandidateRank::LikelyRead => !self.endpoints_with_credited_effect.is_empty(),
+            CandidateRank::LikelyRead => any_endpoint_has_effect,
             // The delivery was rejected or got a replay, and another task may have written.
             CandidateRank::ResponseDeniesEffect => !self.attribution.has_one_possible_writer(),
             _ => false,

@@ -5,6 +5,7 @@
 //!
 //! The item may even belong to another task. Deliveries that overlap in time form a *batch*. The service's count does
 //! not show which delivery of a batch raised it, so the lab has to guess, and may credit an item to the wrong task.
+//! It does not inspect the other tasks for that. If one task is a bulk request, it assumes that the others may be too.
 
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject, TaskId};
 use crate::evidence::Outcome;
@@ -12,11 +13,13 @@ use crate::evidence::Outcome;
 impl Ledger {
     /// Whether the effect that is about to be credited to this delivery may be an item, rather than a duplicate.
     pub(super) fn may_be_further_bulk_item(&self, id: DeliveryId) -> bool {
+        // Only a count can show several effects of one request. A response is taken for at most one effect.
         if !self.has_count() {
             return false;
         }
         let delivery = &self.deliveries[id];
         let task = delivery.task;
+        // A task's first effect cannot be a further one.
         let Some(first_write) = self.task_results[task].first_delivery_with_effect else { return false };
         let first_write = &self.deliveries[first_write];
 
@@ -43,36 +46,31 @@ impl Ledger {
     }
 
     /// The first response named order 1, and the repeat's response names order 2. That is almost always a duplicate.
-    /// But there is a small chance that the service gives even a replay a new id, and that the effect is an item of
-    /// another task in the batch.
+    /// But a service may give even a replay a new id. So it is a weak sign of an item if the client sends bulk
+    /// requests, and another task was running.
     fn may_be_item_of_other_task_despite_new_id(&self, task: TaskId) -> bool {
-        self.is_small_chance_enough() && self.attribution.batch_has_several_tasks && self.other_tasks_may_be_bulk(task)
+        let client_sends_bulk_requests = self.is_bulk_request(task);
+        client_sends_bulk_requests && self.attribution.batch_has_several_tasks && self.accepts_weak_signs()
     }
 
-    /// Whether even a small chance that an effect is an item keeps the lab from marking it as a duplicate.
+    /// Whether a weak sign is enough to treat an effect as a possible item.
     ///
-    /// Without `--expect N`, that is safe, because the lab then asks the user for N, the intended number of effects.
-    /// With the option, the run can pass on its total, so a wrong excuse could let a duplicate pass.
-    const fn is_small_chance_enough(&self) -> bool {
+    /// Without `--expect N`, a possible item makes the verdict unknown, and the lab asks for N, the intended number of
+    /// effects. With that option, a duplicate that is mistaken for an item could pass, so weak signs are ignored.
+    const fn accepts_weak_signs(&self) -> bool {
         !self.has_expect_option()
-    }
-
-    /// The lab does not record which other task may have caused an effect. So it judges by this task: a client that
-    /// sends one bulk request probably sends others too.
-    fn other_tasks_may_be_bulk(&self, this_task: TaskId) -> bool {
-        self.is_bulk_request(this_task)
     }
 
     /// Suppose that the repeat overlaps with another task, and the count rises by two. The lab guesses one effect for
     /// each. But if the other task is a bulk request, both effects may be its items.
     fn guessed_effect_may_be_item_of_other_task(&self, task: TaskId) -> bool {
-        if self.other_tasks_may_be_bulk(task) || self.any_request_had_several_effects() {
+        let client_sends_bulk_requests = self.is_bulk_request(task) || self.any_request_had_several_effects();
+        if client_sends_bulk_requests {
             return true;
         }
-        // If the service writes after it responds, there is a small chance that it is still adding the items of an
-        // earlier bulk request.
+        // A weak sign: a service that writes after it responds may still be adding the items of an earlier request.
         let may_be_late_item = self.attribution.service_writes_late && self.any_bulk_request_took_effect;
-        may_be_late_item && self.is_small_chance_enough()
+        may_be_late_item && self.accepts_weak_signs()
     }
 
     /// Two copies of one request ran at once, and the count rose by two. Is there any sign that one copy wrote both the

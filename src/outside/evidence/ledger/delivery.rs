@@ -26,7 +26,7 @@ pub(super) struct Delivery {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ReturnedObject {
     /// The response is an error, is its task's first success, or has no id to compare.
-    Unknown,
+    NothingToCompare,
     /// The task has received this object before, or the response is marked as a replay.
     SameAsEarlier,
     /// The task has received another object before, as when order 2 follows order 1.
@@ -57,7 +57,7 @@ impl Ledger {
             call,
             task,
             response: Response::ABSENT,
-            returned_object: ReturnedObject::Unknown,
+            returned_object: ReturnedObject::NothingToCompare,
             effects: 0,
             batch_id: self.attribution.batch_start,
             overlaps_other_task: false,

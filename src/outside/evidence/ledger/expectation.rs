@@ -3,6 +3,9 @@
 //! That number comes from `--expect`, or from a run without a fault. With `--expect 2`, three counted effects are a
 //! duplicate, and one means that a task is missing. Two pass, unless a duplicate has made up for a lost task.
 //!
+//! A *duplicated task* has taken effect twice. That can be intended, because the lab may group two identical orders
+//! into one task. A duplicate *within one operation*, as under one idempotency key, is never intended.
+//!
 //! The [`Assessment`] arrives with a verdict that was inferred from the requests alone. A verdict of `None` is unknown,
 //! and each [`Doubt`] gives a reason. For example, `Doubt::Uncounted` says that the lab had to infer the total from the
 //! responses, and asks the user for a way to count the service's effects.

@@ -20,9 +20,9 @@ impl Judge<'_> {
     }
 
     /// Each object that a response names needs a counted effect. For orders 1 and 2, one effect is too few.
-    pub(super) fn doubt_about_surplus_ids(&self, task: usize) -> Option<Doubt> {
+    pub(super) fn has_surplus_ids(&self, task: usize) -> bool {
         let task_result = &self.ledger.task_results[task];
-        let first_successful_delivery = task_result.first_success?;
+        let Some(first_successful_delivery) = task_result.first_success else { return false };
         let first_success = &self.ledger.deliveries[first_successful_delivery].response;
         let further_objects = self.deliveries(task).filter(|delivery| {
             // A further object has another id or `Location` than the first success. Other text is not enough.
@@ -32,7 +32,11 @@ impl Judge<'_> {
             differs_from_first && is_first_mention
         });
         let named_objects = 1 + further_objects.count();
-        if named_objects <= task_result.effects as usize {
+        named_objects > task_result.effects as usize
+    }
+
+    pub(super) fn doubt_about_surplus_ids(&self, task: usize) -> Option<Doubt> {
+        if !self.has_surplus_ids(task) {
             return None;
         }
 

@@ -2,7 +2,8 @@
 //! like a pass, but two books and no lamp give the same count. The loss of the lamp can hide in two ways:
 //!
 //! - The lamp's task seems to have an effect, but that effect came late, and may be a second book.
-//! - The lamp's task has no effect, but was taken for a harmless retry of the book.
+//! - The lamp's task has no effect, but was taken for a harmless retry of the book. The lab does not understand words,
+//!   so it cannot tell the new order "a lamp" from the reworded retry "one book".
 //!
 //! Either suspicion raises a doubt, which makes the verdict unknown.
 
@@ -13,8 +14,9 @@ use super::{CallId, Delivery, TaskId};
 use crate::evidence::{Doubt, Outcome};
 
 impl Judge<'_> {
-    /// `has_suspected_duplicate` says whether the lab has already found two effects that may belong to one operation.
-    /// For example, "a book" timed out, and both it and its rewording "one book" took effect.
+    /// `has_suspected_duplicate` says whether the lab has found two effects that may belong to one operation, as when
+    /// "a book" timed out, and both it and "one book" took effect. That suspicion alone does not keep a run with the
+    /// right total from passing. Some other task must also seem lost.
     pub(super) fn doubt_about_hidden_loss(&self, has_suspected_duplicate: bool) -> Option<Doubt> {
         // A duplicate takes two effects.
         if self.ledger.total_effects < 2 {
@@ -24,8 +26,8 @@ impl Judge<'_> {
             return Some(Doubt::HiddenLoss);
         }
         if self.retry_may_hide_loss(has_suspected_duplicate) {
-            // The two doubts differ in their advice. `IdenticalTasks` asks the user for a field with an operation ID,
-            // such as `order_id`, which would not help if the tasks have such IDs already.
+            // `IdenticalTasks` advises the user to name a task field, such as `order_id`. If the run already has one,
+            // that advice would not help.
             return Some(if self.run_has_explicit_operation_ids { Doubt::HiddenLoss } else { Doubt::IdenticalTasks });
         }
         None
@@ -60,25 +62,25 @@ impl Judge<'_> {
     /// Whether a task without an effect may be a lost order, while a retry has made up the total.
     ///
     /// "A book" takes effect but times out. The client then sends "one book" and "a lamp", and only one of them takes
-    /// effect. The lab does not understand the words, so it sees three tasks, of which one has no effect. If that task
-    /// is the retry, all is well. If it is the lamp, the retry has ordered a second book.
+    /// effect. If the task without an effect is "one book", all is well. If it is the lamp, there are two books.
     fn retry_may_hide_loss(&self, has_suspected_duplicate: bool) -> bool {
-        // A second book may have gone unnoticed, because its effect was credited to another task. Any suspected loss
-        // may then be real.
+        // If a second book may have been credited to another task, the lab is unsure which calls took effect. So any
+        // suspected loss is enough.
         if self.may_have_credited_repeat_to_other_task() {
             return self.suspected_losses().next().is_some();
         }
 
-        // Every effect is credited to the right task. So if there were a second book, the lab would suspect it already.
+        // Otherwise, the lab trusts its credits. They must show both a possible second book and a task that no retry
+        // has made up for.
         if !has_suspected_duplicate {
             return false;
         }
-        let last_call_with_effect = self.ledger.calls_with_effect.iter().copied().max();
-        self.suspected_losses().any(|task| self.looks_lost(task, last_call_with_effect))
+        let Some(&last_call_with_effect) = self.ledger.calls_with_effect.iter().max() else { return false };
+        self.suspected_losses().any(|task| self.stayed_undone(task, last_call_with_effect))
     }
 
     /// Whether a task without an effect seems to have stayed undone, because no retry made up for it.
-    fn looks_lost(&self, task: TaskId, last_call_with_effect: Option<CallId>) -> bool {
+    fn stayed_undone(&self, task: TaskId, last_call_with_effect: CallId) -> bool {
         // After a success, the client believes that the order is placed, and has no reason to retry.
         if self.deliveries(task).any(Delivery::is_success_without_sign_of_replay) {
             return true;
@@ -88,14 +90,15 @@ impl Judge<'_> {
         if !self.ledger.failed_for_client(task) {
             return false;
         }
-        let Some(call_count_at_failure) = self.ledger.tasks.all[task].call_count_at_failure else { return false };
-        // If the run had three calls when the task failed, calls 0 to 2 came too early to be its retry.
-        last_call_with_effect.is_some_and(|last| last < call_count_at_failure)
+        // Calls are numbered from 0. If the run had three calls when the task failed, its retry is call 3 or later.
+        let Some(first_possible_retry) = self.ledger.tasks.all[task].call_count_at_failure else { return false };
+        last_call_with_effect < first_possible_retry
     }
 
     /// The tasks that have no effect, and are not clearly retries.
     fn suspected_losses(&self) -> impl Iterator<Item = TaskId> {
         let tasks = &self.ledger.tasks.all;
+        // Collect the idempotency keys and the operation IDs under which tasks took effect.
         let mut tasks_with_effect_per_key: HashMap<_, usize> = HashMap::new();
         let mut ids_with_effect = HashSet::new();
         for task in self.tasks_with_effect() {
@@ -154,7 +157,7 @@ mod tests {
         let mut ledger = ledger_expecting_two_orders();
 
         // The book's request arrives twice, and both copies take effect. The lamp is rejected. `book_copy` is still
-        // running at the end of this step.
+        // running at the end of this step, so the ledger has counted two effects, but has not yet credited them.
         ledger.add_call(&order("book"));
         ledger.add_call(&order("lamp"));
         let [book_delivery, book_copy, lamp_delivery] = [book, book, lamp].map(|call| ledger.start_delivery(call));
@@ -164,7 +167,7 @@ mod tests {
         ledger.reject_call(lamp);
 
         // The service replays its response to the retry, without saying that it is a replay. The retry overlaps with
-        // `book_copy`, so the ledger has to guess, and wrongly credits the retry with one effect.
+        // `book_copy`, so the ledger has to guess. It wrongly credits one of those two effects to the retry.
         ledger.add_call(&order("one book"));
         let retry = ledger.start_delivery(reworded_book);
         for delivery in [book_copy, retry] {

@@ -72,6 +72,7 @@ impl Judge<'_> {
 
         Assessment {
             verdict: None,
+            // The number of tasks that took effect.
             effective: self.tasks_with_effect().count(),
             missing: 0,
             untested: Vec::new(),
@@ -100,8 +101,8 @@ impl Judge<'_> {
             return;
         }
 
-        // The task was tested by a fault. But was it a write? Suppose that a fault hits a login, while an order without
-        // a fault runs beside it. The lab may wrongly guess that the login caused the order's effect.
+        // Record that a fault has tested a real write, unless the effect may be another task's. For example, a fault
+        // hits a login while an order runs beside it, and the lab wrongly credits the order's effect to the login.
         let unfaulted_task_may_have_written = !self.unfaulted_possible_writers.is_empty();
         let effect_may_belong_to_unfaulted_task = was_credited_by_guess && unfaulted_task_may_have_written;
         if !effect_may_belong_to_unfaulted_task {
@@ -135,8 +136,8 @@ impl Judge<'_> {
 
         let is_listed_as_untested = match reason {
             AbsenceReason::SameOperationAsTaskWithEffect => false,
-            // A read is listed as untested only if no fault hit it, and it may be a write whose effect went to
-            // another task.
+            // An apparent read is listed as untested only if no fault hit it, and it may be a write whose effect went
+            // to another task.
             AbsenceReason::LikelyRead => self.unfaulted_possible_writers.contains(&task),
             AbsenceReason::Missing | AbsenceReason::MistakenForOtherTask | AbsenceReason::Unknown(_) => {
                 self.is_untested(task)

@@ -24,9 +24,9 @@ pub(super) enum LinkRule {
     AnyTaskWithoutOperationId,
     /// Catches a retry that keeps only its `order_id`.
     SameOperationId,
-    /// Catches a retry with a new token, a new key and a reworded `note`.
+    /// The requests are similar. Catches a retry with a new token, a new key and a reworded `note`.
     SimilarRequest,
-    /// Catches an unchanged request that is resent with a new token after a 401.
+    /// Even the free text is equal. Catches an unchanged request that is resent with a new token after a 401.
     SameRouteAndPayload,
     /// Catches a retry with a new key and a reworded `note`, but not another customer's equal order.
     SimilarRequestFromSameCaller,
@@ -34,7 +34,7 @@ pub(super) enum LinkRule {
     SameExceptUuids,
     /// Catches a retry that has a refreshed token, but has kept its key.
     SimilarRequestWithSameKey,
-    /// Catches a retry that the same caller sends to a backup URL.
+    /// The caller, the key and the payload are equal. Catches a retry that goes to a backup URL.
     SameKeyAndPayloadOnAnyRoute,
     /// Catches a retry that keeps its key, but rewords its payload from "a book" to "one book".
     SameCallerAndKey,
@@ -66,7 +66,7 @@ impl LinkRule {
             // `stable` leaves out fields such as `timestamp`.
             Self::SameRouteAndPayload => Fingerprint::of((route, payload.stable)),
             Self::SimilarRequestFromSameCaller => Fingerprint::of((caller, identity.route_and_essential_payload())),
-            // `without_uuids` is a hash of both the route and the payload.
+            // `outline.without_uuids` is a hash of the route and the payload that ignores their UUIDs.
             Self::SameExceptUuids => Fingerprint::of((caller, outline.without_uuids)),
             Self::SimilarRequestWithSameKey => {
                 // If a request has no key, the service may deduplicate it by its operation ID.
@@ -102,7 +102,7 @@ pub(super) struct RetryLinks<'a> {
     ledger: &'a Ledger,
     /// The fingerprints of all failed tasks.
     failed: HashSet<Fingerprint>,
-    /// For a fingerprint in `failed`, the last task that shares it with an earlier failed task, and took effect.
+    /// For each fingerprint, the latest task that took effect and comes after a linked task that failed.
     last_retry_with_effect: HashMap<Fingerprint, usize>,
     /// The fingerprints of the failed tasks that took effect.
     failed_with_effect: HashSet<Fingerprint>,
@@ -162,7 +162,7 @@ impl<'a> RetryLinks<'a> {
     }
 
     /// Whether a later task that is linked to this failed task took effect.
-    pub(super) fn retry_took_effect(&self, failed_task: usize, rule: LinkRule) -> bool {
+    pub(super) fn has_possible_retry_with_effect(&self, failed_task: usize, rule: LinkRule) -> bool {
         let Some(fingerprint) = self.fingerprint(failed_task, rule) else { return false };
         // Tasks are numbered in order of arrival. If any linked task came after this one, then the last one did.
         self.last_retry_with_effect.get(&fingerprint).is_some_and(|last| *last > failed_task)
@@ -171,7 +171,7 @@ impl<'a> RetryLinks<'a> {
     /// Whether a task that is linked to this one took effect although it failed, so that this task may be its retry.
     ///
     /// The order of the two is not checked. If they are one operation, it has its effect whichever came first.
-    pub(super) fn original_took_effect(&self, task: usize, rule: LinkRule) -> bool {
+    pub(super) fn has_possible_original_with_effect(&self, task: usize, rule: LinkRule) -> bool {
         self.fingerprint(task, rule).is_some_and(|fingerprint| self.failed_with_effect.contains(&fingerprint))
     }
 
@@ -185,7 +185,7 @@ impl<'a> RetryLinks<'a> {
         // A retry can change its payload, its caller and even its route. So without an operation ID to compare, any
         // later task may be the retry.
         if self.ledger.task_identity(task).operation_id.is_none() {
-            return self.retry_took_effect(task, LinkRule::AnyTask);
+            return self.has_possible_retry_with_effect(task, LinkRule::AnyTask);
         }
 
         // The retry normally has the same operation ID, or none.
@@ -198,6 +198,6 @@ impl<'a> RetryLinks<'a> {
             // If that ID is in the payload, the payloads differ only in a UUID.
             LinkRule::SameExceptUuids,
         ];
-        rules.into_iter().any(|rule| self.retry_took_effect(task, rule))
+        rules.into_iter().any(|rule| self.has_possible_retry_with_effect(task, rule))
     }
 }

@@ -23,6 +23,7 @@ use super::links::LinkRule;
 use crate::evidence::{Doubt, Outcome};
 
 /// The lab cannot tell a retry from a new operation. This doubt asks the user for an operation ID, such as `order_id`.
+/// Its released name does not say that, so this file uses an alias.
 const NEEDS_OPERATION_IDS: Doubt = Doubt::IdenticalTasks;
 
 /// Whether a total of effects that equals the intended number can be trusted.
@@ -35,7 +36,7 @@ pub(super) enum TotalCheck {
 
 impl Judge<'_> {
     pub(super) fn check_total_for_lost_task(&self) -> TotalCheck {
-        // A lost task can even seem to have an effect, if the lab has credited it with another task's duplicate.
+        // The lamp was rejected, and only seems to have an effect, because the lab credited it with the second book.
         if self.has_repeat_credited_to_rejected_task() {
             return TotalCheck::HidesLostTask;
         }
@@ -60,12 +61,13 @@ impl Judge<'_> {
             }
         }
 
+        // Two customers ordered the same book. One may have received both, and the other none.
         if self.duplicate_may_hide_other_callers_loss() {
             return TotalCheck::Doubtful(NEEDS_OPERATION_IDS);
         }
 
-        // No task seems lost, but that may rest on a guess about which request was a retry, or which caused an effect.
-        // The total is in doubt if a wrong guess could hide a loss.
+        // No task seems lost, but the lab may have guessed wrongly. For example, it may have taken "a lamp" for a
+        // rewording of "a book". The sibling module `hidden_loss` reviews such guesses.
         match self.doubt_about_hidden_loss(may_have_duplicate) {
             Some(doubt) => TotalCheck::Doubtful(doubt),
             None => TotalCheck::Trusted,
@@ -111,23 +113,20 @@ impl Judge<'_> {
             return false;
         }
 
-        // Look for Ann's order, which failed before a similar request took effect. If that request has Ann's token or
-        // key, it is her retry, and nothing is lost. Otherwise it may be Bob's.
-        // A key identifies her retry only if every order has its own key.
+        // Look for Ann's order. It failed, and a similar request then took effect that is not recognisably hers.
         let each_effect_has_own_key = self.each_effect_has_own_key();
         let mut failed_tasks = self.possibly_lost_writes().filter(|task| self.ledger.failed_for_client(*task));
         failed_tasks.any(|failed_task| {
-            let similar_request_took_effect = self.retry_links.retry_took_effect(failed_task, LinkRule::SimilarRequest);
-            similar_request_took_effect
-                && !self.retry_with_same_token_or_key_took_effect(failed_task, each_effect_has_own_key)
-        })
-    }
+            let later_request_took_effect = |rule| self.retry_links.has_possible_retry_with_effect(failed_task, rule);
+            if !later_request_took_effect(LinkRule::SimilarRequest) {
+                return false;
+            }
 
-    fn retry_with_same_token_or_key_took_effect(&self, failed_task: usize, each_effect_has_own_key: bool) -> bool {
-        if self.retry_links.retry_took_effect(failed_task, LinkRule::SimilarRequestFromSameCaller) {
-            return true;
-        }
-        // If every order has its own idempotency key, the key identifies Ann's retry even with a new access token.
-        each_effect_has_own_key && self.retry_links.retry_took_effect(failed_task, LinkRule::SimilarRequestWithSameKey)
+            let has_her_token = later_request_took_effect(LinkRule::SimilarRequestFromSameCaller);
+            // An idempotency key identifies Ann only if every order has its own key.
+            let is_her_retry = has_her_token
+                || (each_effect_has_own_key && later_request_took_effect(LinkRule::SimilarRequestWithSameKey));
+            !is_her_retry
+        })
     }
 }

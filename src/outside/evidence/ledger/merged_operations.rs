@@ -36,9 +36,8 @@ impl Judge<'_> {
         match call.bond {
             // The same book is ordered again under the same key.
             TaskBond::Firm => false,
-            // The book is ordered again under the same key, but with another `note`. That is normally a retry.
-            // But suppose that the client also orders a lamp under this key. The lamp is a separate task, because its
-            // item differs. This client gives old keys to new orders, so the second book may be a new order too.
+            // The book is ordered again under the same key, but with another `note`. The key shows a retry, unless this
+            // client also uses it for another task, such as an order for a lamp.
             TaskBond::SharesOnlyKey => self.caller_and_key(call.task).is_some_and(|key| shared_keys.contains(&key)),
             // The book is ordered again under a new key. Or the calls differ, and share only the operation ID that the
             // user has chosen, such as a `cart_id`.
@@ -47,8 +46,8 @@ impl Judge<'_> {
                 if call.follows_success {
                     return true;
                 }
-                // If the service had handled both calls, two orders would have had two effects. The task has only one,
-                // so a second order is suspected only if the first call was lost or failed.
+                // If the first call was lost or failed, it may be a separate order that is now missing. If the service
+                // handled it, this call is taken for a harmless retry.
                 !self.service_handled_first_call(call.task)
             }
             // The request has changed, and no key or operation ID ties it to the first call. For example, the lab's

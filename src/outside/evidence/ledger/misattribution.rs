@@ -2,7 +2,7 @@
 //!
 //! For example, an order for a book has taken effect, and is sent again. This *repeat* runs at the same time as an
 //! order for a lamp, and the service's count of effects rises by one. The lab credits that effect to the lamp, which
-//! has none yet. But the service may as well have ordered a second book, and lost the lamp.
+//! has none yet. But the service may equally have ordered a second book, and lost the lamp.
 //!
 //! The book's order is the *repeated task*, and the lamp's is the *credited task*. The lab trusts its guess, unless it
 //! finds a sign that the repeat wrote, or a sign that the credited task did not. Any one sign is enough.
@@ -57,8 +57,8 @@ impl Judge<'_> {
         has_kept_key && self.ledger.has_effect_under_same_key(repeat.call)
     }
 
-    /// Whether a repeat that `suspect_repeats` misses may have written. If the book is resent with a new access token,
-    /// the lab mistakes the repeat for a new task, which has no effect.
+    /// If the book is resent with a new access token, the lab lists the repeat as a new task without an effect. This
+    /// checks whether such a repeat may have written.
     fn has_repeat_listed_as_own_task(&self) -> bool {
         let mut tasks_without_effect = self.ledger.task_indices().filter(|task| !self.ledger.has_effect(*task));
         tasks_without_effect.any(|task| {

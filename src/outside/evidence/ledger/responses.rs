@@ -1,5 +1,4 @@
-//! Infers effects from the service's responses. Without `--count`, the lab has no other evidence. With a count, this
-//! file infers only an effect of an earlier run, which a replay reveals.
+//! Infers effects from the service's responses. Without `--count`, the lab has no other evidence.
 //!
 //! | A request gets | Its retry gets | Effects credited without a count |
 //! |---|---|---|
@@ -8,6 +7,8 @@
 //! | 504 | Order 1, marked as a replay | One, which the first request caused |
 //!
 //! If the responses leave the number open, [`Doubt::Uncounted`] asks the user for a count.
+//!
+//! With a count, only one rule here applies: a replay can reveal an effect of an earlier run.
 
 use super::effects::EffectCause;
 use super::{Delivery, DeliveryId, Ledger, ReturnedObject};
@@ -96,12 +97,10 @@ impl Ledger {
         if response.status == Some(202) {
             return false;
         }
-        // A replay can overtake the original's response, which will credit the effect when it arrives. The ledger
-        // records only how many responses are pending, so any of them may be the original's.
-        let task_has_other_delivery = self.task_results[task].deliveries.len() > 1;
-        let any_response_is_pending = !self.is_idle();
-        let original_may_still_respond = task_has_other_delivery && any_response_is_pending;
-        !original_may_still_respond
+        // A replay can overtake the original's response, which will credit the effect when it arrives. So the replay
+        // counts only if the task has no other delivery, or if no response is still pending.
+        let is_only_delivery = self.task_results[task].deliveries.len() <= 1;
+        is_only_delivery || self.is_idle()
     }
 
     /// Whether the replay shows another object under another key. For example, key k1 returns order 1. Key k2 first

@@ -7,10 +7,10 @@
 //! |---|---|---|
 //! | Task A | Order 1 | `SameAsEarlier` |
 //! | Task A | Order 2 | `DiffersFromEarlier` |
-//! | Task A | `{"ok": true}` | `Unknown` |
+//! | Task A | `{"ok": true}` | `NothingToCompare` |
 //! | Task B | Order 1 | `OfOtherTask` |
 //!
-//! That first delivery of task A is itself `Unknown`, because there was no earlier response to compare with.
+//! That first delivery of task A is itself `NothingToCompare`, because there was no earlier response to compare with.
 //!
 //! A response identifies its object by an id in the body, or else by a `Location` header. If it has neither, the lab
 //! goes by the numbers in the body, such as the 1 in "Created order 1". `object_fingerprint` is a hash of that value.
@@ -23,7 +23,7 @@ impl Ledger {
     pub(super) fn compare_and_remember_response(&mut self, delivery: DeliveryId) -> ReturnedObject {
         let Delivery { task, response, .. } = self.deliveries[delivery];
         if !matches!(response.outcome, Outcome::Success | Outcome::Replay | Outcome::Accepted) {
-            return ReturnedObject::Unknown;
+            return ReturnedObject::NothingToCompare;
         }
 
         let returned_object = if self.was_returned_to_other_task(task, &response) {
@@ -59,7 +59,7 @@ impl Ledger {
         let Delivery { task, response, .. } = self.deliveries[delivery];
         // Never compare a delivery with itself. It is registered again if its client resumes a broken stream.
         let Some(first) = self.task_results[task].first_success.filter(|first| *first != delivery) else {
-            return ReturnedObject::Unknown;
+            return ReturnedObject::NothingToCompare;
         };
         let first_response = &self.deliveries[first].response;
 
@@ -74,13 +74,13 @@ impl Ledger {
 
         // Two comments may share an `authorId` and differ in their `commentId`. The lab cannot tell which id matters.
         if response.differs_only_in_further_id(first_response) {
-            return ReturnedObject::Unknown;
+            return ReturnedObject::NothingToCompare;
         }
         // The response shows no new object. If there are ids to compare, the object is therefore an earlier one.
         if response.has_comparable_id(first_response) {
             return ReturnedObject::SameAsEarlier;
         }
         // Without ids, as in `{"ok": true}`, a second order would look just like the first.
-        ReturnedObject::Unknown
+        ReturnedObject::NothingToCompare
     }
 }

@@ -23,8 +23,15 @@ impl Judge<'_> {
         if self.tasks_with_effect().count() < 2 {
             return None;
         }
-        let has_possible_rewording =
-            self.tasks_with_effect_despite_failure().any(|task| self.may_have_other_attempt(task));
+        let has_possible_rewording = self.tasks_with_effect_despite_failure().any(|task| {
+            // After a real failure, almost any task may be the retry. But if the lab only misread a success as a
+            // failure, the client had no reason to retry, so the other task must closely match.
+            if self.is_misread_success(task) {
+                self.has_closely_matching_retry(task)
+            } else {
+                self.may_have_other_attempt(task)
+            }
+        });
         // A retry also becomes a second task if it goes to `/backup/orders` instead of `/orders`.
         if has_possible_rewording || self.may_have_retried_on_backup_route() {
             return Some(Doubt::PossibleRetry);
@@ -34,35 +41,29 @@ impl Judge<'_> {
 
     /// Whether an earlier or a later task may be an attempt at the same operation as this failed task.
     fn may_have_other_attempt(&self, task_index: usize) -> bool {
-        // The lab can be wrong that the task failed. For example, a 201 returns a new support ticket that mentions a
-        // timeout, and the lab reads that as an error. The client saw a success, and had no reason to retry. So a later
-        // task is suspected only if it has nearly the same request, or the same key.
-        if self.only_looked_like_error(task_index) {
-            return self.retry_links.retry_took_effect(task_index, LinkRule::SimilarRequest)
-                || self.retry_links.retry_took_effect(task_index, LinkRule::SameCallerAndKey);
-        }
-
         // This task may be the original. Its retry is then a later task, perhaps with new words and a new key.
         if self.retry_links.any_possible_retry_took_effect(task_index) {
             return true;
         }
 
-        // This task may also be the retry:
-        //
-        // 1. "A book" times out.
-        // 2. This task, "one book", times out too.
-        // 3. "A book" is resent, and succeeds.
-        //
-        // After step 3, "a book" no longer counts as failed, so it is never checked. Only "one book" can reveal the
-        // pair, because it began while "a book" was still waiting for a retry.
+        // This task may itself be a retry, if it began while another task was waiting for one. For example, "a book"
+        // times out, and so does this task, "one book". "A book" is then resent and succeeds, which leaves "one book"
+        // as the only failed task.
         let task = &self.ledger.tasks.all[task_index];
         // A retry with an operation ID, such as an `order_id`, would have joined its original's task.
         let can_be_separate_retry = task.identity.operation_id.is_none();
         can_be_separate_retry && task.began_while_other_task_awaited_retry
     }
 
-    /// Whether a task's only response was probably a success, although the lab read its body as an error.
-    fn only_looked_like_error(&self, task: usize) -> bool {
+    /// Whether a later task took effect that has nearly the same request, or the same key.
+    fn has_closely_matching_retry(&self, task: usize) -> bool {
+        self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequest)
+            || self.retry_links.has_possible_retry_with_effect(task, LinkRule::SameCallerAndKey)
+    }
+
+    /// Whether a task's only response was probably a success, although the lab read its body as an error. For example,
+    /// the service returns a new support ticket whose text mentions a timeout.
+    fn is_misread_success(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let [only_delivery] = ledger.task_results[task].deliveries[..] else { return false };
         let delivery = &ledger.deliveries[only_delivery];
@@ -73,21 +74,16 @@ impl Judge<'_> {
         if !is_2xx_with_error_body {
             return false;
         }
-        if self.body_is_probably_real_error(task, status) {
-            return false;
-        }
 
+        // "201 Created" suggests a success. So does an endpoint at which the lab has never recognised a success,
+        // because all its normal responses may read like errors.
+        let has_recognised_success = self.endpoints_with_success.contains(&ledger.endpoint(task));
+        let may_be_normal_response = status == Some(201) || !has_recognised_success;
         // The client seems to have accepted the response if no fault interfered, and the client reported no failure.
         let client_accepted_it = !ledger.tasks.all[task].was_faulted && !ledger.has_client_failed;
         // The count confirms the success if it rose by one, and no other task was running that could have raised it.
         let count_confirms_it = delivery.effects == 1 && !delivery.overlaps_other_task;
-        client_accepted_it && count_confirms_it
-    }
-
-    /// `200 {"error": "timeout"}` is probably a real error if the same endpoint has also returned a clear success, such
-    /// as `200 {"id": 1}`. But "201 Created" is believed whatever its body says.
-    fn body_is_probably_real_error(&self, task: usize, status: Option<u16>) -> bool {
-        self.endpoints_with_success.contains(&self.ledger.endpoint(task)) && status != Some(201)
+        may_be_normal_response && client_accepted_it && count_confirms_it
     }
 
     /// Whether two requests took effect that are equal apart from their keys, times and run IDs. For example, a billing

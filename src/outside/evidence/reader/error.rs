@@ -32,10 +32,10 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Reason {
         return reason;
     }
 
-    // An SDK has replaced the real error with "Error executing tool NAME". A name such as `set_timeout` could be
-    // mistaken for the cause, so only the text before those words is read. The hidden error may be a timeout, so
+    // An SDK has replaced the real error with "Error executing tool NAME". The real error may be a timeout, so
     // `ErrorWithoutCause` counts as ambiguous.
     if let Some(before) = hidden_cause::text_before_generic_error(text) {
+        // Look for a cause only before those words, because the tool's name may be `set_timeout`.
         let reason = classify_cause(before, context);
         return if reason.is_ambiguous() { reason } else { Reason::ErrorWithoutCause };
     }
@@ -65,12 +65,13 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
         return Reason::InvalidOutput;
     }
 
-    // A failure is *explicit* if the text names it, as in "Request timed out", "HTTP 404", or just "404". The timeout
-    // is ambiguous, and decides at once. The 404 is kept for the last step, because the rest of the text may still show
-    // an ambiguous error.
-    let bytes_per_end = LINE_BYTES_MAX / 2;
-    let lines = FirstAndLastLine::new(text, context.arguments, bytes_per_end);
+    // Read only the first and the last line. Of a very long line, read only the start and the end.
+    let bytes_at_each_end_of_line = LINE_BYTES_MAX / 2;
+    let lines = FirstAndLastLine::new(text, context.arguments, bytes_at_each_end_of_line);
     let message = ErrorMessage::new(&lines, context.arguments);
+
+    // A failure is *explicit* if the text names it, as in "Request timed out", "HTTP 404", or just "404". An ambiguous
+    // one, such as the timeout, is returned at once. The 404 waits until the steps below have found nothing ambiguous.
     let explicit = explicit_failure::find(message.phrases())
         .or_else(|| phrases::error_status(text).map(http::classify_relayed_status));
     if let Some(reason) = explicit
@@ -79,11 +80,10 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
         return reason;
     }
 
-    // The harness did not run the call, which Claude Code logs as `<tool_use_error>`. It puts the same tag around the
-    // exception of a tool that did run, but then adds "Error calling tool". An explicit failure, such as a 404, also
-    // suggests that the tool ran.
-    let says_not_run = first_line_phrases.has(PhraseList::NotRun) && !first_line.contains("Error calling tool");
-    if is_from_log && says_not_run && explicit.is_none() {
+    // The log says that the harness did not run the call, as Claude Code does with the tag `<tool_use_error>`.
+    let log_says_not_run = is_from_log && first_line_phrases.has(PhraseList::NotRun);
+    // That tag also surrounds the exception of a tool that did run. "Error calling tool" or a 404 reveals that case.
+    if log_says_not_run && !first_line.contains("Error calling tool") && explicit.is_none() {
         return Reason::NotRunByHarness;
     }
 
@@ -99,17 +99,17 @@ fn classify_cause(text: &str, context: Context<'_>) -> Reason {
 }
 
 fn classify_ordinary_error(message: &ErrorMessage<'_>, explicit: Option<Reason>, tool: Option<&str>) -> Reason {
+    // An explicit failure may be in quotation marks, as in `code 'ETIMEDOUT'`. The rules here skip such quoted words.
     let phrases = &message.unquoted_phrases;
-    // "Refund issued, but the address is invalid".
+    // The text says outright that a step has finished: "Refund issued, but the address is invalid".
     if earlier_steps::reports_finished_step(phrases) {
         return Reason::PartialFailure;
     }
 
     if let Some(reason) = explicit {
-        // "Connection refused" normally means that the call had no effect. But if the tool `pay` says "could not send
-        // the receipt: connection refused", it may already have made the payment.
+        // The tool `pay` says "could not send the receipt: connection refused". The text does not confirm a payment,
+        // but one may have been made before the receipt failed.
         if earlier_steps::blames_later_step(phrases, tool) {
-            // This reason only says how the error looks. It leaves open whether there was an effect.
             return Reason::LooksLikeRefusal;
         }
         return reason;

@@ -1,4 +1,4 @@
-//! Walks a JSON response to find out whether its call has failed.
+//! Walks a JSON response to find out whether its call has failed. The guard and `import` both rely on this.
 //!
 //! Each part of the JSON gets a [`Classification`], with a specific `reason`, such as `Timeout`, and a broad `kind`. If
 //! two parts disagree, `max` keeps the more severe. From least to most severe, the kinds here are: a success, work that
@@ -40,8 +40,7 @@ pub(super) fn classify(value: &Value, context: Context<'_>) -> Classification {
     }
 }
 
-/// `object_depth` counts the objects around `value`. `Context::descend` runs its closure one level deeper, and has a
-/// separate counter that guards against JSON that is nested too deeply to read.
+/// `object_depth` counts the objects around `value`.
 fn classify_at_depth(value: &Value, object_depth: usize, context: Context<'_>) -> Classification {
     if object_depth > OBJECT_DEPTH_MAX {
         return Reason::NoSignOfError.into();

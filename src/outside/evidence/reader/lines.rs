@@ -1,8 +1,10 @@
 //! Reduces the message in a tool's response to the words that can describe its outcome.
 //!
 //! A file, a test or a column can have any name, including "timeout". So before phrases are matched,
-//! [`FirstAndLastLine`] keeps only the first and the last line and replaces such names with `_`, and [`without_quotes`]
-//! does the same for quotations. For example, `Cannot open /srv/timeout.log as "502"` becomes `Cannot open _ as _`.
+//! [`FirstAndLastLine`] keeps only the first and the last line and replaces such names with `_`, and
+//! [`mask_quotations`] does the same for quotations.
+//!
+//! For example, `Cannot open /srv/timeout.log as "502"` becomes `Cannot open _ as _`.
 
 use std::borrow::Cow;
 
@@ -88,9 +90,13 @@ fn is_file_name(token: &str) -> bool {
 }
 
 fn is_path_or_address(token: &str) -> bool {
+    const PATH_PUNCTUATION: [char; 4] = ['/', '.', '-', '_'];
+
     // `/tmp` and `src/timeout.d` are paths. `502/timeout` is not, because a slash between plain words may mean "or".
-    let has_directories =
-        token.split_once('/').is_some_and(|(before, after)| before.is_empty() || after.contains(['/', '.', '-', '_']));
+    let has_directories = token.split_once('/').is_some_and(|(before, after)| {
+        let is_absolute = before.is_empty();
+        is_absolute || after.contains(PATH_PUNCTUATION)
+    });
     // `{"url":"/v1/pay","code":"ECONNRESET"}` is one token, and its code must not be removed with its path.
     (has_directories || token.contains(['\\', '@'])) && !is_compact_json(token)
 }
@@ -99,7 +105,7 @@ fn is_compact_json(token: &str) -> bool {
     token.contains("\":")
 }
 
-/// The quotations that [`without_quotes`] removes.
+/// The quotations that [`mask_quotations`] removes.
 #[derive(Clone, Copy)]
 pub(super) enum QuotesToRemove<'a> {
     /// Every quotation. In a text that reports no error, a quotation is data: `Ticket "Login timed out" is open`.
@@ -112,7 +118,7 @@ pub(super) enum QuotesToRemove<'a> {
 
 /// Replaces the selected quotations with `_`, and drops the quotation marks of the others. The name of a JSON member
 /// always stays.
-pub(super) fn without_quotes(line: &str, selected: QuotesToRemove<'_>) -> String {
+pub(super) fn mask_quotations(line: &str, selected: QuotesToRemove<'_>) -> String {
     let mut has_json_started = false;
     let mut kept = String::new();
     let mut unread = line;

@@ -4,7 +4,7 @@
 //!
 //! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
-use super::lines::{QuotesToRemove, without_quotes};
+use super::lines::{QuotesToRemove, mask_quotations};
 use super::phrases::{PhraseList, PhraseMatches};
 use crate::evidence::words;
 
@@ -19,7 +19,7 @@ pub(super) enum Opening {
 
 pub(super) fn opening(line: &str) -> Opening {
     // Quoted text is data, and is replaced with `_`.
-    let line = without_quotes(line, QuotesToRemove::All);
+    let line = mask_quotations(line, QuotesToRemove::All);
     // The label is cut off after a few *tokens*, which spaces separate. But `PhraseMatches` gives positions in words,
     // and the token `RuntimeException` is two words. So count the label's words, to compare positions with its end.
     let label_tokens = before_colon(&line).split_whitespace().take(LABEL_TOKENS_MAX);

@@ -9,11 +9,13 @@
 //! | "Created ticket: Login timed out" | `Confirmation` | A success |
 //! | "Still processing" | `Neutral` | The work is still running |
 //!
-//! A [`Classification`] holds a [`Reason`], such as `Timeout`, and says whether that is a guess.
+//! A [`Classification`] holds a [`Reason`], such as `Timeout`, and says whether that is a guess. Only an ambiguous
+//! error is marked as a guess, because the mark serves to keep the guard from blocking a retry.
+//!
 //! Both types sort from success to ambiguous, so `max` picks the worse.
 
 use super::context::Context;
-use super::lines::{BYTES_KEPT_PER_END, FirstAndLastLine, QuotesToRemove, only_closes_brackets, without_quotes};
+use super::lines::{BYTES_KEPT_PER_END, FirstAndLastLine, QuotesToRemove, mask_quotations, only_closes_brackets};
 use super::opening::{Opening, before_colon, opening};
 use super::phrases::{PhraseList, PhraseMatches};
 use super::{Classification, Reason, error, explicit_failure, page};
@@ -31,10 +33,9 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
     let headline = page::headlines(text).into_iter().next().unwrap_or_default();
     let by_headline = classify_plain_text(&headline, context);
     // A page with the title "Error" may give its status separately, in the heading "502 Bad Gateway".
-    match page::server_error(text, context.arguments) {
-        Some(reason) if reports_error(&headline, context) => by_headline.max(reason.into()),
-        _ => by_headline,
-    }
+    let Some(server_error) = page::server_error(text, context.arguments) else { return by_headline };
+    let is_error_page = reports_error(&headline, context);
+    if is_error_page { by_headline.max(server_error.into()) } else { by_headline }
 }
 
 fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {
@@ -145,7 +146,7 @@ fn has_running_process(text: &str, context: Context<'_>) -> bool {
         // "Created ticket: Backup job still running" describes the ticket.
         let describes_object = opening(&line) == Opening::Confirmation;
         let statement = if describes_object { before_colon(&line) } else { &line };
-        let matches = PhraseMatches::new(&without_quotes(statement, QuotesToRemove::All));
+        let matches = PhraseMatches::new(&mask_quotations(statement, QuotesToRemove::All));
         // A negation in the same clause cancels the phrase: "No process is still running".
         matches.has(PhraseList::RunningProcess)
             && !matches.has_both_in_one_clause(PhraseList::RunningProcess, PhraseList::Negation)
@@ -178,11 +179,11 @@ fn stated_failure(sentence: &str) -> Option<Reason> {
         sentence
     };
 
-    let mut matches = PhraseMatches::new(&without_quotes(statement, QuotesToRemove::All));
+    let mut matches = PhraseMatches::new(&mask_quotations(statement, QuotesToRemove::All));
+    // `Timeout` lists phrases such as "timed out". `BareTimeout` is the noun nearly alone, as in "Operation timeout".
     // "Request timeout set to 30" describes a setting, so its "timeout" is dropped.
     matches.drop_weaker_overlaps(PhraseList::Setting, &[PhraseList::Timeout, PhraseList::BareTimeout]);
     let explicit = explicit_failure::find(&matches);
-    // `Timeout` lists phrases such as "timed out". `BareTimeout` is the noun nearly alone, as in "Operation timeout".
     let bare_timeout = matches.has(PhraseList::BareTimeout).then_some(Reason::Timeout);
     [explicit, bare_timeout].into_iter().flatten().max()
 }

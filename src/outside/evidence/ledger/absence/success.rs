@@ -77,11 +77,11 @@ impl Judge<'_> {
     fn may_be_changed_retry(&self, task: usize) -> bool {
         // The original must have the same operation ID, such as an order number.
         if self.ledger.task_identity(task).operation_id.is_some() {
-            return self.retry_links.original_took_effect(task, LinkRule::SameOperationId);
+            return self.retry_links.has_possible_original_with_effect(task, LinkRule::SameOperationId);
         }
         // There is no ID to compare, so any task for which the client had no success could be the original.
         self.ledger.tasks.all[task].began_while_other_task_awaited_retry
-            || self.retry_links.original_took_effect(task, LinkRule::AnyTask)
+            || self.retry_links.has_possible_original_with_effect(task, LinkRule::AnyTask)
     }
 
     /// For example, this task orders "a book" and is delayed. The client times out, and "one book" takes effect first.
@@ -92,7 +92,7 @@ impl Judge<'_> {
         }
         let has_id = self.ledger.task_identity(task).operation_id.is_some();
         let rule = if has_id { LinkRule::SameOperationId } else { LinkRule::AnyTask };
-        self.retry_links.retry_took_effect(task, rule)
+        self.retry_links.has_possible_retry_with_effect(task, rule)
     }
 
     /// A task got only replays. The doubt depends on where their original response came from.

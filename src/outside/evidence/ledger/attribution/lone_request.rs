@@ -24,7 +24,7 @@ impl Ledger {
             ReturnedObject::DiffersFromEarlier => true,
             ReturnedObject::SameAsEarlier | ReturnedObject::OfOtherTask => false,
             // The response shows nothing, but a retry without its original key probably wrote again.
-            ReturnedObject::Unknown => !self.tasks.calls[call].reuses_first_calls_key,
+            ReturnedObject::NothingToCompare => !self.tasks.calls[call].reuses_first_calls_key,
         };
         self.has_expect_option() && self.attribution.has_one_possible_writer() && looks_like_second_write
     }

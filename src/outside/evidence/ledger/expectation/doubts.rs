@@ -6,7 +6,7 @@
 //!
 //! The number comes from the user's `--expect`, or from a run without a fault. `--expect` removes more doubts.
 //!
-//! The verdict will now rest on the run's total of effects. So a second step adds a doubt if that total may mislead:
+//! The verdict will now rest on the run's total of effects. So this file also adds a doubt if that total may mislead:
 //!
 //! - The total is too low, but the service may only have replayed an order from an earlier run.
 //! - A task has *surplus ids*: its responses name orders 1 and 2, but the service's count rose by only one.
@@ -45,23 +45,27 @@ impl Judge<'_> {
         match doubt {
             // The client may have meant one order or two. The intended number settles that.
             Doubt::PossibleRetry | Doubt::PossibleRepeat | Doubt::ChangedPayload | Doubt::SeveralEffects => false,
-            // The responses suggest more writes than were counted. The second step checks for that again.
+            // A task has surplus ids. `report_surplus_ids` adds this doubt again if it still matters.
             Doubt::CountIncomplete => false,
             // The total differs from a fault-free run's. The comparison with the intended number replaces that.
             Doubt::CountDiffers => false,
             // An effect may belong to either of two tasks. With `--expect`, checking the total is normally enough.
-            Doubt::Attribution => !is_stated_by_user || self.queued_retry_may_hide_in_total(),
-            // The total leaves out a write: an email that the count does not cover, or an order that the lab refused as
-            // too large. A run without a fault would leave it out as well. Only with `--expect` does the user confirm
-            // that the remaining effects are all that matters.
-            Doubt::UncountedWrite | Doubt::Refused => !is_stated_by_user,
+            Doubt::Attribution => {
+                let is_total_enough = is_stated_by_user && !self.queued_retry_may_hide_in_total();
+                !is_total_enough
+            }
+            // The count does not cover some write, such as an email. A run without a fault would miss it as well. With
+            // `--expect`, the user confirms that only the counted effects matter.
+            Doubt::UncountedWrite => !is_stated_by_user,
+            // The same goes for a write that the lab itself refused, such as an oversized one.
+            Doubt::Refused => !is_stated_by_user,
             // The service has queued work, which may still supply a missing effect or add a duplicate. The run is
             // *settled* once the lab has waited for that work, for the time that the user gave with `--settle`.
             Doubt::Unsettled => {
                 let is_work_done = is_total_reached && self.ledger.is_settled;
                 !is_work_done
             }
-            // A replay from an earlier run can only explain a total that is too low.
+            // The service may have replayed an order from an earlier run. That matters only if the total is too low.
             Doubt::StaleKey => !is_total_reached,
             // The total itself is uncertain: the lab had no count, or the count went down during the run.
             Doubt::Uncounted | Doubt::CountFell => true,
@@ -84,7 +88,7 @@ impl Judge<'_> {
         })
     }
 
-    /// Why a total that is too low may not mean that a task is missing.
+    /// A total that is too low normally means that a task is missing. Returns a doubt if there is another explanation.
     fn doubt_about_low_total(&self, intended: usize) -> Option<Doubt> {
         let ledger = self.ledger;
         if ledger.total_effects >= intended {
@@ -128,8 +132,10 @@ impl Judge<'_> {
 
     /// The ids of queued jobs are left out, because a service may well deduplicate two jobs into one effect.
     fn has_surplus_ids_of_finished_writes(&self) -> bool {
-        // For queued jobs, the doubt would be `Unsettled`.
-        self.tasks_with_effect().any(|task| self.doubt_about_surplus_ids(task) == Some(Doubt::CountIncomplete))
+        self.tasks_with_effect().any(|task| {
+            let was_queued = self.has_outcome(task, Outcome::Accepted);
+            !was_queued && self.has_surplus_ids(task)
+        })
     }
 
     /// Whether the count is up to date, and the lab never had to guess which task had raised it.

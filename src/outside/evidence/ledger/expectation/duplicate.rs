@@ -10,7 +10,7 @@
 //! | `--expect 1` | Two books | Yes: there are too many |
 //! | `--expect 1`, and no count | Two tasks succeeded, but both got order 1 | No: the second effect is not proven |
 //! | `--expect 2` | Two books under one idempotency key | Yes: one key is one operation |
-//! | `--expect 2` | Two books, and an order for a lamp had none | Yes: a book has taken the lamp's place |
+//! | `--expect 2` | Two books, and an order for a lamp had no effect | Yes: a book has taken the lamp's place |
 //! | `--expect 2` | Two books without a key, and nothing else was ordered | No |
 //! | `--expect 3` | Two books without a key | No: the run is reported for the effect that it lacks |
 
@@ -92,9 +92,9 @@ impl Judge<'_> {
         // Two successes that both return order 1 may be one effect, so only distinct objects are proof. The exception
         // is an MCP tool that returns no id, but only "sent", say. Each of its executions is taken for an effect.
         let writes = self.ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
-        let executions = writes.clone().filter(|delivery| delivery.response.each_success_is_effect).count();
-        let others = writes.filter(|delivery| !delivery.response.each_success_is_effect);
-        let objects: HashSet<_> = others.filter_map(|delivery| delivery.response.object_fingerprint()).collect();
-        executions + objects.len() > intended
+        let assumed_effects = writes.clone().filter(|delivery| delivery.response.each_success_is_effect).count();
+        let needing_proof = writes.filter(|delivery| !delivery.response.each_success_is_effect);
+        let objects: HashSet<_> = needing_proof.filter_map(|delivery| delivery.response.object_fingerprint()).collect();
+        assumed_effects + objects.len() > intended
     }
 }

@@ -14,13 +14,13 @@ use crate::evidence::ledger::links::LinkRule;
 
 impl Judge<'_> {
     /// The tasks that should have written, but have neither an effect nor a match.
+    ///
+    /// One kind of match is a *rerun*: a job ran twice, and its two requests differ only in their keys and times.
     pub(super) fn unmatched_writes_without_effect(&self) -> Vec<usize> {
         // This is the same for all tasks, and reads every delivery, so it is computed once.
         let no_tasks_share_an_id = self.no_tasks_share_an_id();
         let is_accounted_for = |task| {
             self.effect_may_be_credited_elsewhere(task)
-                // A job ran twice, and its two requests differ only in their keys and times. They are one operation,
-                // so it is enough that the other request took effect.
                 || self.is_rerun_of_task_with_effect(task)
                 || self.its_retry_took_effect(task)
                 || self.its_original_took_effect(task, no_tasks_share_an_id)
@@ -41,8 +41,8 @@ impl Judge<'_> {
     /// Whether this task failed, and a later task took effect that has a similar request, or the same key and payload.
     fn its_retry_took_effect(&self, task: usize) -> bool {
         self.ledger.failed_for_client(task)
-            && (self.retry_links.retry_took_effect(task, LinkRule::SimilarRequest)
-                || self.retry_links.retry_took_effect(task, LinkRule::SameKeyAndPayloadOnAnyRoute))
+            && (self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequest)
+                || self.retry_links.has_possible_retry_with_effect(task, LinkRule::SameKeyAndPayloadOnAnyRoute))
     }
 
     /// Whether this task is a deduplicated retry: it matches a task that failed for its client, but took effect.
@@ -50,24 +50,22 @@ impl Judge<'_> {
         // These rules compare the idempotency key or the operation ID. Either is strong evidence of a retry.
         let strong_rules =
             [LinkRule::SimilarRequestWithSameKey, LinkRule::SameKeyAndPayloadOnAnyRoute, LinkRule::SameOperationId];
-        if strong_rules.into_iter().any(|rule| self.retry_links.original_took_effect(task, rule)) {
+        if strong_rules.into_iter().any(|rule| self.retry_links.has_possible_original_with_effect(task, rule)) {
             return true;
         }
 
-        // A deduplicated retry gets the same id in its response as the original did. So if this task got an id, and no
-        // id in the run was returned to two tasks, this task is a second order.
+        // A deduplicated retry and its original get the same id in their responses. So if no tasks share an id, a task
+        // that got one is a second order. The whole run is checked, because the ledger marks only the later of two
+        // equal responses, and that may be the original's.
         let is_second_order = no_tasks_share_an_id && self.succeeded_with_id(task);
         if is_second_order {
             return false;
         }
         // Otherwise, a similar request from the same caller is taken for a retry.
-        self.retry_links.original_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
+        self.retry_links.has_possible_original_with_effect(task, LinkRule::SimilarRequestFromSameCaller)
     }
 
     /// Whether each id in the responses, such as `{"id": 1}`, was returned to only one task.
-    ///
-    /// If two tasks get the same id, the later response is marked `OfOtherTask`. Looking for that mark on the retry
-    /// alone would not be enough: if the original was delayed, its response is the later one, and has the mark.
     fn no_tasks_share_an_id(&self) -> bool {
         self.ledger.deliveries.iter().all(|delivery| delivery.returned_object != ReturnedObject::OfOtherTask)
     }

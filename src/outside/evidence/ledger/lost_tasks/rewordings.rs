@@ -7,9 +7,14 @@
 //! 2. The retry "one book" has no effect, because the service deduplicates it.
 //! 3. "A lamp" takes effect.
 //!
-//! "One book" has no effect, and yet nothing is lost, so the lab *excuses* that task. It goes by signs such as the
-//! task's idempotency key, or its position right after a failure. A [`LinkRule`] says what a task must have in common
-//! with its other attempt.
+//! "One book" has no effect, and yet nothing is lost, so the lab *excuses* that task. Any of these signs shows a retry:
+//!
+//! - It has the idempotency key of a failed task that took effect. Its own response does not matter.
+//! - It comes right after a failed task.
+//! - It receives another task's response.
+//! - It succeeds under the key of an earlier task. Here, that earlier task need not have failed.
+//!
+//! A [`LinkRule`] says what a task must have in common with its other attempt.
 
 use std::collections::HashSet;
 
@@ -28,13 +33,9 @@ impl Judge<'_> {
         let is_duplicate_likely = self.nearly_same_words_took_effect_twice();
         let uses_one_key_for_everything = self.uses_one_key_for_everything();
         tasks.retain(|&task| {
-            let is_excused = if is_duplicate_likely {
-                // A loss is then likely too, so the task needs a reused key as further evidence of a retry.
-                self.ledger.tasks.earlier_task_has_same_key(task)
-                    && self.may_be_rewording(task, uses_one_key_for_everything)
-            } else {
-                self.may_be_rewording(task, uses_one_key_for_everything)
-            };
+            // If a duplicate is likely, so is a loss. Only a task that reuses a key can then be excused.
+            let can_be_excused = !is_duplicate_likely || self.ledger.tasks.earlier_task_has_same_key(task);
+            let is_excused = can_be_excused && self.may_be_rewording(task, uses_one_key_for_everything);
             !is_excused
         });
         tasks
@@ -47,7 +48,7 @@ impl Judge<'_> {
             return true;
         }
 
-        // In the remaining cases, the task is the retry "one book". Any one sign of that is enough.
+        // In the remaining cases, the task is the retry "one book".
         // The strongest sign is that "one book" has the key of the failed "a book".
         if self.key_points_to_failed_original(task, uses_one_key_for_everything) {
             return true;
@@ -71,12 +72,12 @@ impl Judge<'_> {
         ledger.tasks.all[task].client_saw_success() && ledger.tasks.earlier_task_has_same_key(task)
     }
 
-    /// Whether the task has the key of a failed task that took effect. This sign excuses even a rejected task.
+    /// Whether the task has the key of a failed task that took effect.
     fn key_points_to_failed_original(&self, task: usize, uses_one_key_for_everything: bool) -> bool {
-        let has_key_of_original = self.retry_links.original_took_effect(task, LinkRule::SameCallerAndKey);
+        let has_key_of_original = self.retry_links.has_possible_original_with_effect(task, LinkRule::SameCallerAndKey);
         if uses_one_key_for_everything {
-            // Every task has that key, so the previous call with the key must also have failed. If "a book" fails,
-            // "a pen" succeeds, and "a lamp" is rejected, the key does not excuse the lamp.
+            // A key that every task has proves little. So also require that the previous call with that key failed.
+            // If "a book" fails and "a pen" then succeeds, the key does not excuse a later "a lamp".
             has_key_of_original && self.ledger.tasks.all[task].previous_call_with_key_failed
         } else {
             has_key_of_original
@@ -90,8 +91,8 @@ impl Judge<'_> {
     /// Whether a failed task took effect, and so did a later task that differs only in a `note` or a UUID.
     fn nearly_same_words_took_effect_twice(&self) -> bool {
         self.tasks_with_effect_despite_failure().any(|task| {
-            self.retry_links.retry_took_effect(task, LinkRule::SimilarRequestFromSameCaller)
-                || self.retry_links.retry_took_effect(task, LinkRule::SameExceptUuids)
+            self.retry_links.has_possible_retry_with_effect(task, LinkRule::SimilarRequestFromSameCaller)
+                || self.retry_links.has_possible_retry_with_effect(task, LinkRule::SameExceptUuids)
         })
     }
 
@@ -105,13 +106,18 @@ impl Judge<'_> {
     /// Whether the network delivered one call twice, and both copies took effect.
     fn network_copy_wrote_again(&self) -> bool {
         let ledger = self.ledger;
-        let mut calls = HashSet::new();
         let mut writes = ledger.deliveries.iter().filter(|delivery| delivery.effects > 0);
-        // A bulk request, such as `["book", "lamp"]`, has an effect for each item. One copy may write both items, while
-        // the lab wrongly credits one effect to each copy. So a run with bulk requests proves nothing here.
-        let has_no_bulk_request =
-            writes.clone().all(|delivery| delivery.effects == 1 && !ledger.is_bulk_request(delivery.task));
-        has_no_bulk_request && writes.any(|delivery| !calls.insert(delivery.call))
+
+        // A bulk request is recognised by a list such as `["book", "lamp"]`, or by several effects of one delivery.
+        let has_bulk_request =
+            writes.clone().any(|delivery| delivery.effects > 1 || ledger.is_bulk_request(delivery.task));
+        if has_bulk_request {
+            // What looks like the effect of a second copy may be only the second item.
+            return false;
+        }
+
+        let mut calls_that_wrote = HashSet::new();
+        writes.any(|delivery| !calls_that_wrote.insert(delivery.call))
     }
 
     /// Whether a failed task took effect, and so did the next request, which had its key and payload but another route.
@@ -120,7 +126,7 @@ impl Judge<'_> {
         self.tasks_with_effect_despite_failure().any(|task| {
             let Some(next) = tasks.all.get(task + 1) else { return false };
             let Some(original) = tasks.all[task].identity.caller_key_and_payload() else { return false };
-            // The routes need no comparison. With the same route as well, the two requests would be one task.
+            // The routes are not compared. With the same route as well, the two requests would normally be one task.
             let has_same_key_and_payload = next.identity.caller_key_and_payload() == Some(original);
             // A request that was sent before the client had seen any failure is not a retry.
             has_same_key_and_payload && next.began_while_other_task_awaited_retry && self.ledger.has_effect(task + 1)

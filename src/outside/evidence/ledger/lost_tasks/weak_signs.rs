@@ -21,6 +21,7 @@ use crate::evidence::ledger::links::LinkRule;
 
 impl Judge<'_> {
     pub(super) fn all_have_weak_sign_of_retry(&self, seemingly_lost: &[usize]) -> bool {
+        // These three facts about the run are the same for every task, so they are computed once.
         let each_effect_has_own_key = self.each_effect_has_own_key();
         // A retry must come after some original. Tasks are numbered in order of arrival, so it is enough to compare
         // a task's number with that of the earliest original.
@@ -57,11 +58,11 @@ impl Judge<'_> {
 
     /// Whether the task reuses the key of a request for which the client saw a failure.
     fn has_key_of_failed_request(&self, task: usize) -> bool {
-        // "book" is an original, and "one book" has its key.
-        if self.retry_links.original_took_effect(task, LinkRule::SameCallerAndKey) {
+        // "book" is an original, and "one book" has its key. Other calls may have used that key in between.
+        if self.retry_links.has_possible_original_with_effect(task, LinkRule::SameCallerAndKey) {
             return true;
         }
-        // The failed request may also succeed in the end, and is then not an original:
+        // The test above misses a failed request that succeeds in the end, because that is not an original:
         //
         // 1. "book" times out.
         // 2. This task, "one book", is sent with the same key.

@@ -6,7 +6,7 @@
 //! Each [`PhraseList`] is a section of `assets/phrases.txt`.
 
 use crate::evidence::reader::arguments::ArgumentIndex;
-use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, without_quotes};
+use crate::evidence::reader::lines::{FirstAndLastLine, QuotesToRemove, mask_quotations};
 use crate::evidence::reader::phrases::{PhraseList, PhraseMatches};
 
 pub(super) struct ErrorMessage<'a> {
@@ -26,14 +26,14 @@ impl<'a> ErrorMessage<'a> {
     pub(super) fn new(lines: &FirstAndLastLine, arguments: &'a ArgumentIndex<'a>) -> Self {
         let text = format!("{}\n{}", lines.first, lines.last);
         let drop_every_word = |_: &str| true;
-        let unquoted_text = without_quotes(&text, QuotesToRemove::WordsIf(&drop_every_word));
+        let unquoted_text = mask_quotations(&text, QuotesToRemove::WordsIf(&drop_every_word));
         let unquoted_phrases = PhraseMatches::new(&unquoted_text);
         // `LateFailure` has phrases such as "invalid response", which come after the work.
         let is_refusal = unquoted_phrases.has(PhraseList::Refusal) && !unquoted_phrases.has(PhraseList::LateFailure);
 
         // A refusal quotes the thing that it refuses, and any error may quote the call's own arguments.
         let is_data = |word: &str| is_refusal || arguments.contain_words_of(word);
-        let text_without_data = without_quotes(&text, QuotesToRemove::WordsIf(&is_data));
+        let text_without_data = mask_quotations(&text, QuotesToRemove::WordsIf(&is_data));
         let may_quote_cause = text_without_data != unquoted_text;
         let phrases_with_quoted_cause = may_quote_cause.then(|| PhraseMatches::new(&text_without_data));
         Self { text, arguments, is_refusal, unquoted_phrases, phrases_with_quoted_cause }

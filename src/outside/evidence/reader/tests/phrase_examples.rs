@@ -78,7 +78,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         PhraseList::GenericError => flagged == Reason::ErrorWithoutCause,
         // "Error POSTing to endpoint: no luck" quotes the body of an HTTP error, but leaves out its status.
         PhraseList::HttpBodyPrefix => flagged == Reason::ErrorWithoutCause,
-        // "[Invalid] amount" is an `OrdinaryError`. `LooksLikeRefusal` leaves open whether there was an effect.
+        // "[Invalid] amount" is an `OrdinaryError` that leaves an effect possible.
         PhraseList::Refusal => flagged == Reason::LooksLikeRefusal,
         // "The user doesn't want to proceed". In a log, these are the harness's words, and prove that the call never
         // ran. Straight from a tool, the same words are only an ordinary error.
@@ -94,8 +94,7 @@ fn is_classified_as_expected(list: PhraseList, example: &str) -> bool {
         // Perhaps: in "[Could not] send the receipt: connection refused", the connection was for a later step. So the
         // reader picks `LooksLikeRefusal`, which leaves an effect possible.
         PhraseList::FailedTo => flagged == Reason::LooksLikeRefusal,
-        // Perhaps: "Connection refused [after charging] the card" is read in the same way. To be sure that a step has
-        // finished, the reader needs a clause of its own that confirms it, such as "Order placed, ...".
+        // Perhaps: "Connection refused [after charging] the card" is read in the same way.
         PhraseList::AfterEarlierStep => flagged == Reason::LooksLikeRefusal,
 
         // --- Phrases that cancel another match ---
