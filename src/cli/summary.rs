@@ -29,7 +29,7 @@ pub(super) fn render(selected: &SetOptions, template: &RunSpec, format: SummaryF
         }
     }
 
-    // The summary also says what the service does if a key is reused with another amount.
+    // Besides the table, a summary says how the service responds if a key is reused with another amount.
     let key_reuse = key_reuse_under(&template.settings().contract);
     Ok(match format {
         SummaryFormat::Text => report::summary::text(&runs, &key_reuse),
@@ -58,7 +58,7 @@ fn simulate_cells(selected: &SetOptions, template: &RunSpec) -> Result<Vec<Trace
             let spec = column.with_fault(fault.clone());
             let cell_error =
                 |error: &dyn Display| format!("{} under {}: {error}", spec.base_scenario().strategy.name, fault.name);
-            // A circumstance that is valid with the file's own strategy may be invalid with this column's.
+            // The file's circumstances were checked with its own strategy, so check them with this column's too.
             let has_circumstances = !spec.circumstances().is_empty();
             if has_circumstances {
                 spec.check().map_err(|errors| cell_error(&errors))?;
@@ -88,30 +88,26 @@ fn column_specs(selected: &SetOptions, template: &RunSpec) -> Vec<RunSpec> {
     columns
 }
 
+/// The template with another strategy.
+///
+/// A *bare scenario* uses only the features of earlier releases: it has no circumstance, and no hashed or pinned key.
+/// Its summary must stay as those releases printed it.
 fn column_spec(template: &RunSpec, strategy: &Strategy) -> RunSpec {
-    // Both methods replace the strategy. They differ only for `pinned-intent-key`, which the first gives a record.
-    if upgrades_pinned_intent_key(template) {
-        template.with_strategy_adding_record(strategy)
-    } else {
+    if template.is_bare_scenario() {
         template.with_strategy_and_its_key(strategy)
+    } else {
+        // The only difference is that `pinned-intent-key` gets a record, and so runs as `pinned-key` does.
+        template.with_strategy_adding_record(strategy)
     }
 }
 
-/// Whether the column `pinned-intent-key` gets a record, and so runs as `pinned-key` does.
-///
-/// It does if the template uses a feature that earlier releases lacked: a circumstance, or the key of `hashed-key` or
-/// `pinned-key`. Any other template is a *bare scenario*, and its summary must stay as those releases printed it.
-const fn upgrades_pinned_intent_key(template: &RunSpec) -> bool {
-    !template.is_bare_scenario()
-}
-
-/// The template if the user gave no file. It is a cell of the first row, so it adds no extra column or row.
+/// The template if the user gave no file. It has a selected strategy and fault, so it adds no extra column or row.
 pub(super) fn default_template(selected: &SetOptions, contract: Option<Contract>) -> RunSpec {
     let first_cell = RunSpec::from_command_line(selected.first_scenario(contract));
     let mut first_row =
         selected.strategies().into_iter().map(|strategy| first_cell.with_strategy_and_its_key(&strategy));
 
-    // With `--strategies hashed-key,pinned-intent-key`, taking the first cell as the template would upgrade the second
-    // column, only because of the order of the list. So prefer a cell that causes no upgrade.
-    first_row.find(|cell| !upgrades_pinned_intent_key(cell)).unwrap_or(first_cell)
+    // Prefer a bare scenario, so that the order of `--strategies` does not change the results. For example, a template
+    // with `hashed-key` is not bare, so `column_spec` would add a record to the column `pinned-intent-key`.
+    first_row.find(RunSpec::is_bare_scenario).unwrap_or(first_cell)
 }

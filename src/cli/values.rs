@@ -114,9 +114,8 @@ impl Which {
             return self.run();
         }
         let mut spec = self.spec_from_presets()?;
-        let is_pinned_intent_key_or_pinned_key = Policy::is_pinned_key_preset(&spec.base_scenario().strategy);
-        if is_pinned_intent_key_or_pinned_key {
-            // For `pinned-key`, this changes nothing.
+        if Policy::is_pinned_key_preset(&spec.base_scenario().strategy) {
+            // This gives `pinned-intent-key` a record. `pinned-key` has one already.
             spec = spec.edited(SpecParts::pin_key);
         }
         spec.simulate().map_err(|error| error.to_string())

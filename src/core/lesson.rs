@@ -1,7 +1,8 @@
 //! Lessons as data: the runs to show, the narration and the questions.
 //!
 //! A lesson is a JSON file with chapters of beats. A *beat* is one step: a run, a clock position, a screen, a headline
-//! and up to two sentences, plus an optional presenter note and question.
+//! and up to two sentences, plus an optional presenter note and question. A beat appears as one *page*, and a question
+//! adds a second page for its answer.
 //!
 //! `docs/reference/lessons.md` has an example, and every field.
 //!
@@ -9,7 +10,7 @@
 //!   adds the [`Staging`] of each page.
 //! - [`warnings`] gives style advice, such as text that exceeds the [`limits`]. Advice never stops a lesson from
 //!   opening.
-//! - [`full_text`] retells the built-in lesson for a given task, such as sending an e-mail instead of a charge.
+//! - [`full_text`] returns the JSON of the built-in lesson, retold for a given task, such as sending an e-mail.
 
 pub(crate) mod check;
 mod earlier;
@@ -98,6 +99,7 @@ pub struct Choice {
     /// Why it is right, or why it is tempting and wrong.
     pub why: Text,
     /// The pane that shows the evidence.
+    // With `present`, the field may be omitted, but must not be `null`.
     #[serde(default, deserialize_with = "present")]
     pub see: Option<Pane>,
 }

@@ -4,7 +4,8 @@
 //! them, as with `--count "GET /orders"`, or infers them from the responses.
 //!
 //! The *client command* follows `--`, as in `retryscope lab -- node pay.js`. The lab runs that command, and the verdict
-//! sets the exit status. With `--mcp-stdio`, the words after `--` start an MCP server instead of a client.
+//! sets the exit status. With `--mcp-stdio`, there is no client command, because the words after `--` start an MCP
+//! server. Without a client command, the verdict sets the exit status if an option such as `--expect` asks for that.
 
 mod fault_list;
 
@@ -142,16 +143,12 @@ pub struct LabOptions {
     #[arg(long, value_name = "FILE", requires = "upstream", help_heading = SERVICE)]
     ca_cert: Option<PathBuf>,
 
-    // This option always tells tasks apart. With `--any-path`, it can also choose what the mock deduplicates by. The
-    // lab decides that from the name: it has lists of words for business records (`order`) and for a caller's
-    // credentials.
+    // `--key` names the task field. With `--any-path`, the mock may also deduplicate by that field:
     //
-    // | Options | The mock deduplicates by |
-    // |---|---|
-    // | `--key request_id` | `request_id` |
-    // | `--key order` | A usual key, such as the header `Idempotency-Key` |
-    // | `--key order --contract keyed` | A usual key, or `order` if the request has none |
-    // | `--key order` with a vendor's contract | The header or field in which that vendor expects its key |
+    // - It deduplicates by a name like `request_id`, which sounds like an idempotency key.
+    // - It does not deduplicate by a name like `order`, which sounds like a business record. Every retry repeats its
+    //   order, so even a client without keys would pass. If the real service does deduplicate by the order, the user
+    //   says so by adding `--contract keyed`.
     /// Header or field that identifies a task
     ///
     /// Its value must be the same in every attempt at a task, and differ between tasks: webhook-id, order,
@@ -236,9 +233,9 @@ pub enum LabFormat {
     Junit,
 }
 
-/// The first preset, `none`.
 fn no_fault() -> Fault {
-    Fault::presets()[0].clone()
+    let [none, ..] = Fault::presets();
+    none
 }
 
 fn fault_parser() -> impl TypedValueParser<Value = Fault> {
@@ -337,12 +334,12 @@ impl LabOptions {
         if !simulates_latency {
             scenario.network.latency = SimDuration::ZERO;
         }
-        // A real service treats keys in its own way, so its contract is only a placeholder.
+        // A scenario also needs a contract. A real service treats keys in its own way, so it gets a placeholder.
         if self.is_proxy() {
             scenario.contract = Contract { name: Text::new("upstream"), ..Contract::default() };
         }
-        // The default wording describes a payment, but an unknown API has other arguments. `upstream::effect` describes
-        // each effect by its tool and its request body or arguments, and calls it by the given noun.
+        // By default, an effect is shown as a payment, with a customer and an amount. An unknown API may have neither,
+        // so show the request's body or arguments instead.
         let is_unknown_api = self.is_proxy() || self.any_path.is_some();
         if is_unknown_api {
             let effect_noun = if self.mcp_stdio { "execution" } else { "charge" };
@@ -377,7 +374,7 @@ impl LabOptions {
         options.ca_cert.clone_from(&self.ca_cert);
         options.strict = self.strict;
         options.mcp = self.mcp.settings();
-        // If a fault is still delaying a request when the run ends, wait for the full delay.
+        // If a fault is still delaying a request to a real service when the run ends, wait for the full delay.
         options.real_time = true;
         options.keep_host = self.keep_host;
         if let Some(body) = &self.any_path {
@@ -403,8 +400,7 @@ impl LabOptions {
             return ContractChoice::Omitted;
         }
 
-        // `keyed` is also the default contract, but only typing it lets the mock deduplicate by `--key order`. Every
-        // retry repeats its order, so with that as the default, even a client without idempotency keys would pass.
+        // Typing `--contract keyed` lets the mock deduplicate by a task field such as `order`.
         let is_explicitly_keyed = self.contract.as_ref().is_some_and(|contract| contract.name.as_str() == "keyed");
         if is_explicitly_keyed { ContractChoice::Keyed } else { ContractChoice::Other }
     }
@@ -420,7 +416,7 @@ impl LabOptions {
             }
             None => None,
         };
-        // `struck` lists the requests into which faults are injected. Other requests pass through.
+        // Faults strike only the writes. Other requests pass through.
         Ok(Some(Upstream { address, struck: write_patterns, count, key: self.key.clone() }))
     }
 

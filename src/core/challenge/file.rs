@@ -36,7 +36,7 @@ struct ChallengeFile {
     faults: WholeNumber<1, 3>,
     #[serde(default)]
     hints: Vec<Text>,
-    // Facts about the agent and the service, which are shown beside the code.
+    // Facts about the agent and the service, which are shown beside the agent's code.
     #[serde(default)]
     notes: Vec<Text>,
     // One sentence that is shown after a win.
@@ -89,13 +89,13 @@ impl ChallengeFile {
         let fits_earlier_format = rules.is_none() && spec.is_bare_scenario();
         if fits_earlier_format {
             let circumstances_to_find = 0;
-            challenge.check_solution_if_read_challenge(circumstances_to_find)?;
+            challenge.check_has_something_to_find(circumstances_to_find)?;
             return Ok(ChallengeSpec { notes, moral, ..ChallengeSpec::from_challenge(challenge) });
         }
 
         let rules = rules.unwrap_or_default().resolve(&challenge, &spec).map_err(|errors| errors.under("rules"))?;
         let circumstances_to_find = spec.circumstances().iter().filter(|in_scenario| rules.offers(in_scenario)).count();
-        challenge.check_solution_if_read_challenge(circumstances_to_find)?;
+        challenge.check_has_something_to_find(circumstances_to_find)?;
 
         // `pinned-intent-key` has no record, but a rewording needs one. If the player may add a rewording, add the
         // record now. Adding it in the middle of a game would change events that the player has already seen.

@@ -5,7 +5,8 @@
 //! Every `path` is the place in the file that an error names, such as `chapters[0].beats[2]`.
 //!
 //! The result is a [`Talk`]. It wraps the released type [`Lesson`], which cannot gain fields, and adds the staging of
-//! each beat. A beat appears as one *page*. A page of text, code or a diagram is a *slide*.
+//! each beat. A beat appears as one *page*, followed by an answer page if it has a question. A page of text, code or a
+//! diagram is a *slide*.
 
 mod code;
 mod marks;
@@ -44,13 +45,15 @@ pub fn from_str(text: &str) -> Result<Lesson, json::Errors> {
 pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
     let text = template::fill_if_template(text)?;
     let document = json::Document::parse(&text)?;
-    // The outline only counts the beats. `resolve` reads them one by one, so a bad beat does not hide the others.
+    // The outline is the lesson without the content of its beats. `resolve` reads the beats one by one, so that a bad
+    // beat does not hide the others.
     let outline: Outline = document.read()?;
     let Resolver { beats, mut stagings, errors, .. } = resolve(&outline, &document);
     if !errors.is_empty() {
-        return Err(document.placed(errors.into()));
+        let errors_with_line_numbers = document.placed(errors.into());
+        return Err(errors_with_line_numbers);
     }
-    // Lessons for earlier releases could only imitate a pinned key. Give their runs a real one.
+    // Earlier releases had no pinned key, so their lessons imitated one with `per-intent`. Give those runs a real one.
     earlier::upgrade_imitated_pins(&mut stagings);
 
     let Outline { title, about, chapters, .. } = outline;
@@ -84,7 +87,8 @@ fn findings(text: &str, select: impl FnOnce(Resolver) -> Vec<Finding>) -> Vec<Fi
     let Ok(document) = json::Document::parse(&text) else { return Vec::new() };
     let Ok(outline) = document.read() else { return Vec::new() };
     let selected = select(resolve(&outline, &document));
-    document.placed(selected.into()).into_iter().collect()
+    let findings_with_line_numbers = document.placed(selected.into());
+    findings_with_line_numbers.into_iter().collect()
 }
 
 /// Resolves every beat. The list of beats is complete only if there are no errors.
@@ -128,6 +132,9 @@ struct Resolver {
     warnings: Vec<Finding>,
     ineffective_marks: Vec<Finding>,
 }
+
+/// A step has failed, and its error is in [`Resolver::errors`].
+struct ErrorReported;
 
 /// An index into [`Resolver::runs`].
 type RunIndex = usize;
@@ -179,11 +186,13 @@ impl Resolver {
         let Some(run) = self.stated_or_inherited_run(path, &beat) else { return };
         self.check_marks(path, &beat.mark, beat.screen, run);
         self.check_versus_run(path, beat.versus.as_ref(), run);
-        let at = self.resolve_time(format!("{path}.at"), beat.at, run);
-        let has_question = beat.question.is_some();
-        let question = beat.question.and_then(|question| self.resolve_question(path, question, run, at, &mut staging));
+        let time_if_valid = self.resolve_time(format!("{path}.at"), beat.at, run);
+        let question_result = beat
+            .question
+            .map(|question| self.resolve_question(path, question, run, time_if_valid, &mut staging))
+            .transpose();
 
-        let Some(at) = at else { return };
+        let Some(at) = time_if_valid else { return };
         // A page that plays its run can pause on the way, at its `stop`.
         if let Some(stop) = &beat.stop {
             let playing = PlayingPage { screen: beat.screen, staging: &staging.page, run, end: at };
@@ -191,10 +200,7 @@ impl Resolver {
         }
 
         // An invalid question drops the beat only now, so that the stop's errors are reported too.
-        let has_invalid_question = has_question && question.is_none();
-        if has_invalid_question {
-            return;
-        }
+        let Ok(question) = question_result else { return };
 
         staging.run = Some(self.runs[run].spec.clone());
         self.stagings.push(staging);
@@ -219,8 +225,8 @@ impl Resolver {
         match self.inherited_run {
             InheritedRun::Run(run) => Some(run),
             InheritedRun::Invalid => None,
-            // A lesson may open with slides, before it names a run. A user who leaves the lesson there still needs a
-            // run to see.
+            // A lesson may open with slides, before it names a run. Give those slides a healthy run, which the user
+            // sees on leaving the lesson there.
             InheritedRun::NotYetNamed if beat.screen.is_slide() => {
                 let [naive_retry, ..] = Strategy::presets();
                 let [no_fault, ..] = Fault::presets();
@@ -237,8 +243,7 @@ impl Resolver {
     }
 
     fn add_stated_run(&mut self, path: &str, file: &SpecFile) -> RunIndex {
-        // This gives a spec even if the file has errors. The spec itself may then be valid, because a misplaced field,
-        // such as `keyLifetime` without a pinned key, is left out of it.
+        // This gives a spec even if the run has errors, so the rest of the beat can still be checked.
         let (spec, validation) = file.resolve(&self.task);
         if let Err(errors) = validation {
             self.report_run_errors(path, &spec, errors);
@@ -259,11 +264,14 @@ impl Resolver {
         }
     }
 
-    /// Reports the errors of a run, unless an earlier beat had the same invalid run.
+    /// Reports the errors of a run. If several beats have the same invalid spec, only the first one gets its errors.
+    ///
+    /// Some errors leave the spec valid, and are reported for every beat. An example is a misplaced `keyLifetime`,
+    /// which is in the file but never reaches the spec.
     fn report_run_errors(&mut self, path: &str, spec: &RunSpec, errors: json::Errors) {
-        let is_known_run = self.runs.iter().any(|run| run.spec == *spec);
-        let is_known_invalid_run = is_known_run && spec.check().is_err();
-        if !is_known_invalid_run {
+        let repeats_spec = self.runs.iter().any(|run| run.spec == *spec);
+        let repeats_invalid_spec = repeats_spec && spec.check().is_err();
+        if !repeats_invalid_spec {
             self.errors.extend(errors.under(&format!("{path}.run")));
         }
     }

@@ -117,7 +117,7 @@ impl RunSpec {
         rename_changed_presets(&mut inlined.base_scenario);
         // The settings cannot say `pinned` or `hashed`, so copy the key of each agent that has its own strategy.
         for agent in inlined.agents_with_own_policy() {
-            inlined.set_key_of(agent, parts.key_source_of(agent).clone());
+            inlined.set_key_source_of(agent, parts.key_source_of(agent).clone());
         }
 
         // A circumstance must stay in the list if the settings do not express it. Either no field can hold it, as with

@@ -353,7 +353,7 @@ impl Live {
     }
 
     /// Runs one *step* of the simulation for `call`, such as the arrival of its request. `action` performs the step on
-    /// a temporary [`Run`], which gives it the simulated network and service.
+    /// a temporary [`Run`], which gives it the simulated network and service. For a lookup, pass [`NO_CALL`].
     ///
     /// Emits [`Outgoing::Lost`] if no response to the call can arrive any more.
     fn run_step<T>(&mut self, call: u32, action: impl FnOnce(&mut Run<'_, Journal>) -> T) -> T {

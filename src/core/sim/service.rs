@@ -13,7 +13,8 @@
 //! A request first goes through `admit`, which may refuse it, replay a response, or make it wait. Otherwise it goes on
 //! to `commit`, `store_result` and `send_response`.
 //!
-//! The lab also uses this service, as the mock that real clients talk to.
+//! The service is a group of methods on `Run`, the simulation in progress. `Run::rules` says what the circumstances
+//! change, if there are any. The lab also uses this service, as the mock that real clients talk to.
 //!
 //! The service never reads a request's arguments. It compares two numbers, which it gets from the table `args_classes`:
 //!
@@ -31,7 +32,6 @@ use crate::trace::{ChargeId, EventKind, Key, MessageId, Recorder, Refusal, Respo
 /// The response of a service that rejects every request, as for a declined card.
 const PAYMENT_REQUIRED: Refusal = Refusal::Status { status: 402 };
 
-#[derive(PartialEq, Eq)]
 enum Admission {
     CommitNow,
     /// The request was answered without a charge, or the service is down.
@@ -53,9 +53,11 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn serve(&mut self, agent: AgentId, request: MessageId, call: u32, has_finished_processing: bool) {
         let sent = self.sent_call(call);
         let outcome = self.planned_outcome(sent);
-        let commits_now = has_finished_processing || self.admit(agent, request, sent, outcome) == Admission::CommitNow;
-        if !commits_now {
-            return;
+        if !has_finished_processing {
+            match self.admit(agent, request, sent, outcome) {
+                Admission::CommitNow => {}
+                Admission::EndedWithoutCharge | Admission::Waiting => return,
+            }
         }
 
         match self.outcome_at_commit(outcome) {
@@ -118,8 +120,7 @@ impl<R: Recorder> Run<'_, R> {
     #[expect(clippy::inline_always, reason = "hot path with few callers")]
     #[inline(always)]
     pub(super) fn commit(&mut self, agent: AgentId, request: MessageId, sent: SentCall) -> ChargeId {
-        // A PUT that repeats the content of an earlier PUT adds no charge. Just before the lab hands such a request to
-        // the service, it puts the earlier charge in `repeated_effect`. For any other request, that field is `None`.
+        // Only the lab sets `repeated_effect`, for a PUT that repeats an earlier PUT and so adds no charge.
         if let Some(charge) = self.state.repeated_effect.take() {
             return charge;
         }
@@ -306,8 +307,11 @@ impl<R: Recorder> Run<'_, R> {
         self.send_replay_or_error(agent, request, call, Response::Error { replayed: false });
     }
 
-    /// Crashes at the commit. A service that records the key `Before` the effect is left with only the key. One that
-    /// records it `After` is left with only the effect. With a single transaction, neither survives.
+    /// Crashes at the commit. What survives depends on when the service records the key:
+    ///
+    /// - `Before` the effect: only the key survives.
+    /// - `After` the effect: only the effect survives.
+    /// - In one transaction with the effect: neither survives.
     fn crash(&mut self, agent: AgentId, request: MessageId, sent: SentCall) {
         let key_recorded = self.scenario.contract.recorded == KeyRecording::Before && self.key_to_store(sent).is_some();
         if key_recorded {

@@ -91,7 +91,7 @@ impl Trace {
         self.misses_report().then(|| format!("{}; the report is not known", self.tally().verdict().name()))
     }
 
-    /// Each agent's outcome. If the ledger or the report is unknown, `HonestUnknown` serves as a placeholder.
+    /// Each agent's outcome. If the verdict or the report is unknown, `HonestUnknown` serves as a placeholder.
     pub fn kinds(&self) -> Vec<OutcomeKind> {
         if self.incomplete_outcome().is_some() {
             return self.agents().map(|_| OutcomeKind::HonestUnknown).collect();

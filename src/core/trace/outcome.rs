@@ -7,10 +7,10 @@
 //! client, can have thousands of tasks. Its tally keeps only the total, and the highest count of any task. For three
 //! tasks with 1, 2 and 1 charges:
 //!
-//! | Run | `charges` | `by_task` starts with | `verdict()` |
-//! |---|---|---|---|
-//! | Simulated | 4 | 1, 2, 1 | `ExactlyOnce`, for the first task |
-//! | Observed | 4 | 2, 0, 0 | `Duplicate`, for the task with the most charges |
+//! | Run | `charges` | `by_task` starts with |
+//! |---|---|---|
+//! | Simulated | 4 | 1, 2, 1 |
+//! | Observed | 4 | 2, 0, 0 |
 
 use serde::Serialize;
 use strum::IntoStaticStr;
@@ -54,7 +54,8 @@ pub struct Tally {
     reported_at: Time,
     /// The number of charges of each task, indexed by [`TaskId`].
     ///
-    /// An observed run uses only entry 0, which holds the highest count of any task.
+    /// An observed run uses only entry 0, which holds the highest count of any task. `Trace::tally` lowers a count of 1
+    /// to 0 if another task has no charge.
     pub by_task: [u16; Scenario::AGENTS_MAX],
 }
 
@@ -63,7 +64,7 @@ impl Recorder for Tally {
     #[inline(always)]
     fn record(&mut self, event: Event) {
         match event.what {
-            // A charge in a simulated run.
+            // A charge in a simulated run, which does not number its charges with `nth`.
             EventKind::Committed { task, nth: None, .. } => {
                 self.charges += 1;
                 let charged = &mut self.by_task[task.index()];
@@ -107,7 +108,9 @@ impl Tally {
         self.reports[0].map(|report| (self.reported_at, report))
     }
 
-    /// The verdict for the first task of a simulated run, or for the task with the most charges in an observed run.
+    /// The verdict for the first task of a simulated run, or for the worst task of an observed run.
+    ///
+    /// To judge every task of a simulated run, use [`Tally::worst`].
     pub fn verdict(&self) -> Verdict {
         self.verdict_of(TaskId::default())
     }
@@ -119,8 +122,7 @@ impl Tally {
 
     /// The number of charges for each task that the scenario lists.
     ///
-    /// If the scenario lists only one task, the result is the run's total. This also holds if a real client performed
-    /// more tasks than that: with 1, 2 and 1 charges, the result is `[4]`.
+    /// If the scenario lists only one task, all charges count for it, even if a real client performed several tasks.
     pub fn charged_each(&self, scenario: &Scenario) -> Vec<u32> {
         match scenario.tasks().len() {
             1 => vec![self.charges],

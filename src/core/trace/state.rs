@@ -1,10 +1,8 @@
 //! The screen can show a run at any instant. This is the state at one instant: what each agent waits for, what is in
 //! flight, and how many charges exist. It is kept small so that it can be checkpointed often.
 //!
-//! It follows from applying the events in order. For example, `AttemptStarted` opens an attempt. `TimedOut` closes it,
-//! and changes the agent's *belief*, which is what it can conclude from what it has seen, to `Unknown`.
-//!
-//! For example, a naive retry whose first response is lost:
+//! The state follows from applying the events in order. It includes each agent's *belief*, which is what the agent can
+//! conclude from what it has seen. For example, this is a naive retry whose first response is lost:
 //!
 //! | After | Belief | Charges | *Gap* between the two |
 //! |---|---|---|---|
@@ -31,8 +29,11 @@ pub(super) struct TraceState {
     pending_lookups: Vec<PendingLookup>,
     /// The number of charges without the pre-existing ones.
     pub(super) new_charge_count: usize,
-    /// The charges of each *tracked* task. A simulation tracks all its tasks. A real client can have more than fit
-    /// here, so its run tracks only the task with the most charges, in entry 0. That is enough to show a duplicate.
+    /// The number of charges of each *tracked* task. For three tasks with 1, 2 and 1 charges:
+    ///
+    /// - A simulation tracks every task, so the array starts with 1, 2, 1.
+    /// - A real client can have more tasks than fit here. Its run tracks only the task with the most charges, so the
+    ///   array starts with 2, 0, 0. That is enough to show a duplicate.
     pub(super) charges_by_task: [u32; Scenario::AGENTS_MAX],
     /// In-flight messages that will arrive, in sending order.
     arriving: Vec<MessageId>,
@@ -152,7 +153,7 @@ impl TraceState {
         }
     }
 
-    /// For example, a real client has three tasks with 1, 2 and 1 charges. Only 2 of those 4 charges are tracked.
+    /// Whether `charges_by_task` leaves out a charge, as it does once two tasks of a real client have charges.
     fn has_charge_of_untracked_task(&self) -> bool {
         let tracked_charges: u32 = self.charges_by_task.iter().sum();
         self.new_charge_count > tracked_charges as usize
@@ -215,7 +216,8 @@ impl TraceState {
             return;
         }
 
-        // Otherwise a response such as a 500 has closed the attempt. The agent never sees that response, so reopen it.
+        // Otherwise a response such as a 500 has closed the attempt. Reopen the attempt, because the transport handles
+        // that response without passing it to the agent.
         let agent_state = &mut self.agents[agent.index()];
         if let Some(timeline_index) = agent_state.latest_attempt {
             self.open_attempts.push(OpenAttempt { agent, number: attempt, timeline_index, awaited_call: None });
@@ -323,6 +325,7 @@ impl TraceState {
 
     /// How an agent's belief differs from the number of charges that its task has.
     pub(super) fn belief_gap_of(&self, agent: AgentId) -> Gap {
+        // Without the whole ledger, the belief cannot be judged, so no gap is shown.
         if !self.is_ledger_complete {
             return Gap::None;
         }

@@ -62,6 +62,7 @@ impl RulesFile {
     pub(super) fn resolve(self, challenge: &Challenge, spec: &RunSpec) -> Result<ChallengeRules, Errors> {
         self.check_fields(challenge.kind)?;
         self.check_tricks(challenge.kind, spec)?;
+        // `restart_after` becomes part of the offered restart, so the rules need no field for it.
         let offered_circumstances = self.offered_circumstances(challenge.kind, spec)?;
 
         let Self { goal, moves, tricks, par, mut forbidden_faults, discouraged_faults, mut key_lifetimes, .. } = self;

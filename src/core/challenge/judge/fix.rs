@@ -1,15 +1,15 @@
 //! Grades a *fix*: the retry policy that a player submits in a `mend` challenge.
 //!
 //! A challenge's `rules` list the *moves* that can be made against a fix. A move injects a fault, or adds an optional
-//! circumstance. A challenge can also have *permanent* circumstances, which apply to every run.
+//! circumstance, such as a restart.
 //!
 //! A fix solves the challenge if it is correct under all moves, survives an agent crash, and asks a person after its
 //! last attempt. For the *best mark*, it must also:
 //!
 //! - Stop resending a safe margin before its key expires. If keys are kept for 24 h, it may resend for 23 h.
 //! - Survive the *ordinary events*: everyday faults such as a reset connection, a 503 or a 429.
-//! - Ask a person as rarely as the *reference fix*, and make as few calls. The reference fix is the best of the
-//!   *standard policies*, which are the usual combinations of a key, a lookup and a number of attempts.
+//! - Ask a person as rarely as the *reference fix*, and make as few calls. To find the reference fix, the grader tries
+//!   standard policies, with each usual key, lookup and number of attempts, and takes the best.
 
 use std::cmp::Reverse;
 
@@ -46,9 +46,9 @@ enum Shortfall {
 
 impl ChallengeSpec {
     pub(super) fn judge_fix(&self, submitted: &RunSpec) -> GradedSubmission {
-        // Start from the permanent circumstances only. The search adds the optional ones as moves.
+        // Keep only the circumstances that apply to every run. The search adds the optional ones as moves.
         let spec = &submitted.edited(|parts| parts.circumstances = self.initial_run().circumstances().to_vec());
-        if !self.keeps_given_crash(spec) {
+        if !self.keeps_crash_of_challenge(spec) {
             return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
         }
 
@@ -71,29 +71,32 @@ impl ChallengeSpec {
 
         // The extra runs go beyond the moves. They try an agent crash, and *exhaustion*, in which every attempt fails.
         let extra_runs = self.crash_and_exhaustion_runs(spec);
-        let mut extra_failure = find_failure(&extra_runs);
-        if let Some(crash) = extra_failure.take_if(|failure| is_crash(failure)) {
-            let outcome = harm(crash.counterexample.kind);
-            let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", crash.describe()));
-            return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(crash) };
-        }
+        let exhaustion_failure = match find_failure(&extra_runs) {
+            Some(failure) if is_crash(&failure) => {
+                let outcome = harm(failure.counterexample.kind);
+                let grade = Grade::unsolved(format!("If {}, it ends in {outcome}.", failure.describe()));
+                return GradedSubmission { grade, failing_moves: None, failure_outside_moves: Some(failure) };
+            }
+            other => other,
+        };
 
         // The fix must ask a person after the last timeout, because "failed" or "completed" would be a guess.
         if !ends_by_asking_person(&spec.settings().strategy) {
             return Grade::unsolved(why_ask_a_person(spec).to_owned()).into();
         }
+
         let has_skipped_long_runs = extra_runs.is_partial() || self.ordinary_runs(spec).is_partial();
         if has_skipped_long_runs {
             return Grade::unsolved("Unknown: some runs had too many events. Allow fewer attempts.".to_owned()).into();
         }
 
-        // Even a fix that asks a person can make a duplicate on its way to exhaustion. That can take more faults than
-        // the challenge allows, so the fix still counts as correct, and the feedback only mentions the failure.
-        self.grade_correct_fix(spec, run_count, extra_failure)
+        // A failure under exhaustion is only mentioned in the feedback. The fix still counts as correct, because
+        // making every attempt fail can take more faults than the challenge allows.
+        self.grade_correct_fix(spec, run_count, exhaustion_failure)
     }
 
     /// If the challenge has a crash, the player must not pass by removing it, or by moving it to a harmless moment.
-    fn keeps_given_crash(&self, fix: &RunSpec) -> bool {
+    fn keeps_crash_of_challenge(&self, fix: &RunSpec) -> bool {
         let Some(given) = &self.spec.settings().strategy.crash else { return true };
         let Some(submitted) = &fix.settings().strategy.crash else { return false };
         submitted.at == given.at && submitted.resume_after == given.resume_after
@@ -163,7 +166,7 @@ impl ChallengeSpec {
     /// long the harness may resend a pinned key.
     ///
     /// For example, keys are kept for 24 h, and the player chooses 24 h instead of 23 h. A slow resend could then
-    /// arrive after the expiry. The simulated runs miss that duplicate if the challenge forbids late requests.
+    /// arrive after the expiry. This needs its own check, because a challenge may forbid the moves that show it.
     fn lacks_margin_by_choice(&self, spec: &RunSpec) -> bool {
         let Some(longest_safe) = lifetime::longest_safe_resend_period(spec) else { return false };
         let offers_safe_lifetime = self.rules.key_lifetimes.iter().any(|offered| *offered <= longest_safe);
@@ -248,10 +251,10 @@ impl ChallengeSpec {
             self.rules.forbidden_faults.iter().map(|excluded| excluded.name_in_untested_list().to_owned()).collect();
         let bounds = self.search_bounds();
 
-        // The moves have tested the optional circumstances, and the extra runs have tested the fix without adding them.
-        let tested_by_moves = self.in_circumstances(fix, &self.rules.offered_circumstances);
+        // Every optional circumstance counts as tested, because the moves have tried it.
+        let fix_with_all_circumstances = self.in_circumstances(fix, &self.rules.offered_circumstances);
         let extra_runs = ExtraRuns::for_challenge(fix, &bounds);
-        hazards.push(coverage::untested_in_brief(&tested_by_moves, &bounds, &extra_runs));
+        hazards.push(coverage::untested_in_brief(&fix_with_all_circumstances, &bounds, &extra_runs));
         hazards.join(", ")
     }
 }

@@ -3,8 +3,6 @@
 //! For example, a policy that sends once and then asks a person never charges twice. But a pinned key with retries is
 //! better, because it asks a person less often. This file gives a policy its [`Score`], and lists the *standard
 //! policies* that the player's policy is compared with.
-//!
-//! A challenge that an earlier release could have read must keep its grades, so two rules here have a *legacy* case.
 
 use crate::challenge::Score;
 use crate::challenge::spec::ChallengeSpec;
@@ -14,17 +12,20 @@ use crate::search::bounds::{Bounds, Delays};
 use crate::search::fix::{SweepUntil, candidates};
 
 impl ChallengeSpec {
-    /// Simulates the candidate under every allowed combination of circumstances and faults. Counts the runs in
-    /// which it asks a person (`escalations`). `cost` is the most calls in a run without an added circumstance.
+    /// Simulates the candidate under every combination of circumstances and faults that the challenge allows.
+    ///
+    /// - `escalations` is the number of runs in which the candidate asks a person.
+    /// - `cost` is the most calls that it makes in one run. Runs with an added circumstance do not count here.
     pub(in crate::challenge) fn score(&self, candidate: &RunSpec) -> Score {
         let mut score = Score { escalations: 0, cost: 0 };
-        for added in self.circumstance_sets() {
-            let run = self.in_circumstances(candidate, &added);
-            let bounds =
-                Bounds { delays: self.scoring_delays(), ..self.bounds_for(&run, &added, self.rules.move_limit) };
+        for added_circumstances in self.circumstance_sets() {
+            let run = self.in_circumstances(candidate, &added_circumstances);
+            let allowed_faults = self.bounds_for(&run, &added_circumstances, self.rules.move_limit);
+            let bounds = Bounds { delays: self.scoring_delays(), ..allowed_faults };
             let result = self.simulate_plans(&run, &bounds, SweepUntil::LastPlan);
+
             score.escalations += result.escalations;
-            if added.is_empty() {
+            if added_circumstances.is_empty() {
                 let most_calls_in_a_run = result.calls;
                 score.cost = most_calls_in_a_run;
             }
@@ -34,41 +35,46 @@ impl ChallengeSpec {
 
     /// How long a delayed message takes in the runs that are scored.
     fn scoring_delays(&self) -> Delays {
-        if self.has_legacy_rules() {
-            // Try every delay that changes the order of events.
-            return Delays::Critical;
+        if self.rules.offers_circumstances_or_lifetimes() {
+            // Every policy gets the same delay, so that their scores are comparable.
+            let timeout = self.spec.base_scenario().strategy.timeout;
+            let three_timeouts = timeout.scaled_and_rounded(3, /* denominator */ 1);
+            Delays::Listed(vec![three_timeouts])
+        } else {
+            // Try every delay that changes the order of events, as earlier releases did. This is less fair, because a
+            // policy with more timers is simulated more often. But existing challenges must keep their grades.
+            Delays::Critical
         }
-        // One fixed delay is fairer. With `Critical`, a policy with more timers gets more runs to ask a person in.
-        let three_timeouts = self.spec.base_scenario().strategy.timeout.scaled_and_rounded(3, 1);
-        Delays::Listed(vec![three_timeouts])
-    }
-
-    const fn has_legacy_rules(&self) -> bool {
-        !self.rules.offers_circumstances_or_lifetimes()
     }
 
     /// The challenge's own strategy, varied with each usual key, lookup and number of attempts. A variant with a pinned
     /// key is also listed once for each key lifetime that the player can choose.
     pub(in crate::challenge) fn standard_policies(&self) -> Vec<RunSpec> {
         let initial_run = self.initial_run();
-        // Earlier releases could not pin a key, so a legacy challenge is compared with unpinned variants. Besides
-        // legacy rules, it must have a *bare scenario*, with no circumstance and no pinned or hashed key. A
-        // circumstance such as a rewording can make a pinned key necessary.
-        let is_legacy_challenge = self.has_legacy_rules() && initial_run.is_bare_scenario();
+        let may_pin_keys = self.may_pin_standard_policies(&initial_run);
 
         let mut specs = Vec::new();
         for strategy in candidates(initial_run.base_scenario()) {
             let unpinned = initial_run.edited(|parts| parts.set_policy(Policy::from_strategy(strategy)));
-            // `with_pinned_key` changes only a variant whose key is `PerIntent`.
-            let spec = if is_legacy_challenge { unpinned } else { unpinned.with_pinned_key() };
+            // Pinning affects only a `PerIntent` key. For example, a variant without a key stays as it is.
+            let spec = if may_pin_keys { unpinned.with_pinned_key() } else { unpinned };
             specs.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&spec, *lifetime)));
             specs.push(spec);
         }
         specs
     }
+
+    /// Earlier releases could not pin a key, and their challenges must keep their grades. So the standard policies pin
+    /// their keys only if the challenge uses a feature that those releases lacked.
+    const fn may_pin_standard_policies(&self, initial_run: &RunSpec) -> bool {
+        let rules_use_newer_feature = self.rules.offers_circumstances_or_lifetimes();
+        // A bare scenario has no circumstance, and no pinned or hashed key.
+        let run_uses_newer_feature = !initial_run.is_bare_scenario();
+        rules_use_newer_feature || run_uses_newer_feature
+    }
 }
 
-/// `None` if the key is not pinned.
+/// A copy of `spec` that resends its pinned key for at most `key_lifetime`. `None` if the key is not pinned.
 fn with_lifetime(spec: &RunSpec, key_lifetime: SimDuration) -> Option<RunSpec> {
     let mut options = spec.key_source().pin_options()?.clone();
     options.key_lifetime = key_lifetime;

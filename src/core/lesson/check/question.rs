@@ -5,7 +5,7 @@
 //! playback waits for the speaker.
 
 use super::stop::PlayingPage;
-use super::{Resolver, RunIndex};
+use super::{ErrorReported, Resolver, RunIndex};
 use crate::lesson::BeatStaging;
 use crate::lesson::form::{Question, ScreenName};
 use crate::lesson::{Choice, ResolvedQuestion, limits};
@@ -51,7 +51,7 @@ impl Resolver {
     }
 
     /// Finds the run that the answer page plays, and the time at which it ends. How to present that page goes into
-    /// `staging`. Returns `None` after a reported error. `asked_at` is `None` if the question's own time was invalid.
+    /// `staging`. `asked_at` is `None` if the question's own time was invalid.
     pub(super) fn resolve_question(
         &mut self,
         beat_path: &str,
@@ -59,7 +59,7 @@ impl Resolver {
         question_run: RunIndex,
         asked_at: Option<Time>,
         staging: &mut BeatStaging,
-    ) -> Option<ResolvedQuestion> {
+    ) -> Result<ResolvedQuestion, ErrorReported> {
         let Question { ask, options, reveal } = question;
         let path = format!("{beat_path}.question.reveal");
 
@@ -69,7 +69,7 @@ impl Resolver {
         self.check_versus_run(&path, reveal.versus.as_ref(), run);
 
         // The answer must not turn the clock back. A separate run has its own clock, so any time is valid there.
-        let answer_ends_at = self.resolve_time(format!("{path}.at"), reveal.at, run)?;
+        let answer_ends_at = self.resolve_time(format!("{path}.at"), reveal.at, run).ok_or(ErrorReported)?;
         if separate_run.is_none()
             && let Some(asked_at) = asked_at
             && answer_ends_at < asked_at
@@ -83,9 +83,9 @@ impl Resolver {
             staging.answer.stop = self.resolve_stop(&path, stop, page);
         }
 
-        Some(ResolvedQuestion {
+        Ok(ResolvedQuestion {
             // If no option is right, `check_options` reports the error.
-            right: options.iter().position(|option| option.right)?,
+            right: options.iter().position(|option| option.right).ok_or(ErrorReported)?,
             ask,
             options,
             reveal_run: staging.answer_run.as_ref().map(RunSpec::to_scenario),

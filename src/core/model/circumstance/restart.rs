@@ -6,7 +6,7 @@
 //! |---|---|
 //! | None | 3 s to 8 s |
 //! | 5 s to 20 s | 3 s to 20 s, because crashes that overlap are merged |
-//! | 60 s to 70 s | Unchanged. The simulator schedules an *additional restart*. |
+//! | 60 s to 70 s | 60 s to 70 s. The simulator schedules 3 s to 8 s separately, as an *additional restart*. |
 //!
 //! `Scenario::strategy` belongs to the first agent. An agent in `Scenario::others` whose `strategy` is `None`
 //! *inherits* that strategy, and so crashes whenever the first agent does.
@@ -28,16 +28,14 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
         }
 
         let should_restart = all_agents && other.starts_at <= restart.at;
-        let inherits_strategy = other.strategy.is_none();
-        if inherits_strategy && !should_restart {
-            // The first agent's strategy gets the restart below. To spare this agent, give it a copy from before that.
+        if let Some(strategy_from_circumstance) = &mut other.strategy {
+            // A circumstance, such as a second worker, has added this agent with a strategy of its own.
+            if should_restart {
+                add_restart(strategy_from_circumstance, restart);
+            }
+        } else if !should_restart {
+            // This agent would inherit the restart. To spare it, give it a copy of the strategy without the restart.
             other.strategy = Some(scenario.strategy.clone());
-        }
-
-        // An agent that a circumstance has added, such as a second worker, can have a separate strategy. It then
-        // inherits nothing, so it needs the restart in that strategy.
-        if should_restart && let Some(separate_strategy) = &mut other.strategy {
-            add_restart(separate_strategy, restart);
         }
     }
 
@@ -53,7 +51,7 @@ fn add_restart(strategy: &mut Strategy, restart: &Crash) {
     match &mut strategy.crash {
         None => strategy.crash = Some(added),
         Some(existing) if existing.overlaps(&added) => *existing = existing.merged(&added),
-        // The strategy already has a crash at another time. `additional_restart_of` handles this case.
+        // The strategy already has a crash at another time. So the restart becomes an additional restart.
         Some(_) => {}
     }
 }

@@ -103,10 +103,10 @@ impl SpecFile {
 
         // The keys come last, because a preset's pinned key depends on the circumstances. If `model-rewords` gives a
         // retry another `description`, that argument is left out of `material`, the arguments that must not change.
-        parts.set_key_of(0, self.strategy.key_source_in(&parts));
+        parts.set_key_source_of(0, self.strategy.key_source_in(&parts));
         for (agent, other) in (1..Scenario::AGENTS_MAX).zip(&self.others) {
             if let Some(strategy) = &other.strategy {
-                parts.set_key_of(agent, strategy.key_source_in(&parts));
+                parts.set_key_source_of(agent, strategy.key_source_in(&parts));
             }
         }
 

@@ -5,26 +5,19 @@
 //!
 //! Four kinds of key are easy to confuse, because each stays the same if a retry repeats its call exactly:
 //!
-//! | [`KeySource`] | A reworded retry sends | Another operation with equal arguments gets |
+//! | [`KeySource`] | The key is | A reworded retry sends |
 //! |---|---|---|
-//! | `Pinned` | The saved key and the saved arguments | Its own key |
-//! | `Hashed` | A new key | The same key |
-//! | `HashedWithId` | A new key | Its own key |
-//! | `PerIntent` | The same key, if the file says so (see below) | Its own key |
-//!
-//! A file writes both of the last two as `"key": "per-intent"`. The strategy's setting `drift.keyFollows` says whether
-//! the key changes when the arguments do:
-//!
-//! - `true` selects `HashedWithId`.
-//! - `false` selects `PerIntent`, and a reworded retry sends the same key.
-//! - Without the setting, the source is also `PerIntent`, but the file does not say which key a reworded retry sends.
+//! | `Pinned` | Saved in a record, with the first arguments | The same key, and the first arguments |
+//! | `PerIntent` | The intent key of the first call's arguments | The same key, but the new arguments |
+//! | `HashedWithId` | The intent key of the current call's arguments | A new key |
+//! | `Hashed` | A hash of the current call, without the operation ID | A new key |
 
 use serde::{Deserialize, Serialize};
 
 use super::PinOptions;
 use crate::model::Strategy;
 
-/// How an agent makes its key. A file names it in its strategy, as in `"key": "per-attempt"`.
+/// How an agent makes its key. A scenario file names it in its strategy, as in `"key": "per-attempt"`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeySource {
@@ -32,19 +25,21 @@ pub enum KeySource {
     None,
     /// A new key for each attempt.
     PerAttempt,
-    /// The same intent key on every attempt. Unlike a pinned key, it is not saved in a record.
+    /// The intent key of the first call's arguments, on every attempt. The harness keeps no record.
     PerIntent,
     /// A key that the agent generates when it starts. If a restart loses the key, the agent generates another.
     PerRun,
     /// No key on the first attempt, and the intent key from the second on.
     AfterFirst,
-    /// A hash of the tool and the arguments of each call, without the operation ID.
+    /// A hash of the tool and the arguments of each call. Two operations with equal arguments get the same key.
     Hashed,
     /// A key that is saved in a record with the first arguments. Every retry resends both.
+    ///
+    /// A scenario file gives the options in separate fields, such as `keyLifetime`.
     Pinned(#[serde(skip)] PinOptions),
     /// The intent key, computed again from the arguments of each call.
     ///
-    /// This variant has no name of its own in a file.
+    /// A scenario file selects this with `"key": "per-intent"` and `"keyFollows": true` in the strategy's `drift`.
     #[serde(skip)]
     HashedWithId,
 }
@@ -67,12 +62,11 @@ impl KeySource {
 
     /// Whether it is known which key the harness sends after the model rewords its call. If not, a rewording cannot be
     /// simulated.
+    ///
+    /// Only `"key": "per-intent"` without a `drift` is ambiguous. It is read as `PerIntent`, but its author may have
+    /// meant `HashedWithId`. A `drift` settles that, because it must set `keyFollows` to true or false.
     pub fn is_known_after_rewording(&self, strategy: &Strategy) -> bool {
-        // `keyFollows` is a required field of `drift`.
-        let has_key_follows_setting = strategy.drift.is_some();
-        match self {
-            Self::PerIntent => has_key_follows_setting,
-            _ => true,
-        }
+        let is_ambiguous = *self == Self::PerIntent && strategy.drift.is_none();
+        !is_ambiguous
     }
 }

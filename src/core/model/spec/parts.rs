@@ -44,7 +44,7 @@ impl SpecParts {
 
     /// Replaces the first agent's key.
     pub fn set_key_source(&mut self, key: KeySource) {
-        self.set_key_of(0, key);
+        self.set_key_source_of(0, key);
     }
 
     /// Replaces the first agent's strategy and its key.
@@ -66,16 +66,15 @@ impl SpecParts {
 
     /// Calls `change` on the strategy and the key source of each agent that owns a policy.
     ///
-    /// To replace a pinned or hashed key, `change` must edit the [`KeySource`]. For any other key, it may edit
-    /// `strategy.key` instead.
+    /// To replace a key, `change` should edit the [`KeySource`], which works for every kind of key.
     pub(crate) fn change_policies(&mut self, mut change: impl FnMut(&mut Strategy, &mut KeySource)) {
         for agent in self.agents_with_own_policy() {
             let old_key = self.key_source_of(agent).clone();
             let mut key = old_key.clone();
             change(self.ensure_own_strategy(agent), &mut key);
-            // Do not write an unchanged source back, because that would undo an edit of `strategy.key`.
+            // Setting the source also writes to the strategy, which `change` may have edited. So do it only if needed.
             if key != old_key {
-                self.set_key_of(agent, key);
+                self.set_key_source_of(agent, key);
             }
         }
     }
@@ -115,13 +114,13 @@ impl SpecParts {
     }
 
     /// Replaces an agent's key. An agent that shared a policy owns a copy afterwards.
-    pub(super) fn set_key_of(&mut self, agent: usize, key: KeySource) {
+    pub(super) fn set_key_source_of(&mut self, agent: usize, key: KeySource) {
         // For a pinned or hashed key, this writes `per-intent` into the strategy.
         key.write_to_strategy(self.ensure_own_strategy(agent));
         self.store_or_clear_key(agent, key);
     }
 
-    /// Stores a hashed or pinned key. The strategy can express every other key, so the agent's entry is then cleared.
+    /// Clears the agent's entry if its strategy can express `key`. Otherwise, stores the key there.
     fn store_or_clear_key(&mut self, agent: usize, key: KeySource) {
         if key.is_expressible_in_strategy() {
             self.hashed_or_pinned_keys.remove(&agent);
@@ -143,18 +142,19 @@ impl SpecParts {
         })
     }
 
-    /// Call this after an edit of `base_scenario`, which may have replaced strategies or removed agents.
+    /// Makes the stored keys and `base_scenario` agree again, after an edit that replaced strategies or removed agents.
     ///
     /// For each pinned or hashed key, it sets the owner's `strategy.key` back to `per-intent`. If the agent no longer
     /// exists, or no longer owns a policy, the key is dropped.
     pub(super) fn reconcile_keys_with_scenario(&mut self) {
         for (agent, key) in std::mem::take(&mut self.hashed_or_pinned_keys) {
             if self.owns_policy(agent) {
-                self.set_key_of(agent, key);
+                self.set_key_source_of(agent, key);
             }
         }
     }
 
+    /// Whether `base_scenario` alone describes the whole run.
     pub(super) fn is_bare_scenario(&self) -> bool {
         self.circumstances.is_empty() && self.hashed_or_pinned_keys.is_empty()
     }

@@ -6,9 +6,6 @@
 //!
 //! A *schedule* can move an entry: `Every(3)` applies it to calls 3, 6 and so on. A fault can also be *armed*: chosen
 //! during the run, for the next call only.
-//!
-//! `LiveFaults` keeps two plans. With `Every(3)`, `simulator_plan` holds the entry once, and calls 3 and 6 both store
-//! its index. `shown_in_trace` is for the user, and has one entry for call 3 and another for call 6.
 
 use super::Live;
 use crate::model::draw::{self, Stream};
@@ -45,6 +42,8 @@ enum PlanStart {
     AfterCalls(u32),
 }
 
+/// Keeps one plan for the simulator, and another for the user. With `Every(3)`, `simulator_plan` holds the entry once,
+/// and calls 3 and 6 both refer to it by its index. `shown_in_trace` has one entry for call 3, and another for call 6.
 #[derive(Debug)]
 pub(super) struct LiveFaults {
     /// The scenario's entries, followed by the entries that were armed.
@@ -225,12 +224,12 @@ impl LiveFaults {
     fn rename_trace_fault(&mut self, armed: &Fault) {
         let shown = &mut self.shown_in_trace;
         let injects_something = !armed.plan.calls.is_empty();
-        match (injects_something, shown.plan.len()) {
-            // The armed fault describes the whole run: its entry is the only one, or there are no entries at all.
-            (true, 1) | (false, 0) => shown.name.clone_from(&armed.name),
-            (true, _) => shown.name = Text::new("several faults"),
-            // `none` was armed in a run that has other entries, so the name stays.
-            (false, _) => {}
+        let is_only_fault = injects_something && shown.plan.len() == 1;
+        let is_fault_free_run = !injects_something && shown.plan.is_empty();
+        if is_only_fault || is_fault_free_run {
+            shown.name.clone_from(&armed.name);
+        } else if injects_something {
+            shown.name = Text::new("several faults");
         }
     }
 
@@ -247,6 +246,7 @@ impl LiveFaults {
     }
 }
 
+/// A number from 0 to 1, which depends only on the seed and the call.
 fn random_fraction(seed: u32, call: u32) -> f64 {
     draw::share(draw::bits(u64::from(seed), Stream::CallFault, u64::from(call)))
 }

@@ -1,7 +1,7 @@
 //! Interns the keys, arguments and customers that clients send.
 //!
-//! The simulator compares numbers instead of text. The trace stores each key under a `KeyId`, and each set of arguments
-//! under an `ArgsId`. If a client sends the same value again, the interner returns the same id.
+//! The simulator compares numbers instead of text. The trace *learns* each new value: it stores a key under a `KeyId`,
+//! and a set of arguments under an `ArgsId`. If a client sends the same value again, the interner returns the same id.
 //!
 //! A lookup compares only some fields, such as the customer and the amount. Arguments that agree in those fields share
 //! a *look-alike id*. For example, two charges of $49.00 to `acme` with different descriptions have two `ArgsId`s, but
@@ -60,6 +60,7 @@ pub(super) struct Interner {
     latest_args: Option<ArgsId>,
     /// Look-alike ids, by the canonical form of the fields that a lookup compares.
     look_alikes: BTreeMap<String, u32>,
+    /// The id of each customer, by name.
     customers: BTreeMap<String, u32>,
     pub(super) keys: BTreeMap<String, KeyId>,
     /// The total size of all distinct arguments.
@@ -91,16 +92,16 @@ impl Interner {
 
     /// The id of a client's arguments. It is new only if no equal arguments are known.
     pub(super) fn intern_args(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
-        // Retries repeat the newest arguments, and comparing is far cheaper than canonicalising.
+        // A retry usually repeats the latest arguments. Comparing with those is far cheaper than building their JSON.
         if let Some(id) = self.latest_args.filter(|id| *trace.args(*id) == args) {
             return id;
         }
-        let id = self.intern_canonical_args(args, trace);
+        let id = self.intern_args_by_json(args, trace);
         self.latest_args = Some(id);
         id
     }
 
-    fn intern_canonical_args(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
+    fn intern_args_by_json(&mut self, args: Args, trace: &mut Trace) -> ArgsId {
         let canonical = key::canonical(&args.to_value());
         if let Some(id) = self.args.get(&canonical) {
             return *id;
@@ -116,9 +117,8 @@ impl Interner {
     ///
     /// Call this in the order of the ids, because each call appends one row to `args_classes`.
     pub(super) fn register_args(&mut self, args: &Args, id: ArgsId) {
-        // The service compares arguments by a number, `fingerprint`, which is normally just `id`. But the scenario's
-        // arguments were not interned, so two of its tasks can have equal arguments under the ids 0 and 1. Both then
-        // get the number 0.
+        // The service treats arguments as equal if they have the same `fingerprint`. Here that is not a hash, but the
+        // first id that these arguments got. If a scenario has equal arguments under the ids 0 and 1, both get 0.
         let ArgsId(first_equal_id) = *self.args.entry(key::canonical(&args.to_value())).or_insert(id);
         let look_alike = self.intern_look_alike(args);
         self.args_classes.learn(ArgsClass { look_alike, fingerprint: first_equal_id });
@@ -155,8 +155,8 @@ impl Interner {
             Query::Like(args, since) => {
                 let fields = self.canonical_lookup_fields(args);
                 let look_alike_id = self.look_alikes.get(&fields).copied().unwrap_or(UNKNOWN_ID);
-                // "Since time zero" means no limit. A limit of zero would exclude the charges from before the run,
-                // which have no commit time.
+                // A query since time zero must also find the charges from before the run. Those have no commit time,
+                // so only a query without `since` finds them.
                 let since = if *since == Time::ZERO { None } else { Some(*since) };
                 LookupQuery::LookAlike { look_alike_id, since }
             }

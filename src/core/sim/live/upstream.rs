@@ -6,7 +6,7 @@
 //! 1. `forward` queues `Outgoing::Work`, and the proxy sends the request to the upstream.
 //! 2. The proxy reports the request's effect to `commit_upstream`.
 //! 3. The proxy passes the response to `respond_upstream`, and the simulated network loses it.
-//! 4. The client disconnects. Nothing of its call is left, so `Live` queues `Outgoing::Over`.
+//! 4. The client disconnects. Nothing of its call is left, so `Outgoing::Over` tells the proxy to forget the call.
 //!
 //! The proxy sends every request as the first agent, `AgentId::default()`, so effects and responses go to that agent.
 
@@ -27,7 +27,7 @@ pub(super) struct Upstream {
     calls_by_request: BTreeMap<MessageId, u32>,
 }
 
-/// How the upstream responded to a request. The first three variants are successes, which differ in what they prove.
+/// How the upstream responded to a request. The first three variants are successes other than a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UpstreamOutcome {
     /// A success that is known to have had an effect. For example, the service's count of orders has grown.
@@ -78,14 +78,14 @@ impl Live {
     /// Forwards a request that has arrived, unless a fault intercepts it.
     pub(super) fn forward(&mut self, agent: AgentId, request: MessageId, call: u32) {
         let sent = self.sent_call(call);
-        let is_forwarded = self.run_step(call, |simulator| {
-            simulator.log_event(agent, EventKind::Arrived(request));
-            let outcome = simulator.planned_outcome(sent);
-            if simulator.reject_if_unavailable(agent, request, sent, outcome) {
+        let is_forwarded = self.run_step(call, |step| {
+            step.log_event(agent, EventKind::Arrived(request));
+            let outcome = step.planned_outcome(sent);
+            if step.reject_if_unavailable(agent, request, sent, outcome) {
                 return false;
             }
             if outcome == ServiceOutcome::ErrorBefore {
-                simulator.log_and_respond(agent, request, sent, SERVER_ERROR);
+                step.log_and_respond(agent, request, sent, SERVER_ERROR);
                 return false;
             }
             true
@@ -119,9 +119,10 @@ impl Live {
 
     fn commit_to_task(&mut self, request: MessageId, call: u32, task: TaskId, already_existed: bool) {
         let sent = self.sent_call(call);
-        // The journal, which writes the trace, copies this flag into the event that `commit` logs.
+        // The journal, which writes the trace, copies this flag into the event that `commit` logs. The flag needs no
+        // reset, because every upstream commit sets it here.
         self.journal.is_earlier_charge = already_existed;
-        self.run_step_for_task(call, task, |simulator| simulator.commit(AgentId::default(), request, sent));
+        self.run_step_for_task(call, task, |step| step.commit(AgentId::default(), request, sent));
 
         // Remember the new charge, so that a response or a later replay can name it.
         if let Some(entry) = self.journal.ledger.last() {
@@ -142,8 +143,8 @@ impl Live {
             _ => None,
         };
 
-        // In a trace, a replay without a charge means "the service stored the key, but never charged". Here, a missing
-        // charge only means that this run has not seen it. So such a replay is recorded as an ordinary success.
+        // Mark the response as a replay only if its charge is known. A trace would take a replay without a charge to
+        // mean "the service stored the key, but never charged".
         let replayed = outcome == UpstreamOutcome::Replayed && charge.is_some();
         self.send_upstream_response(request, call, outcome.response(charge, replayed))
     }
@@ -152,17 +153,17 @@ impl Live {
     pub(super) fn send_upstream_response(&mut self, request: MessageId, call: u32, response: Response) -> bool {
         let agent = AgentId::default();
         let sent = self.sent_call(call);
-        let is_sent = self.run_step(call, |simulator| match simulator.planned_outcome(sent) {
+        let is_sent = self.run_step(call, |step| match step.planned_outcome(sent) {
             ServiceOutcome::Crash => {
-                simulator.log_event(agent, EventKind::ServiceCrashed { request, key_recorded: false });
+                step.log_event(agent, EventKind::ServiceCrashed { request, key_recorded: false });
                 false
             }
             ServiceOutcome::ErrorAfter => {
-                simulator.log_and_respond(agent, request, sent, SERVER_ERROR);
+                step.log_and_respond(agent, request, sent, SERVER_ERROR);
                 false
             }
             _ => {
-                simulator.log_and_respond(agent, request, sent, response);
+                step.log_and_respond(agent, request, sent, response);
                 true
             }
         });
@@ -203,10 +204,10 @@ impl Live {
     }
 }
 
-/// The simulated network and service, as `Live::run_step` lends them out. The `Journal` gets their events.
-type StepSimulator<'a> = Run<'a, Journal>;
+/// The simulated network and service, during one call of `Live::run_step`. The `Journal` gets their events.
+type Step<'a> = Run<'a, Journal>;
 
-impl StepSimulator<'_> {
+impl Step<'_> {
     /// Logs the failure, refusal or replay that a response shows, and sends the response.
     fn log_and_respond(&mut self, agent: AgentId, request: MessageId, sent: SentCall, response: Response) {
         match response {

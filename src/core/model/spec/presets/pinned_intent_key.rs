@@ -29,7 +29,7 @@ impl SpecParts {
         for agent in self.agents_with_own_policy() {
             let lacks_record = *self.key_source_of(agent) == KeySource::PerIntent;
             if lacks_record && is_pinned_intent_key(self.strategy_of(agent)) {
-                self.set_key_of(agent, KeySource::Pinned(PinOptions::recommended_for(self)));
+                self.set_key_source_of(agent, KeySource::Pinned(PinOptions::recommended_for(self)));
             }
         }
     }

@@ -29,6 +29,7 @@ const UNCLEAR: &str = "A repeated response or a redirect does not show whether t
 /// How many new effects a request has had.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Effects {
+    /// The caller counted this many, or the response implies the number.
     Known(u32),
     /// The caller counts effects, but could not this time. A later count can still show them.
     CountFailed,
@@ -59,9 +60,8 @@ impl Live {
             }
         }
         let has_new_effect = matches!(effects, Effects::Known(1..));
-        // A replay shows that an earlier request had an effect. If that request was not part of this run, add its
-        // effect.
-        if !has_new_effect && outcome == UpstreamOutcome::Replayed && self.replays_unseen_effect(call) {
+        // If the service replays its response to a request from before this run, the ledger lacks the original effect.
+        if !has_new_effect && outcome == UpstreamOutcome::Replayed && self.original_predates_run(call) {
             let predates_run = true;
             self.commit_upstream(request, call, predates_run);
             self.warn("The service replayed an earlier response. The earlier effect is counted.");
@@ -71,12 +71,12 @@ impl Live {
         if caller_counts_effects && let Some(reason) = self.reason_for_late_effect(call, effects, outcome) {
             self.heuristics.add_candidate(Candidate { request, call, reason });
         }
-        // If the count grows while there is no candidate, the request that was answered last gets the effect.
+        // A late effect without any candidate is credited to the last answered request, which is now this one.
         self.heuristics.set_fallback(request, call);
 
         let charge = self.charge_for_response(call, effects, outcome);
-        let names_earlier_charge = !has_new_effect && charge.is_some();
-        self.send_upstream_response(request, call, outcome.response(charge, names_earlier_charge))
+        let is_shown_as_replay = !has_new_effect && charge.is_some();
+        self.send_upstream_response(request, call, outcome.response(charge, is_shown_as_replay))
     }
 
     /// The number of new effects, judged by the response alone. If that is in doubt, the verdict becomes unknown.
@@ -100,28 +100,25 @@ impl Live {
         Effects::InDoubt
     }
 
-    /// Why a request may have an effect that is not counted yet.
+    /// Why a request may still have a late effect. `None` if no such effect is expected.
     fn reason_for_late_effect(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<Reason> {
-        let has_new_effect = matches!(effects, Effects::Known(1..));
-        let has_charge_in_ledger = || self.own_or_replayed_charge(call, outcome).is_some();
-        // Nothing more is expected once the request's effect is in the ledger. A new effect is always there, unless the
-        // run had already ended, after which the ledger accepts nothing.
-        if has_new_effect && has_charge_in_ledger() {
-            return None;
-        }
+        let count_has_risen = matches!(effects, Effects::Known(1..));
+        let has_matching_charge = || self.own_or_replayed_charge(call, outcome).is_some();
 
-        let claims_new_effect =
-            matches!(outcome, UpstreamOutcome::Done | UpstreamOutcome::New | UpstreamOutcome::Unclear);
-        if claims_new_effect && has_charge_in_ledger() {
-            // A copy of the request, or an earlier request with its key, has a charge. The service may have replayed
-            // that charge, or made another that is not visible yet.
+        if count_has_risen && has_matching_charge() {
+            // This is the ordinary case: the effect was counted, and is in the ledger.
+            None
+        } else if outcome.is_success() && has_matching_charge() {
+            // For example, a retry succeeds under a key that has a charge already, and the count does not rise. The
+            // service may have replayed that charge, or made another that is not visible yet.
             Some(Reason::PossibleReplay)
         } else if effects == Effects::CountFailed {
             // Without a count, even a 500 may hide an effect.
             Some(Reason::CountUnavailable)
-        } else if claims_new_effect {
+        } else if outcome.is_success() {
             Some(Reason::SuccessWithoutEffect)
         } else {
+            // The response is an error, a rejection or a marked replay, so it promises no new effect.
             None
         }
     }
@@ -130,26 +127,26 @@ impl Live {
     fn charge_for_response(&self, call: u32, effects: Effects, outcome: UpstreamOutcome) -> Option<ChargeId> {
         match effects {
             Effects::InDoubt => None,
-            // The response is about a new effect. No count has shown that effect yet, so it has no charge to name.
+            // A `New` response cannot mean an earlier charge, and its own effect has not been counted yet.
             Effects::CountFailed | Effects::Known(0) if outcome == UpstreamOutcome::New => None,
             _ => self.own_or_replayed_charge(call, outcome),
         }
     }
 
-    /// The latest charge that this call made. If the response may be a replay, the charges of the calls that this one
-    /// repeats count too.
+    /// The latest charge that this call made, or that its response may replay. For example, a retry may replay the
+    /// charge of an earlier call with the same key.
     fn own_or_replayed_charge(&self, call: u32, outcome: UpstreamOutcome) -> Option<ChargeId> {
         let may_be_replay = outcome == UpstreamOutcome::Replayed || self.sent_call(call).key.is_some();
         let is_match = |entry: &&Entry| entry.call == call || (may_be_replay && self.is_repeat(call, entry.call));
         self.charges().iter().rev().find(is_match).map(|entry| entry.charge)
     }
 
-    /// Whether a replay refers to an effect that this run will never see, as when the key was first used before the
-    /// run.
-    fn replays_unseen_effect(&self, call: u32) -> bool {
+    /// Guesses whether the original of a replayed call was sent before this run. An original from this run would either
+    /// have a charge by now, or still be waiting for the upstream's response.
+    fn original_predates_run(&self, call: u32) -> bool {
         let original_has_charge = self.charges().iter().any(|entry| self.is_repeat(call, entry.call));
-        let is_original_at_upstream = || self.forwarded_calls().any(|other| self.is_repeat(call, other));
-        !original_has_charge && !is_original_at_upstream()
+        let original_is_waiting = || self.forwarded_calls().any(|other| self.is_repeat(call, other));
+        !original_has_charge && !original_is_waiting()
     }
 
     /// Whether two calls have the same key. If neither has a key, their arguments are compared instead.
