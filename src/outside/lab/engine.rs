@@ -2,14 +2,12 @@
 //!
 //! An endpoint, which is a mock or the proxy, passes a call to `Engine::submit`, and waits. The engine hands the call
 //! to [`Live`], the simulator that injects the faults. [`Engine::run_clock`] moves the simulator along with the wall
-//! clock, until it emits the response. Each run has its own ledger and trace, and a reset starts the next run.
-//!
-//! An MCP client may receive its response over a stream of events. If that stream breaks, the client can *resume* the
-//! call: it reconnects and gets the response, without sending the request again.
+//! clock, until it emits the response. Each run has its own ledger and trace. [`Engine::reset`] starts the next run.
 
 // The state of a run, and its calls from start to end.
 pub(super) mod call;
 mod ending;
+mod hooks;
 pub(super) mod key;
 mod masking;
 mod puts;
@@ -41,7 +39,7 @@ mod shortfall;
 
 mod deprecated;
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::StatusCode;
@@ -57,6 +55,7 @@ pub(super) use self::attempts::AttemptHandle;
 pub(super) use self::baseline::Baseline;
 use self::call::Call;
 pub use self::deprecated::aliases::*;
+pub use self::hooks::CallHooks;
 pub use self::invalid::InvalidRequests;
 pub(super) use self::judgement::{Judgement, NEVER_RETRIED, TRY_RESET, is_mock};
 pub(super) use self::puts::UrlWrite;
@@ -78,51 +77,22 @@ pub const EVENTS_KEPT: usize = 20_000;
 // A saved run needs lines for its events, keys and calls, and its reader accepts at most `LINES_MAX` lines.
 const _: () = assert!(EVENTS_KEPT + KEYS_MAX + CALLS_MAX < LINES_MAX, "a saved record must be readable");
 
-/// Connects one call to the endpoint that submitted it. The callbacks run under the engine's lock, so they must not
-/// call the engine.
-// The names of the fields are released. Within this crate, use the methods below, which have clearer names.
-#[derive(Default)]
-pub struct CallHooks {
-    /// The engine stores the call's ID here, before any callback runs. The endpoint needs the ID to cancel or resume
-    /// the call.
-    pub ticket: Arc<OnceLock<Ticket>>,
-    /// The *arrival hook* runs when the request reaches the service.
-    pub in_hand: Option<Box<dyn FnOnce() + Send>>,
-    /// The *stream closer* ends the event stream of a call that can be resumed. If a lost response would reset the
-    /// connection, the engine runs this callback instead, and leaves the call open.
-    pub cut: Option<Box<dyn FnOnce() + Send>>,
-    /// The *forwarder* sends the request upstream, once per delivery.
-    pub work: Option<Box<dyn Fn(Dispatch) + Send>>,
+/// A shared handle to the current run.
+#[derive(Clone)]
+pub struct Engine(Arc<Shared>);
+
+impl std::fmt::Debug for Engine {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Engine")
+    }
 }
 
-impl CallHooks {
-    pub(super) fn for_mock(
-        ticket: Arc<OnceLock<Ticket>>,
-        arrival_hook: Option<Box<dyn FnOnce() + Send>>,
-        stream_closer: Option<Box<dyn FnOnce() + Send>>,
-    ) -> Self {
-        Self { ticket, in_hand: arrival_hook, cut: stream_closer, work: None }
-    }
-
-    pub(super) fn for_proxy(forwarder: Box<dyn Fn(Dispatch) + Send>) -> Self {
-        Self { work: Some(forwarder), ..Self::default() }
-    }
-
-    const fn has_arrival_hook(&self) -> bool {
-        self.in_hand.is_some()
-    }
-
-    fn take_arrival_hook(&mut self) -> Option<Box<dyn FnOnce() + Send>> {
-        self.in_hand.take()
-    }
-
-    fn take_stream_closer(&mut self) -> Option<Box<dyn FnOnce() + Send>> {
-        self.cut.take()
-    }
-
-    fn take_forwarder(&mut self) -> Option<Box<dyn Fn(Dispatch) + Send>> {
-        self.work.take()
-    }
+struct Shared {
+    options: Options,
+    state: Mutex<EngineState>,
+    suite: Mutex<Suite>,
+    /// Wakes `run_clock` early, if an event is due before `EngineState::clock_wakes_at`.
+    rescheduled: Notify,
 }
 
 /// Identifies a call across runs.
@@ -168,24 +138,6 @@ pub type ChargeResponse = (Response, Option<Charge>);
 
 /// The number of matching charges and the first page of them. `None` if the service answered with an error.
 pub type LookupResponse = Option<(usize, Vec<Charge>)>;
-
-/// A shared handle to the current run.
-#[derive(Clone)]
-pub struct Engine(Arc<Shared>);
-
-impl std::fmt::Debug for Engine {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Engine")
-    }
-}
-
-struct Shared {
-    options: Options,
-    state: Mutex<EngineState>,
-    suite: Mutex<Suite>,
-    /// Wakes `run_clock` early, if an event is due before `EngineState::clock_wakes_at`.
-    rescheduled: Notify,
-}
 
 impl Engine {
     /// An engine with default options. Its clock starts at the first request.
@@ -271,7 +223,8 @@ impl Engine {
         Ok(response.await.ok())
     }
 
-    /// Resends a call's lost response, if there is one, to a client that has resumed.
+    /// Resends a call's lost response, if there is one. An MCP client asks for this when it reconnects after its stream
+    /// of events has broken.
     pub fn resend_response(&self, Ticket { run, call }: Ticket) {
         self.update_if_current_run(run, |state| state.simulator.resend_response(call));
     }
@@ -305,16 +258,15 @@ impl Engine {
     /// Records the client's reported status.
     pub fn report(&self, report: Report) {
         self.update(|state| {
-            // This flag matters only after a delay. Suppose that a fault delays a request by 90 s, and the client polls
-            // for its effect for up to 120 s. The request then arrives before the report, so the client never has to
-            // decide whether to resend, and the run tests too little.
-            let is_request_in_flight = state.simulator.last_request_due().is_some();
-            state.current_run.had_all_requests_arrived_at_report = !is_request_in_flight;
+            // Record whether every request has reached the service by now. If a delayed request has, the client may
+            // simply have waited for it, and the lab can warn that no retry was tested.
+            state.current_run.had_all_requests_arrived_at_report = state.simulator.last_request_due().is_none();
             state.simulator.report(AgentId::default(), report);
         });
     }
 
-    /// Injects a fault into the next call. If the fault's plan covers several calls, only its first entry is used.
+    /// *Arms* a fault, which means that the next call will get it. If the fault's plan covers several calls, only its
+    /// first entry is used.
     pub fn arm(&self, fault: &Fault) {
         let mut state = self.lock();
         let fault = scale::fault(fault.clone(), state.setup.time_scale);
@@ -344,16 +296,16 @@ impl Engine {
     /// Starts a new run in which no fault is injected.
     pub(crate) fn reset_without_fault(&self) {
         let mut setup = Setup::clone(&self.setup());
-        // The first preset is `none`.
-        setup.scenario.fault = Fault::presets()[0].clone();
+        let [no_fault, ..] = Fault::presets();
+        setup.scenario.fault = no_fault;
         // Cancel any recurring schedule, such as a fault on every third call.
         setup.when = FaultSchedule::AsPlanned;
         self.disarm();
         self.reset(Some(setup));
     }
 
-    /// Makes the lab check this run for missing writes, if an earlier run had a write. Call this when starting the
-    /// client's command.
+    /// Call this when starting the client's command. If the client sent a write in an earlier run, the lab will check
+    /// that it does so in this run too.
     ///
     /// A client may remember that it placed its order in an earlier run, and not send the order again. The new run
     /// would then test nothing.
@@ -406,6 +358,7 @@ impl Engine {
     /// Replaces the wall clock with a manual one set to `at`, and processes the events due by then.
     pub fn set_time(&self, at: Time) {
         self.lock().manual_time = Some(at);
+        // `update` processes the due events, even if there is nothing to change.
         self.update(|_| ());
     }
 
@@ -414,7 +367,7 @@ impl Engine {
         loop {
             let wait = self.update(|state| {
                 state.clock_wakes_at = state.simulator.next_wake();
-                // The clock truncates to milliseconds, so wake at the end of the one that is due.
+                // The run's clock counts only whole milliseconds. Wait 1 ms longer, so that the event is surely due.
                 state.clock_wakes_at.map(|at| Duration::from_millis(at.since(state.simulator.now()).as_ms() + 1))
             });
             let rescheduled = self.0.rescheduled.notified();

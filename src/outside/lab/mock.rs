@@ -13,14 +13,17 @@ use std::io;
 use std::sync::Arc;
 
 use hyper::body::Incoming;
-use hyper::{Method, Request, Response};
+use hyper::{HeaderMap, Method, Request, Response};
+use retryscope_core::model::task::Args;
+use retryscope_core::trace;
 
 use self::any_path::AnyPathMock;
 use self::api::{RequestPurpose, record_rejected_post};
+use self::identity::{Payer, charge_call};
 pub(super) use self::json_api::REPORT_PATH;
 use self::mcp::server::McpServer;
 use self::stripe::StripeMock;
-use super::engine::Engine;
+use super::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeResponse, Engine};
 use super::error_format::ErrorFormat;
 use crate::http::{self, ApiError, BODY_BYTES_MAX, BufferedResponse, Reply, into_reply, reset};
 
@@ -91,4 +94,21 @@ fn payment_form() -> BufferedResponse {
     let mut response = Response::new(PAYMENT_FORM.into());
     http::set_header(&mut response, "content-type", "text/html; charset=utf-8");
     response
+}
+
+impl Engine {
+    /// Requests a charge directly, without HTTP, and waits for the response.
+    ///
+    /// Returns `Ok(None)` if a fault resets the connection. Returns an error if the run accepts no more requests,
+    /// because it is ending or has reached a size limit. Dropping the future records a client disconnect.
+    pub async fn charge(&self, key: Option<&str>, args: Args, hooks: CallHooks) -> CallResult<ChargeResponse> {
+        let call = charge_call(self, &HeaderMap::new(), &Payer::from_args(&args), key.map(str::to_owned), args);
+        match self.submit(call, hooks).await {
+            Ok(CallEnd::Responded { response, charge }) => Ok(Some((response, charge))),
+            Ok(CallEnd::ResetConnection) => Ok(None),
+            Err(CallError::Full(run_is_full)) => Err(run_is_full),
+            // To the client, a gateway's 502 is a response like any other server error.
+            Err(CallError::Gateway(_)) => Ok(Some((trace::Response::Error { replayed: false }, None))),
+        }
+    }
 }

@@ -20,10 +20,9 @@ pub(super) const REPLAY_RETRIES: usize = 3;
 
 /// The moments at which `disconnect` hangs up and retries at once, in percent of the response time. If a response
 /// takes 200 ms, 10 means a hang-up after 20 ms.
-///
-/// `Retry-After` may make the check stop after the first two moments, so those two are far apart.
 pub(super) const HANG_UP_PERCENTS_RETRIED_AT_ONCE: [Percent; 5] = [10, 70, 0, 40, 90];
-/// `disconnect` skips the rest of the list above once `Retry-After` has made it wait this many times.
+/// `disconnect` skips the rest of the list above once `Retry-After` has made it wait this many times. That is why the
+/// first two moments in the list are far apart.
 pub(super) const DISCONNECT_WAITS_MAX: usize = 2;
 /// The moments at which `disconnect` hangs up, and retries only after the handler has ended. They are closer together
 /// towards 100 %, because handlers commit near their end.
@@ -72,7 +71,7 @@ pub enum Check {
 /// How many waits of each kind a check typically takes against a correct service, for the estimate of the time left.
 pub(super) struct TimeCost {
     pub(super) round_trips: u32,
-    pub(super) waits_for_count: u32,
+    pub(super) count_waits: u32,
 }
 
 impl Check {
@@ -103,6 +102,32 @@ impl Check {
         }
     }
 
+    /// The requests in words, for `--dry-run`.
+    pub(super) fn describe_requests(self) -> String {
+        let text = match self {
+            Self::Replay => &format!("a request, then {REPLAY_RETRIES} retries"),
+            Self::Concurrent => &format!(
+                "{CONCURRENT_ROUNDS} rounds of {COPIES_PER_ROUND} simultaneous copies, each followed by a retry"
+            ),
+            Self::Disconnect => &format!("{DISCONNECTS} abandoned requests, each with a retry"),
+            Self::ChangedBody => "a request, then --other-data with the same key and with a new key",
+            Self::NewKey => "one payload under two keys",
+            Self::VolatileHeaders => "a request, then a retry with new tracing headers",
+            Self::MissingKey => "a request without a key, then any --other-data without and with a key",
+            Self::UserScope => "a request, then --other-user with the same key and with a new key",
+            Self::RouteScope => "a request, then --other-url with the same key and with a new key",
+            Self::AfterError => "--failing-data, then a retry",
+            Self::Retention => "a request, then a retry after --retention",
+            Self::Restart => "a request, then a retry after --restart-command",
+            Self::ReorderedJson => "a request, then a retry with its JSON members reordered",
+            Self::SecondInstance => {
+                &format!("a retry at --second-url, and {SECOND_INSTANCE_ROUNDS} rounds of copies to both")
+            }
+            Self::History => &format!("{OPERATION_COUNT} interleaved operations, then a retry of each"),
+        };
+        text.to_owned()
+    }
+
     /// An upper bound for the requests that [`Self::describe_requests`] lists.
     pub(super) const fn requests_max(self) -> usize {
         const REQUEST: usize = 1;
@@ -128,40 +153,14 @@ impl Check {
 
     pub(super) const fn typical_cost(self) -> TimeCost {
         match self {
-            Self::Concurrent => TimeCost { round_trips: 10, waits_for_count: 12 },
-            Self::Disconnect => TimeCost { round_trips: 32, waits_for_count: 18 },
-            Self::History => TimeCost { round_trips: 9, waits_for_count: 2 },
-            Self::SecondInstance => TimeCost { round_trips: 6, waits_for_count: 6 },
-            Self::UserScope | Self::RouteScope => TimeCost { round_trips: 3, waits_for_count: 3 },
-            Self::NewKey | Self::ChangedBody | Self::AfterError => TimeCost { round_trips: 2, waits_for_count: 2 },
-            _ => TimeCost { round_trips: 1, waits_for_count: 1 },
+            Self::Concurrent => TimeCost { round_trips: 10, count_waits: 12 },
+            Self::Disconnect => TimeCost { round_trips: 32, count_waits: 18 },
+            Self::History => TimeCost { round_trips: 9, count_waits: 2 },
+            Self::SecondInstance => TimeCost { round_trips: 6, count_waits: 6 },
+            Self::UserScope | Self::RouteScope => TimeCost { round_trips: 3, count_waits: 3 },
+            Self::NewKey | Self::ChangedBody | Self::AfterError => TimeCost { round_trips: 2, count_waits: 2 },
+            _ => TimeCost { round_trips: 1, count_waits: 1 },
         }
-    }
-
-    /// The requests in words, for `--dry-run`.
-    pub(super) fn describe_requests(self) -> String {
-        let text = match self {
-            Self::Replay => &format!("a request, then {REPLAY_RETRIES} retries"),
-            Self::Concurrent => &format!(
-                "{CONCURRENT_ROUNDS} rounds of {COPIES_PER_ROUND} simultaneous copies, each followed by a retry"
-            ),
-            Self::Disconnect => &format!("{DISCONNECTS} abandoned requests, each with a retry"),
-            Self::ChangedBody => "a request, then --other-data with the same key and with a new key",
-            Self::NewKey => "one payload under two keys",
-            Self::VolatileHeaders => "a request, then a retry with new tracing headers",
-            Self::MissingKey => "a request without a key, then any --other-data without and with a key",
-            Self::UserScope => "a request, then --other-user with the same key and with a new key",
-            Self::RouteScope => "a request, then --other-url with the same key and with a new key",
-            Self::AfterError => "--failing-data, then a retry",
-            Self::Retention => "a request, then a retry after --retention",
-            Self::Restart => "a request, then a retry after --restart-command",
-            Self::ReorderedJson => "a request, then a retry with its JSON members reordered",
-            Self::SecondInstance => {
-                &format!("a retry at --second-url, and {SECOND_INSTANCE_ROUNDS} rounds of copies to both")
-            }
-            Self::History => &format!("{OPERATION_COUNT} interleaved operations, then a retry of each"),
-        };
-        text.to_owned()
     }
 }
 

@@ -40,6 +40,8 @@ pub(super) struct FieldFingerprints(BTreeMap<String, Fingerprint>);
 
 /// The path of `7` in `{"id": 7}`.
 const TOP_LEVEL_ID_PATH: &str = "/id#0";
+/// How the path of an `id` ends at any depth, as in `/order/id#0`.
+const ID_PATH_SUFFIX: &str = "/id#0";
 
 impl FieldFingerprints {
     pub(super) fn new(body: &Value, location: Option<&str>) -> Self {
@@ -146,10 +148,9 @@ impl ResponseComparison {
         let retry_changes_object_id = neighbours(repeated).any(|(one, next)| one.has_different_object_id(next));
 
         // If a retry changes the object id but keeps a distinguishing field, the id belongs to the response and not to
-        // the order. For example, `/receipts/a` becomes `/receipts/b`, while `order_number` stays 7. By
-        // definition, a retry keeps every distinguishing field.
-        let retry_keeps_distinguishing_field = !distinguishing.is_empty();
-        let object_id_is_per_response = retry_changes_object_id && retry_keeps_distinguishing_field;
+        // the order. For example, `/receipts/a` becomes `/receipts/b`, while `order_number` stays 7.
+        let has_distinguishing_field = !distinguishing.is_empty();
+        let object_id_is_per_response = retry_changes_object_id && has_distinguishing_field;
         Self { distinguishing, changed_by_retry, has_unique_object_ids, object_id_is_per_response }
     }
 
@@ -175,12 +176,14 @@ impl ResponseComparison {
         match (some_agree, some_differ) {
             // Both responses have order 7 and invoice 70.
             (true, false) => ResultRelation::ProbablySame,
-            // Order 7 with invoice 70, and order 8 with invoice 80. Only a shared object id outweighs that difference.
+            // Order 7 with invoice 70, and order 8 with invoice 80. These are two orders, unless they share an object
+            // id.
             (false, true) => match self.compare_object_ids(one, other) {
                 ResultRelation::ProbablySame => ResultRelation::ProbablySame,
                 ResultRelation::Different | ResultRelation::Unclear => ResultRelation::Different,
             },
-            // Order 7 with invoice 70, and order 7 with invoice 80. The object id breaks the tie if it names the order.
+            // Order 7 with invoice 70, and order 7 with invoice 80. The object id breaks the tie. But if that id only
+            // names the response, not even two equal ids are trusted here.
             (true, true) => {
                 if self.object_id_is_per_response {
                     ResultRelation::Unclear
@@ -196,7 +199,7 @@ impl ResponseComparison {
     /// Whether a nested `id` distinguishes the orders, as in `{"id": "msg_2", "order": {"id": 7}}`. The top-level `id`
     /// may then belong to the message, so a change in it proves nothing.
     fn has_nested_order_id(&self) -> bool {
-        self.distinguishing.iter().any(|path| path.ends_with(TOP_LEVEL_ID_PATH) && path != TOP_LEVEL_ID_PATH)
+        self.distinguishing.iter().any(|path| path.ends_with(ID_PATH_SUFFIX) && path != TOP_LEVEL_ID_PATH)
     }
 
     fn compare_object_ids(&self, one: &Reply, other: &Reply) -> ResultRelation {

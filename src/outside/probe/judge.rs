@@ -223,14 +223,14 @@ impl Judge<'_> {
     fn ensure_first_succeeded(&self) -> RuleResult<&Reply> {
         let first = self.trial.first();
         match first.success() {
-            None => Err(self.new_operation_failed_finding()),
+            None => Err(self.first_request_failed_finding()),
             Some(_) if self.counted_effects == Some(0) => Err(unknown(SUCCESS_NOT_COUNTED)),
             Some(reply) => Ok(reply),
         }
     }
 
-    /// The finding if a request with an unused key got no success, which leaves the trial nothing to test.
-    fn new_operation_failed_finding(&self) -> Finding {
+    /// The finding if the first request, whose key was unused, got no success, which leaves the trial nothing to test.
+    fn first_request_failed_finding(&self) -> Finding {
         Self::finding_for_failed_operation(self.trial.first())
     }
 

@@ -145,6 +145,7 @@ impl CheckResult {
             return reasons;
         }
 
+        // The reasons already include these unmet expectations. Replace them with one short reason.
         let wrong_counts = self.run.unmet_expectations();
         if !wrong_counts.is_empty() {
             reasons.retain(|reason| !wrong_counts.iter().any(|wrong_count| wrong_count == reason));
@@ -244,6 +245,7 @@ fn add_run_and_fix(report: &mut Outline, run: &Trace) {
     let changes = Changes::to_pass_safety_check(spec);
     let mut remarks = vec![fix::sufficiency_remark(&changes, spec)];
     remarks.extend(needed_expectation(&changes, run));
+    // This also returns whether the client itself needs a fix.
     let client_fix = fix::add_changes(report, &changes, remarks);
     if client_fix == ClientFix::Needed {
         let shown_only_with_details = "the material arguments, and a remedy for MCP clients";

@@ -13,8 +13,8 @@
 //! | `UNKNOWN` | No run has failed, but the search is incomplete. | The counts so far |
 //! | `pass` | Otherwise | The counts, which are labelled as a *certificate* |
 //!
-//! The second row applies by default. It does not apply if the user forbids less than the default, as with
-//! `--forbid duplicate`. That user asks only about duplicates, and not whether the client works.
+//! The second row applies if both duplicates and false successes are forbidden, as they are by default. A user who
+//! passes only `--forbid duplicate` is not asking whether the client works.
 
 use retryscope_core::internal::assumption::{Assumptions, PERSON_MUST_WAIT_SENTENCE, describe_harm};
 use retryscope_core::internal::coverage::{
@@ -172,8 +172,8 @@ fn failure_kind(failure: &Failure) -> FailureKind {
     if is_wrong(failure.counterexample.kind) {
         FailureKind::DuplicateOrFalseReport
     } else if failure.trigger == Trigger::Witness {
-        // A witness is an extra run that breaks an assumption. Here, the assumption is that the service accepts the
-        // client's requests. The agent truthfully reports "failed", so the outcome was not caught as wrong above.
+        // Only one witness can fail without a duplicate or a false report: the run in which the service rejects every
+        // request, and the agent truthfully reports "failed".
         FailureKind::AlwaysRejected
     } else {
         FailureKind::ForbiddenButHonest

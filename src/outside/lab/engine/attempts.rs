@@ -5,6 +5,8 @@
 //! 3. Request 3 has every field of request 1, which makes it a *complete* retry, even if a value has changed. Request 2
 //!    was then probably another task. Its suspicion is cleared, unless there is proof such as a shared idempotency key.
 //! 4. Request 3 succeeds. Request 1 is now *resolved*, and no later request is compared with it.
+//!
+//! A suspicion that arises between steps 3 and 4 is cleared in the same way at step 4.
 
 mod entry;
 mod handle;
@@ -52,7 +54,8 @@ impl RecentAttempts {
     /// because the server has one thread, and submits each write as soon as it has read the body.
     pub(super) fn link_latest_to_call(&mut self, call: usize) {
         let Some(entry) = self.entries.last_mut() else { return };
-        // An MCP call has no entry, so the last entry may be an older HTTP request, which must be left alone.
+        // Link only a write that has just arrived. An MCP call has no entry, so in that case the last entry is an older
+        // HTTP request.
         let is_new_write = entry.is_write && !entry.is_resolved && entry.ending.is_none() && entry.call.is_none();
         if is_new_write {
             entry.call = Some(call);
@@ -85,17 +88,17 @@ impl RecentAttempts {
     /// Handles a request whose body broke off after `received_bytes`. It is suspected of being a defective retry if a
     /// failed write had the same method and path, and a longer body.
     fn check_unfinished_body(&mut self, request: &SentRequest, received_bytes: usize) {
-        let first = self
+        let first_attempt = self
             .entries
             .iter()
             .find(|entry| entry.awaits_retry() && entry.request.may_be_retried_on_same_route(request));
-        let Some(first) = first else { return };
-        let Some(defect) = first.request.unfinished_body_defect(received_bytes) else { return };
+        let Some(first_attempt) = first_attempt else { return };
+        let Some(defect) = first_attempt.request.unfinished_body_defect(received_bytes) else { return };
 
         // The unfinished request gets no entry, but the suspicion needs an ID for it.
         self.last_id += 1;
         self.suspicions.add(DefectSuspicion {
-            failed_request_id: first.id,
+            failed_request_id: first_attempt.id,
             retry_request_id: self.last_id,
             retry_call: None,
             defect,
@@ -124,20 +127,22 @@ impl RecentAttempts {
             .peekable();
         if failed.peek().is_some() {
             let request = SentRequest::new(head);
-            self.path_change = failed.find_map(|first| first.request.path_change(&request, hints));
+            self.path_change = failed.find_map(|first_attempt| first_attempt.request.path_change(&request, hints));
         }
     }
 
     /// Checks whether a request outside the routes under test may have repeated a write, and so caused a duplicate.
     ///
-    /// This needs less evidence than `check_path_change`, because it only raises a doubt about the number of effects.
+    /// `check_path_change` tells the user that the client made a mistake. This method only raises a doubt about the
+    /// number of effects, so it needs less evidence.
     fn unmatched_retry(&self, head: &Parts, hints: &TaskHints<'_>) -> Option<UnmatchedRetry> {
         // Include the unanswered writes, because the client may already have timed out on one of them.
         self.entries
             .iter()
             .filter(|entry| entry.awaits_retry() || (entry.is_write && entry.ending.is_none()))
             .filter_map(|entry| entry.request.retry_outside_tested_routes(head, hints))
-            // If several writes fit, prefer one whose key the request has not dropped (`false` sorts first).
+            // A request that lacks the key of a write may only be a lookup. If several writes fit, prefer one for which
+            // there is no such doubt.
             .min_by_key(|retry| retry.may_be_lookup)
     }
 
@@ -146,8 +151,8 @@ impl RecentAttempts {
         self.suspicions.revise_after_response(id, ending);
         if let Some(index) = self.entries.iter().position(|entry| entry.id == id) {
             self.entries[index].ending = Some(ending);
-            // After a timeout, the retry can arrive before the lab notices that the first attempt has failed. So
-            // compare this request with those that have arrived since.
+            // If this request has failed, look for its retry among the requests that have already arrived. After a
+            // timeout, the retry can arrive before the lab notices the failure.
             for later in index + 1..self.entries.len() {
                 // Check this each time, because a comparison can resolve the request.
                 if self.entries[index].awaits_retry() {
@@ -159,9 +164,9 @@ impl RecentAttempts {
         // A complete retry that succeeds resolves its first attempt. Any request that was suspected while this retry
         // was in flight was probably another task.
         if ending == AttemptEnding::Succeeded {
-            for first in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
-                first.is_resolved = true;
-                self.suspicions.clear_unless_certain(first.id);
+            for first_attempt in self.entries.iter_mut().filter(|entry| entry.complete_retry_ids.contains(&id)) {
+                first_attempt.is_resolved = true;
+                self.suspicions.clear_unless_certain(first_attempt.id);
             }
         }
         prune(&mut self.entries);

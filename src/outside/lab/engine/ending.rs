@@ -67,7 +67,7 @@ impl Engine {
         let run_number = self.run_number();
         match &self.lock().upstream {
             Some(upstream) => _ = upstream.count_request_sender.send(done),
-            // Closing the channel ends the wait below.
+            // A mock has nothing to count. Closing the channel ends the wait below at once.
             None => drop(done),
         }
 
@@ -88,8 +88,8 @@ impl Engine {
         // The user can set the period with `--settle`.
         let base_period = self.options().settle.unwrap_or(LONGEST_DEFAULT_QUIET_PERIOD);
 
-        // The lab extends the period if effects have been slow to appear in the count, but never beyond twice the
-        // longest lag.
+        // The *lag* is how long an effect took to appear in the count. The lab extends the period for a slow service,
+        // but never beyond twice the longest lag.
         let lag = self.lock().upstream.as_ref().map_or(Duration::ZERO, |upstream| upstream.longest_effect_lag);
         let quiet_period_max = base_period.max(lag * 2);
 
@@ -107,27 +107,7 @@ impl Engine {
         let deadline =
             self.update_if_current_run(run_number, |state| state.simulator.now() + state.setup.scenario.horizon)?;
         let is_real_time = self.options().real_time && self.lock().upstream.is_some();
-        loop {
-            if is_real_time {
-                self.await_delayed_requests(run_number, deadline)?;
-            } else {
-                self.update_if_current_run(run_number, |state| state.fast_forward(deadline))?;
-            }
-
-            let has_responded = self.await_responses(run_number);
-            if !has_responded {
-                break;
-            }
-            // Some faults redeliver a request if the service is slow to respond, so a new request may now be in flight.
-            let needs_another_round = self.update_if_current_run(run_number, |state| {
-                state.update_countdown(deadline);
-                state.has_request_to_wait_for(deadline)
-            })?;
-            if !needs_another_round {
-                break;
-            }
-        }
-
+        self.deliver_and_await_responses(run_number, deadline, is_real_time)?;
         self.count_upstream();
         self.update_if_current_run(run_number, |state| {
             state.record_connection_and_count_errors();
@@ -139,6 +119,30 @@ impl Engine {
                 deadline.max(state.simulator.now())
             }
         })
+    }
+
+    /// Delivers the delayed requests, and waits for their responses. Returns `None` if another run has started.
+    fn deliver_and_await_responses(&self, run_number: u32, deadline: Time, is_real_time: bool) -> Option<()> {
+        loop {
+            if is_real_time {
+                self.await_delayed_requests(run_number, deadline)?;
+            } else {
+                self.update_if_current_run(run_number, |state| state.fast_forward(deadline))?;
+            }
+
+            let has_responded = self.await_responses(run_number);
+            if !has_responded {
+                return Some(());
+            }
+            // Some faults redeliver a request if the service is slow to respond, so a new request may now be in flight.
+            let needs_another_round = self.update_if_current_run(run_number, |state| {
+                state.update_countdown(deadline);
+                state.has_request_to_wait_for(deadline)
+            })?;
+            if !needs_another_round {
+                return Some(());
+            }
+        }
     }
 
     /// Sleeps while the simulator delivers the delayed requests. Returns `None` if another run has started.
@@ -191,8 +195,9 @@ impl Engine {
 impl EngineState {
     /// Whether a request is in flight, and the simulator still has an event that is due by the deadline.
     ///
-    /// Suppose that requests are due at 10 s and 900 s, and the deadline is at 600 s. The lab waits for the first
-    /// request, and stops waiting once the event at 900 s is next.
+    /// The time of the last request cannot decide this. Suppose that requests are due at 10 s and 900 s, and the
+    /// deadline is at 600 s. The lab must still wait for the first request. It stops once the next event is the one at
+    /// 900 s.
     fn has_request_to_wait_for(&self, deadline: Time) -> bool {
         if self.is_interrupted {
             return false;

@@ -83,6 +83,7 @@ impl EngineState {
         if !self.has_client_failed() {
             return None;
         }
+        // The mock of `--any-path` may itself have broken the client. Report that even if the run fails anyway.
         if self.is_any_path {
             return self.client_shortfall_with_made_up_responses(assessment, options);
         }
@@ -95,8 +96,7 @@ impl EngineState {
     }
 
     /// Explains a client's failure under `--any-path`. That mock makes up its responses, so it can itself break the
-    /// client, for example by answering a login without a token. The report needs to say so even if the run fails
-    /// anyway, so this method does not ask whether the run could pass.
+    /// client, for example by answering a login without a token.
     fn client_shortfall_with_made_up_responses(
         &self,
         assessment: &Assessment,

@@ -109,8 +109,8 @@ pub(super) struct RunState {
     // For judging whether the fault tested anything.
     /// What the same client did without a fault, if that is known.
     pub earlier_baseline: Option<Baseline>,
-    /// Whether a missing write is suspicious. This is copied from `has_write_in_earlier_run`, but only when the lab
-    /// itself starts the client's command.
+    /// Whether a run without a write is suspicious, because the lab has started the client's command, and an earlier
+    /// run had a write.
     pub expects_earlier_writes_again: bool,
     /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.
     pub request_kinds_taken_for_writes: HashSet<Fingerprint>,
@@ -177,7 +177,8 @@ impl EngineState {
         self.has_write_in_earlier_run |= self.simulator.calls() > 0;
         self.current_run = RunState::default();
         if let Some(upstream) = &mut self.upstream {
-            // The lab remembers how late an effect can show in the count. One overestimate must not slow every run.
+            // The lab remembers how late an effect can show in the count. Cap that lag at the longest default wait for
+            // a count, so that one overestimate does not slow every run.
             upstream.cap_effect_lag();
         }
         self.ledger_state = self.ledger_state.take().map(|old| LedgerState::new(old.ledger.next_run()));

@@ -100,15 +100,16 @@ impl Engine {
         dispatch: Dispatch,
         delivery: DeliveryId,
         response: Response,
-        total: Option<u64>,
+        count: Option<u64>,
         send_to_client: impl FnOnce(),
     ) {
         self.update_if_current_run(dispatch.run, |state| {
             state.current_run.deliveries[delivery].responded_at = Some(Instant::now());
             let Some(ledger) = state.ledger() else { return };
-            let effects = ledger.finish_delivery(delivery, response, total);
+            let effects = ledger.finish_delivery(delivery, response, count);
             let trace_outcome = outcome_in_trace(&response, delivery, &effects, ledger);
 
+            // For example, an MCP tool asks "Confirm?" before it acts.
             let service_needs_more_input = response.outcome == Outcome::Interim;
             if service_needs_more_input {
                 // The client still gets this response, and will send the input in a new call.
@@ -138,9 +139,9 @@ impl Engine {
         });
     }
 
-    pub(crate) fn record_count(&self, run: u32, total: u64) {
+    pub(crate) fn record_count(&self, run: u32, count: u64) {
         self.update_if_current_run(run, |state| {
-            let effects = state.ledger().map(|ledger| ledger.record_count(total)).unwrap_or_default();
+            let effects = state.ledger().map(|ledger| ledger.record_count(count)).unwrap_or_default();
             let response_times =
                 effects.iter().filter_map(|effect| state.current_run.deliveries[effect.delivery].responded_at);
             if let (Some(earliest), Some(link)) = (response_times.min(), &mut state.upstream) {

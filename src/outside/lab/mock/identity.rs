@@ -7,19 +7,23 @@
 //! 2. The customer's stable name, such as an email address.
 //! 3. The idempotency key and the arguments.
 //!
-//! The mock speaks two APIs: the lab's own, and an imitation of Stripe's.
+//! A request can come through either of the mock's two APIs: the lab's own, or the *Stripe mock*, which imitates
+//! Stripe.
 
 use hyper::header::HeaderMap;
 use retryscope_core::model::task::Args;
-use retryscope_core::trace::Response;
 use serde_json::Value;
 
 use crate::evidence::{Identity, fields, payload};
+use crate::lab::engine::Engine;
 use crate::lab::engine::call::Call;
-use crate::lab::engine::{CallEnd, CallError, CallHooks, CallResult, ChargeResponse, Engine};
 
 /// The arguments in which a request can name its card.
 const CARD_FIELDS: [&str; 4] = ["source", "card", "payment_method", "payment_method_data"];
+
+/// A field that may change on a retry, provided that the idempotency key stays the same. [`Identity`] recognises it by
+/// this name, because a single-use card token behaves in that way.
+const FIELD_IGNORED_UNDER_SAME_KEY: &str = "card_token";
 
 /// Who pays for a charge.
 ///
@@ -60,33 +64,33 @@ pub(super) fn charge_call(
     let task_field = engine.options().task_field();
     let operation_id =
         task_field.and_then(|field| find_operation_id(field, headers, idempotency_key.as_deref(), &args));
-    let customer = if let Payer::Customer { stable_name } = payer { Some(stable_name.as_str()) } else { None };
+    let stable_name = if let Payer::Customer { stable_name } = payer { Some(stable_name.as_str()) } else { None };
     let identity = Identity::new("charge", &comparable_payload(&args, payer))
         .with_key(idempotency_key.as_deref())
-        // `with_name` is the released name of the setter for the operation ID.
+        // Despite its name, `with_name` sets the operation ID.
         .with_name(operation_id.as_deref())
-        .with_customer(customer);
+        .with_customer(stable_name);
     Call::mock_charge(idempotency_key, args, identity)
 }
 
-/// Prepares the arguments for clue 3, so that a retry still matches if the client has repeated its whole checkout.
+/// Prepares the arguments for clue 3, which decides if neither an operation ID nor a stable name does.
+///
+/// For example, a client repeats its whole checkout for a customer without an email address. It charges `cus_1`, and
+/// then `cus_2`. Under the same idempotency key, the second request is a retry. Otherwise, it is another task.
 fn comparable_payload(args: &Args, payer: &Payer) -> Value {
     let mut payload = args.map().clone();
     // A payment intent is Stripe's object for one checkout. A retry may create a new one, so its ID is never compared.
     payload.remove("payment_intent");
 
-    // One value says who pays. A customer is the same payer with any card, so the card counts only without a customer.
+    // Replace the customer and the card with one ID for the payer. The card serves as that ID only if there is no
+    // customer, because a customer may retry with another card.
     let customer_id = payload.remove("customer").unwrap_or_default();
     let card: Value = CARD_FIELDS.iter().filter_map(|field| payload.remove(*field)).collect();
     let payer_id = match payer {
         Payer::Customer { .. } | Payer::CustomerWithoutEmail => customer_id,
         Payer::NoCustomer => card,
     };
-
-    // If nothing but this value differs, as with `cus_1` and `cus_2`, the idempotency key should decide: the same key
-    // means a retry, and otherwise it is another payer's task. `Identity` already has that rule for single-use card
-    // tokens, so store the value under their field name.
-    payload.insert("card_token".to_owned(), payer_id);
+    payload.insert(FIELD_IGNORED_UNDER_SAME_KEY.to_owned(), payer_id);
     payload.into()
 }
 
@@ -103,21 +107,4 @@ fn find_operation_id(
     }
     let header = headers.get(task_field).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
     header.or_else(|| payload::find_field(&args.to_value(), task_field))
-}
-
-impl Engine {
-    /// Requests a charge directly, without HTTP, and waits for the response.
-    ///
-    /// Returns `Ok(None)` if a fault resets the connection. Returns an error if the run accepts no more requests,
-    /// because it is ending or has reached a size limit. Dropping the future records a client disconnect.
-    pub async fn charge(&self, key: Option<&str>, args: Args, hooks: CallHooks) -> CallResult<ChargeResponse> {
-        let call = charge_call(self, &HeaderMap::new(), &Payer::from_args(&args), key.map(str::to_owned), args);
-        match self.submit(call, hooks).await {
-            Ok(CallEnd::Responded { response, charge }) => Ok(Some((response, charge))),
-            Ok(CallEnd::ResetConnection) => Ok(None),
-            Err(CallError::Full(run_is_full)) => Err(run_is_full),
-            // To the client, a gateway's 502 is a response like any other server error.
-            Err(CallError::Gateway(_)) => Ok(Some((Response::Error { replayed: false }, None))),
-        }
-    }
 }

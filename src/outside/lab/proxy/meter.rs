@@ -116,6 +116,7 @@ impl EffectMeter {
         true
     }
 
+    /// `--count-tool` must wait, because it calls the MCP server with the session details of the client's own call.
     fn can_count_before_first_write(&self) -> bool {
         self.counter.as_ref().is_some_and(|counter| !counter.must_wait_for_first_write())
     }
@@ -159,6 +160,7 @@ impl EffectMeter {
             }
 
             sleep(POLL_INTERVAL.min(quiet_period)).await;
+            // Take the time first, so that a slow count does not pass for a quiet period.
             last_count_at = Instant::now();
             let total = self.count_and_record(run).await;
             if total != last_total {

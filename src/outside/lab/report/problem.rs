@@ -130,22 +130,6 @@ pub(super) enum Problem {
     Unknown(Option<Doubt>),
 }
 
-/// Whether the fault cannot be the reason for the client's failure. Either the client also fails without a fault, or it
-/// failed although the mock had accepted all of its requests.
-const fn has_failed_regardless_of_fault(judgement: &Judgement) -> bool {
-    matches!(judgement.shortfall, Some(TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess))
-}
-
-const fn has_fault_missed_write(judgement: &Judgement) -> bool {
-    matches!(judgement.shortfall, Some(TestShortfall::FaultMissedWrite { .. } | TestShortfall::WriteNotIdentified))
-}
-
-/// Whether the lab itself refused a request, such as one with an unreadable body. That is blamed if it prevented the
-/// whole test (step 3 below), or else if an effect is missing (step 5).
-const fn has_lab_refused_a_request(result: &LabResult) -> bool {
-    result.refused.requests > 0
-}
-
 impl Problem {
     /// Returns `None` if the run has no problem. The order of precedence is:
     ///
@@ -196,18 +180,19 @@ impl Problem {
         if has_lab_refusal_prevented_test(summary, judgement) {
             return Some(Self::RefusedByLab);
         }
-        // A client can recover after the mock refuses its key, so blame that refusal only if something went wrong.
+        // The mock's contract can also refuse a request, for example because its key is missing. A client can recover
+        // from that, so blame this refusal only if something went wrong.
         let has_gone_wrong = lacks_required_effect(summary, options)
             || has_failed_regardless_of_fault(judgement)
-            || is_misreported(summary);
+            || is_client_report_wrong(summary);
         if let Some(refusal) = judgement.key_refusal
             && has_gone_wrong
         {
             return Some(Self::KeyRefused(refusal));
         }
 
-        // A count that reads only one page of a list stays at 100, say, and so misses the write. If there is also a
-        // doubt about something other than the count, a later step explains the run instead.
+        // Blame the page size if a count reads only one page of a list, and so stays at 100, say, despite the write.
+        // That can explain a missing effect or a doubt about the count, but no other doubt.
         let are_all_doubts_about_count =
             summary.doubts.iter().all(|doubt| matches!(doubt, Doubt::CountIncomplete | Doubt::UncountedWrite));
         let may_lack_effect = matches!(result.verdict, None | Some(Verdict::Missing));
@@ -234,7 +219,7 @@ impl Problem {
                 Some(_) => Self::NoRequest,
             });
         }
-        // If the write was never tested, the verdict means nothing. So report the shortfall that says why.
+        // Both of these conditions are shortfalls that make the verdict meaningless, so the shortfall is the problem.
         let is_write_untested = has_failed_regardless_of_fault(judgement) || has_fault_missed_write(judgement);
         if is_write_untested { judgement.shortfall.map(Self::Shortfall) } else { None }
     }
@@ -295,8 +280,23 @@ impl Problem {
     }
 }
 
-/// A *path change* is a retry that goes to another path: `POST /v1/charges` fails, and its retry goes to `/charges`.
-/// The path change is blamed if the run went wrong, and nothing else explains why.
+/// Whether the fault cannot be the reason for the client's failure. Either the client also fails without a fault, or it
+/// failed although the mock had accepted all of its requests.
+const fn has_failed_regardless_of_fault(judgement: &Judgement) -> bool {
+    matches!(judgement.shortfall, Some(TestShortfall::FailsWithoutFault | TestShortfall::FailsAfterSuccess))
+}
+
+const fn has_fault_missed_write(judgement: &Judgement) -> bool {
+    matches!(judgement.shortfall, Some(TestShortfall::FaultMissedWrite { .. } | TestShortfall::WriteNotIdentified))
+}
+
+/// Whether the lab itself refused a request, such as one with an unreadable body.
+const fn has_lab_refused_a_request(result: &LabResult) -> bool {
+    result.refused.requests > 0
+}
+
+/// Whether the run went wrong because of a *path change*, which is a retry that goes to another path. For example,
+/// `POST /v1/charges` fails, and its retry goes to `/charges`.
 fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool {
     if !judgement.has_path_change {
         return false;
@@ -313,11 +313,11 @@ fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool
         return false;
     }
 
-    // If the fault hit `/v1/charges` and only `/charges` took effect, the fault seems to have missed the write.
-    if has_fault_missed_write(judgement) {
-        return true;
-    }
-    summary.result.verdict != Some(Verdict::ExactlyOnce) || is_misreported(summary)
+    // A path change can cause each of these three symptoms. For example, if the fault hit `/v1/charges` and only
+    // `/charges` took effect, the fault seems to have missed the write.
+    has_fault_missed_write(judgement)
+        || summary.result.verdict != Some(Verdict::ExactlyOnce)
+        || is_client_report_wrong(summary)
 }
 
 /// Whether a refusal by the lab left the run without a verdict, without a write, or without a working client.
@@ -332,7 +332,7 @@ fn has_lab_refusal_prevented_test(summary: &RunSummary, judgement: &Judgement) -
 }
 
 /// Whether the client's report is wrong in a run whose number of effects is acceptable.
-fn is_misreported(summary: &RunSummary) -> bool {
+fn is_client_report_wrong(summary: &RunSummary) -> bool {
     // The task took effect, but the client reported a failure.
     if summary.result.outcome == Some(OutcomeKind::FalseFailure) {
         return true;
@@ -376,8 +376,10 @@ fn has_stored_error(simulator: &Live) -> bool {
     let stores_errors = is_mock(simulator) && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
     let has_sent_key = simulator.keys() > 0;
     let mut injected_faults = simulator.faulted_calls().filter_map(|call| fault_of(simulator, call));
-    stores_errors
-        && has_sent_key
-        && injected_faults
-            .any(|fault| matches!(fault.service, ServiceOutcome::ErrorBefore | ServiceOutcome::ErrorAfter))
+    stores_errors && has_sent_key && injected_faults.any(is_server_error)
+}
+
+/// Whether the fault makes the service respond with a 500, before or after the effect.
+const fn is_server_error(fault: &CallFault) -> bool {
+    matches!(fault.service, ServiceOutcome::ErrorBefore | ServiceOutcome::ErrorAfter)
 }

@@ -10,7 +10,7 @@
 //! therefore resends for a limited time. Two terms say when it stops:
 //!
 //! - A *lasting refusal* is one that waiting will not change, such as "409, already done" or "422, wrong payload".
-//! - The *usual answer* to a repeat is the order itself, or the particular lasting refusal that this service gave in
+//! - The *usual answer* to a repeat is the result itself, or the particular lasting refusal that this service gave in
 //!   `replay`. That check runs first, so all the others can use `retry_until_usual_answer`.
 //!
 //! A [`Template`] builds the requests. A check that needs another URL or body has its own, in `self.target.variants`.
@@ -50,17 +50,17 @@ impl Runner<'_> {
             return Err(Error::FirstRequest { response: first.result.to_string() });
         }
 
-        // Even a refusal that looks lasting may come from the lock this early, so stop only at the order itself.
-        self.retry_until(&request, |retry| got_order(retry, original)).await;
+        // Stop only at the result itself. This early, even a plain 409 may come from the lock.
+        self.retry_until(&request, |retry| got_result(retry, original)).await;
         self.count_now().await;
 
         // A service may recognise one retry and then forget the key. Retry a few more times, while all goes well.
         for _ in 1..REPLAY_RETRIES {
             let has_duplicate = self.current_trial_effects().is_some_and(|effects| effects > 1);
-            if has_duplicate || !got_order_or_lasting_refusal(self.current_trial.last(), original) {
+            if has_duplicate || !got_result_or_lasting_refusal(self.current_trial.last(), original) {
                 break;
             }
-            self.retry_until(&request, |retry| got_order_or_lasting_refusal(retry, original)).await;
+            self.retry_until(&request, |retry| got_result_or_lasting_refusal(retry, original)).await;
             self.count_now().await;
         }
 
@@ -197,13 +197,13 @@ impl Runner<'_> {
 }
 
 /// Whether a retry got the content of the `original` response, or any success other than a "202, processing".
-fn got_order(retry: &Exchange, original: &Reply) -> bool {
+fn got_result(retry: &Exchange, original: &Reply) -> bool {
     let Some(reply) = retry.reply() else { return false };
     reply.has_same_content(original) || (reply.is_success() && !is_interim(reply, original))
 }
 
-fn got_order_or_lasting_refusal(retry: &Exchange, original: &Reply) -> bool {
-    got_order(retry, original) || retry.reply().is_some_and(|reply| is_lasting_refusal(reply, original))
+fn got_result_or_lasting_refusal(retry: &Exchange, original: &Reply) -> bool {
+    got_result(retry, original) || retry.reply().is_some_and(|reply| is_lasting_refusal(reply, original))
 }
 
 /// Whether a retry got the same error as the `first` request. An equal status is not enough.

@@ -35,7 +35,7 @@ pub(in crate::probe) enum Cause {
     ResponseNeverStored,
     ResponseIncomplete,
     ClaimNotAtomic,
-    NonAtomicClaimOrRefusalFreesKey,
+    ClaimNotAtomicOrRefusalFreesKey,
     GapInLock,
     RefusalFreesOrOverwritesKey,
     HangUpReleasesKey,
@@ -98,7 +98,7 @@ impl Cause {
         matches!(
             self,
             Self::ClaimNotAtomic
-                | Self::NonAtomicClaimOrRefusalFreesKey
+                | Self::ClaimNotAtomicOrRefusalFreesKey
                 | Self::GapInLock
                 | Self::HangUpReleasesKey
                 | Self::IncompleteBody
@@ -129,7 +129,7 @@ impl Cause {
             Self::ClaimNotAtomic => {
                 "The key is checked and claimed in separate steps, so simultaneous requests all pass the check."
             }
-            Self::NonAtomicClaimOrRefusalFreesKey => {
+            Self::ClaimNotAtomicOrRefusalFreesKey => {
                 "Either the claim of the key is not atomic, or a refused copy releases it. The probe could not tell which."
             }
             Self::GapInLock => "For a part of the handler's time, the key is neither locked nor stored.",
@@ -182,7 +182,7 @@ impl Cause {
                 "Claim the key atomically before the handler (a unique index, or SET NX) in a store that all workers \
                  share, and refuse copies while it is held."
             }
-            Self::NonAtomicClaimOrRefusalFreesKey => {
+            Self::ClaimNotAtomicOrRefusalFreesKey => {
                 "Claim the key atomically (a unique index, or SET NX), and let only the request that claimed it release it."
             }
             Self::GapInLock => "Hold the key from before the handler until its response is stored.",

@@ -9,9 +9,9 @@
 //!    check made a duplicate, the hang-up is not to blame, and both checks get the cause of `replay`.
 //! 2. The module `plausibility` drops a cause that the observations do not support.
 //!
-//! After a duplicate, the probe repeats one completed request many times. `experiments` sums up which repeats ran
-//! again, as a [`RepeatPattern`]. For example, `OncePerWorker` means that each worker process of the service ran the
-//! request once, so each must have its own key store.
+//! After a duplicate, the probe repeats one completed request many times. The module `experiments` sums up which
+//! repeats ran again, as a [`RepeatPattern`]. For example, `OncePerWorker` means that each worker process of the
+//! service ran the request once, so each must have its own key store.
 
 mod experiments;
 mod plausibility;
@@ -62,13 +62,15 @@ fn has_every_request_run(concurrent_trial: &Trial, observations: &Observations) 
 ///
 /// - The *claim* of the key is not atomic: A and C both found the key free, before either had locked it.
 /// - The refusal of B freed the key for C.
+///
+/// In a staggered trial, C is sent only after B has been refused. If C still runs, that refusal has freed the key.
 pub(in crate::probe) fn needs_staggered_trial(observations: &Observations) -> bool {
     let finding = finding_of(Check::Concurrent, observations);
     let is_unexplained_race = finding.defect == Some(Defect::Duplicate) && finding.cause.is_none();
     is_unexplained_race
         && !has_general_cause(Defect::Duplicate, observations)
         && race_cause(&observations.trials_of(Check::Concurrent)[finding.trial_index], observations)
-            == Cause::NonAtomicClaimOrRefusalFreesKey
+            == Cause::ClaimNotAtomicOrRefusalFreesKey
 }
 
 struct Diagnosis<'a> {

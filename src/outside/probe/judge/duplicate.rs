@@ -10,13 +10,6 @@
 //! | No count | `{"id": 7}` | `{"id": 8}` | A duplicate |
 //! | No count | "Created order 7" | "Created order 8" | A duplicate |
 //! | No count | `{"id": 7}` | `{"id": 7}` | No duplicate |
-//!
-//! `compare_results` says whether two results describe the same order: `ProbablySame`, `Different` or `Unclear`. It
-//! learns from the probe's first retries to ignore values that a retry changes, such as a timestamp. So its answer for
-//! "Created order 7" and "Created order 8" depends on the service:
-//!
-//! - If those first retries kept their order number, the answer is `Different`.
-//! - If they made new orders too, it has wrongly learned to ignore the number, and the answer is `Unclear`.
 
 use super::{Defect, Judge, RuleResult, fail};
 use crate::evidence;
@@ -44,21 +37,26 @@ impl Judge<'_> {
         Ok(())
     }
 
+    /// `compare_results` says whether two results describe the same order: `ProbablySame`, `Different` or `Unclear`.
     pub(super) fn has_clearly_different_results(&self) -> bool {
         self.any_two_results(|one, other| self.comparison.compare_results(one, other) == ResultRelation::Different)
     }
 
-    /// Catches a service that makes a new order for every retry. Its results are `Unclear`, so this method compares
-    /// their numbers directly.
+    /// Catches a duplicate that `compare_results` misses, by comparing the ids or numbers directly.
+    ///
+    /// `compare_results` ignores values that it has seen change on a retry, such as a timestamp. If a service makes a
+    /// new order for every retry, the order number is such a value. "Created order 7" and "Created order 8" are then
+    /// `Unclear`, but they are still a duplicate.
     fn unclear_results_show_two_effects(&self) -> bool {
-        // `estimate` counts the different ids or numbers, so the orders 7, 8 and 8 are at least two effects. It does
-        // not add an effect for a marked replay (`Idempotent-Replayed: true`), whatever number that has.
+        // The results must prove two effects. A result with `Idempotent-Replayed: true` does not prove a second effect,
+        // even if it has a new number.
         let responses = self.observations.final_successes(self.trial).map(|reply| &reply.evidence);
         let fewest_effects = evidence::estimate(responses).min;
         if fewest_effects < 2 {
             return false;
         }
 
+        // Require `Unclear`, because a new number is harmless if other fields show that the order is `ProbablySame`.
         self.any_two_results(|one, other| {
             self.comparison.compare_results(one, other) == ResultRelation::Unclear
                 && one.has_different_id_or_number(other)
@@ -67,8 +65,8 @@ impl Judge<'_> {
 
     /// Whether two results give different ids for the order.
     fn is_id_changed(&self, one: &Reply, other: &Reply) -> bool {
-        // The id is either a field, or a number in an otherwise equal text. A mere rewording does not count, such as
-        // "Created order 7" and then "We already have order 7".
+        // An id can change in a field, or in a text, as from "Created order 7" to "Created order 8". Texts with
+        // different wording do not count, such as "Created order 7" and "We already have order 7".
         let id_field_differs = one.has_different_object_id(other);
         let are_equal_apart_from_numbers = one.evidence.same_wording(&other.evidence);
         (id_field_differs || are_equal_apart_from_numbers)

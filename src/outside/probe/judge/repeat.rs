@@ -78,7 +78,7 @@ impl Judge<'_> {
     fn judge_retry_at_second_instance(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         self.ensure_no_duplicate()?;
         // The probe always sends the control after this trial, so `None` is not expected.
-        let control = control.ok_or_else(|| self.new_operation_failed_finding())?;
+        let control = control.ok_or_else(|| self.first_request_failed_finding())?;
         if control.first().success().is_none() {
             return Ok(unknown(format!(
                 "--second-url must accept a new key, but got {}",
@@ -99,7 +99,7 @@ impl Judge<'_> {
         self.ensure_no_duplicate().map_err(|finding| self.blame_freed_key_if_one_copy_ran(finding))?;
         let Some(original) = self.observations.final_successes(self.trial).next() else {
             // No request got a result, so the service did not even accept the order.
-            return Ok(self.new_operation_failed_finding());
+            return Ok(self.first_request_failed_finding());
         };
         if !self.retry_got_final_answer() {
             return Ok(self.stuck_key_finding());

@@ -33,8 +33,8 @@ impl Judge<'_> {
         self.ensure_no_duplicate()?;
         // A refusal counts as final unless it tells the client to come back later. So "409, in progress" ends the check
         // here, but a bare 409 goes on to `judge_refused_retry`.
-        // The string completes a message such as "the retry of a completed request got 400".
-        self.ensure_retry_got_final_answer("of a completed request")?;
+        let which_retry = "of a completed request";
+        self.ensure_retry_got_final_answer(which_retry)?;
         if let Some(refusal) = self.trial.last().reply().filter(|reply| reply.is_refusal()) {
             return Ok(self.judge_refused_retry(refusal, original));
         }
@@ -81,11 +81,12 @@ impl Judge<'_> {
         if !refusal.may_mean_in_progress {
             return LockSuspicion::Weak;
         }
-        // "409, order 7" shows that the first request has made its order.
+        // "409, order 7" shows that the first request has made its order, although it may still hold the lock.
         if refusal.has_same_object_id(original) {
             return LockSuspicion::Weak;
         }
-        // The `retention` check retries after every lock should have expired. If that check ran, leave the lock to it.
+        // If the `retention` check ran, it will report a stuck lock, because it retries after every lock should have
+        // expired.
         if !self.observations.trials_of(Check::Retention).is_empty() {
             return LockSuspicion::Weak;
         }
@@ -137,8 +138,9 @@ impl Judge<'_> {
             });
         }
 
-        // The first retry got, say, only `{"ok": true}`. If it had no effect, it was a replay, and a later retry made
-        // the duplicate. Check the id too, because a new id would reveal an effect that the count does not show yet.
+        // The first retry has neither a replay mark nor the first id, as in `{"ok": true}`. If it had no effect, it was
+        // still a replay, and a later retry made the duplicate. A new id would reveal an effect that the count does not
+        // show yet.
         let original = self.trial.first().success()?;
         let had_no_effect = self.counted_effects.is_some() && first_retry.count_increase == Some(0);
         if had_no_effect && !reply.has_different_object_id(original) {

@@ -31,7 +31,7 @@ impl Judge<'_> {
             return Ok(warn(format!("the same payload under a new key was refused with {}", second.describe_status())));
         }
         // Each request has a key of its own, so both must succeed. Otherwise, end with a finding about the failed one.
-        let original = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
+        let original = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
         let reply = second.success().ok_or_else(|| Self::finding_for_failed_operation(second))?;
 
         // For example, `{"id": 1}` and `{"id": 2}`, or "order 1" and "order 2".
@@ -81,7 +81,7 @@ impl Judge<'_> {
             && let Some(reply) = second.success()
         {
             // An update also looks like a replay, because a second `PUT /orders/7` does not raise the count. Suspect an
-            // update if the response has changed more than it does on an ordinary retry.
+            // update if the path names one resource, and the response has changed more than on an ordinary retry.
             let may_be_update = self.observations.has_unique_paths
                 && !reply.is_marked_replay
                 && !self.comparison.is_equal_ignoring_retry_changes(reply, original);

@@ -215,8 +215,8 @@ pub fn json(advice: &SpecAdvice, file: &str, has_no_answers: bool) -> String {
             Remedy::Answers { .. } => "another-answer",
             Remedy::None => "nothing",
         },
-        // Both keys hold the recommended scenario. "recipe" is the complete file, despite its released name. "scenario"
-        // is the closest plain `Scenario`, which cannot hold a pinned key's record.
+        // Both fields hold the recommended scenario. "recipe" is the complete file, despite its released name.
+        // "scenario" is the closest plain `Scenario`, which cannot hold a pinned key's record.
         "scenario": advice.recommended_scenario(),
         "recipe": advice.recommended_spec(),
         // Unlike the checklist of the text report, this has the steps of the fix before the precautions.

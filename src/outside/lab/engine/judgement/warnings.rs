@@ -38,8 +38,8 @@ pub(in crate::lab) const NEVER_RETRIED: &str = "The client never retried. The la
 impl EngineState {
     /// Removes a warning of the ledger that the lab knows to be wrong, and appends the lab's own warnings.
     pub(super) fn update_warnings(&self, judgement: &mut Judgement, options: &Options) {
-        // Suppose that `POST /orders` was retried as `POST /v2/orders`. The ledger may take that retry for a second
-        // task, and wrongly warn that no fault touched it.
+        // Remove the warning about untested tasks if a retry changed its path, as from `/orders` to `/v2/orders`. The
+        // ledger may have taken that retry for a second task, which no fault touched.
         if judgement.has_path_change {
             // Warnings are plain strings, so build the same text again in order to find it.
             let untested = untested_warning(&judgement.untested_tasks, &self.setup, options);
@@ -47,17 +47,7 @@ impl EngineState {
         }
 
         let mut warnings = self.behaviour_warnings(judgement, options);
-
-        // `key_places` lists the headers and fields in which the client sent idempotency keys.
-        warnings.extend(judgement.key_places.misplacement_warning(judgement.protocol));
-        warnings.extend(self.unused_key_option_warning(options));
-        let mock_accepts_any_path = options.any_path.is_some();
-        if mock_accepts_any_path && self.simulator.replays() > 0 {
-            let places = judgement.key_places.describe(Protocol::Http).join(" and ");
-            warnings.push(format!(
-                "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
-            ));
-        }
+        warnings.extend(self.key_warnings(judgement, options));
         warnings.extend(self.overwrite_warning());
         warnings.extend(self.current_run.http_requests.path_change.as_ref().map(PathChange::warning));
         if let Some(RetryDifference::Defective(defect)) = &judgement.retry_difference {
@@ -97,6 +87,22 @@ impl EngineState {
         }
         if judgement.has_several_request_kinds {
             warnings.push(several_kinds_warning(options));
+        }
+        warnings
+    }
+
+    /// The warnings about where the client put its idempotency keys.
+    fn key_warnings(&self, judgement: &Judgement, options: &Options) -> Vec<String> {
+        let mut warnings = Vec::new();
+        // `key_places` lists the headers and fields in which the client sent idempotency keys.
+        warnings.extend(judgement.key_places.misplacement_warning(judgement.protocol));
+        warnings.extend(self.unused_key_option_warning(options));
+        let mock_accepts_any_path = options.any_path.is_some();
+        if mock_accepts_any_path && self.simulator.replays() > 0 {
+            let places = judgement.key_places.describe(Protocol::Http).join(" and ");
+            warnings.push(format!(
+                "The mock deduplicated by the idempotency key in {places}. Check that the real API honours that key there."
+            ));
         }
         warnings
     }
@@ -191,7 +197,8 @@ fn untested_warning(untested_tasks: &[String], setup: &Setup, options: &Options)
 fn time_scale_warning(simulator: &Live, setup: &Setup) -> Option<String> {
     let delay = simulator.longest_request_delay();
     let can_keys_expire = !is_mock(simulator) || matches!(setup.scenario.contract.retention, Retention::For(_));
-    let has_shortened_delay = setup.time_scale < 1.0 && delay > setup.scenario.network.latency;
+    let was_request_delayed = delay > setup.scenario.network.latency;
+    let has_shortened_delay = setup.time_scale < 1.0 && was_request_delayed;
     if !has_shortened_delay || !can_keys_expire {
         return None;
     }
@@ -201,7 +208,8 @@ fn time_scale_warning(simulator: &Live, setup: &Setup) -> Option<String> {
     ))
 }
 
-/// The lab cannot make a real service crash or go down. It only shows such a failure to the client.
+/// Warns if the fault is a crash, error or outage of a real service. The lab cannot cause such a failure, and only
+/// shows it to the client.
 fn imitation_warning(simulator: &Live) -> Option<String> {
     if is_mock(simulator) {
         return None;

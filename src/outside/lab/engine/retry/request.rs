@@ -43,6 +43,7 @@ pub(in crate::lab::engine) struct SentRequest {
 }
 
 struct Features {
+    /// Hashes of the key, the operation ID and the payload.
     identity: Identity,
     key: Option<FoundKey>,
     /// What the request asks for, in a protocol with only one route, such as the method in JSON-RPC.
@@ -120,6 +121,44 @@ impl SentRequest {
         if is_merge_patch || self.head.method == Method::PATCH { NullMeaning::Deletion } else { NullMeaning::Absent }
     }
 
+    /// Says why `later` may be a retry of this request. Returns `None` if it cannot be one, for example because it
+    /// names another task or continues an upload.
+    pub(super) fn pair_with(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Pairing> {
+        if self.head.method != later.head.method
+            || self.is_resumed_by_range_header(later)
+            || self.is_resumed_by_custom_offset(later)
+        {
+            return None;
+        }
+        let [first, retry] = [self, later].map(|request| request.features(hints));
+        // For operation IDs and keys, `None` means that one of the requests has none to compare.
+        let has_same_operation_id = first.identity.has_same_operation_id(&retry.identity);
+        let has_other_procedure = first.procedure.zip(retry.procedure).is_some_and(|(first, retry)| first != retry);
+        if has_same_operation_id == Some(false) || has_other_procedure {
+            return None;
+        }
+
+        let has_same_key = first.identity.has_same_key(&retry.identity);
+        let [path, later_path] = [self, later].map(|request| request.head.uri.path().trim_end_matches('/'));
+        // A faulty client may add its base path again on each attempt, and send `/api/api/orders` for `/api/orders`.
+        let means_same_path = path == later_path || has_doubled_path_segments(path, later_path);
+        if !means_same_path {
+            // `/payments/cancel` may name the key of the payment that it cancels.
+            let is_next_step = later_path.strip_prefix(path).is_some_and(|rest| rest.starts_with('/'));
+            return (has_same_key == Some(true) && !is_next_step).then_some(Pairing::SameKeyOnAnotherPath);
+        }
+
+        // The same operation ID proves a retry, even if the client has made a new key.
+        if has_same_operation_id == Some(true) {
+            return Some(Pairing::SamePathAndTask);
+        }
+        Some(match has_same_key {
+            Some(true) => Pairing::SamePathAndTask,
+            Some(false) => Pairing::NewKeyOnSamePath,
+            None => Pairing::NoKeyOnSamePath,
+        })
+    }
+
     /// Describes the mistake of a client that retries this request on a wrong path. The report warns about it.
     ///
     /// Either `later` has the same key on another path, or it has a doubled base path, such as `/api/api/orders` after
@@ -168,44 +207,6 @@ impl SentRequest {
         self.head.method == later.head.method
             && self.head.uri.path() == later.head.uri.path()
             && !self.is_resumed_by_range_header(later)
-    }
-
-    /// Says why `later` may be a retry of this request. Returns `None` if it cannot be one, for example because it
-    /// names another task or continues an upload.
-    pub(super) fn pair_with(&self, later: &Self, hints: &TaskHints<'_>) -> Option<Pairing> {
-        if self.head.method != later.head.method
-            || self.is_resumed_by_range_header(later)
-            || self.is_resumed_by_custom_offset(later)
-        {
-            return None;
-        }
-        let [first, retry] = [self, later].map(|request| request.features(hints));
-        // For operation IDs and keys, `None` means that one of the requests has none to compare.
-        let has_same_operation_id = first.identity.has_same_operation_id(&retry.identity);
-        let has_other_procedure = first.procedure.zip(retry.procedure).is_some_and(|(first, retry)| first != retry);
-        if has_same_operation_id == Some(false) || has_other_procedure {
-            return None;
-        }
-
-        let has_same_key = first.identity.has_same_key(&retry.identity);
-        let [path, later_path] = [self, later].map(|request| request.head.uri.path().trim_end_matches('/'));
-        // A faulty client may add its base path again on each attempt, and send `/api/api/orders` for `/api/orders`.
-        let means_same_path = path == later_path || has_doubled_path_segments(path, later_path);
-        if !means_same_path {
-            // `/payments/cancel` may name the key of the payment that it cancels.
-            let is_next_step = later_path.strip_prefix(path).is_some_and(|rest| rest.starts_with('/'));
-            return (has_same_key == Some(true) && !is_next_step).then_some(Pairing::SameKeyOnAnotherPath);
-        }
-
-        // The same operation ID proves a retry, even if the client has made a new key.
-        if has_same_operation_id == Some(true) {
-            return Some(Pairing::SamePathAndTask);
-        }
-        Some(match has_same_key {
-            Some(true) => Pairing::SamePathAndTask,
-            Some(false) => Pairing::NewKeyOnSamePath,
-            None => Pairing::NoKeyOnSamePath,
-        })
     }
 
     pub(in crate::lab::engine) fn shares_key(&self, later: &Self, hints: &TaskHints<'_>) -> bool {

@@ -23,7 +23,7 @@ const UPSTREAM_BROKE_OFF_WARNING: &str =
 impl EngineState {
     /// Call this when a fault has lost the response to `call`.
     pub(super) fn show_loss_to_client(&mut self, call: u32) {
-        // If a real service sent only a part of its response, the fault loses that part too.
+        // Undo any `record_broken_upstream_response`, because the fault loses even a partial response of the service.
         if let Some(waiter) = self.current_run.waiters.get_mut(&call) {
             waiter.on_connection_break = OnConnectionBreak::Reset;
         }
@@ -54,10 +54,10 @@ impl EngineState {
     fn prepare_partial_response(&mut self, call: u32) {
         let Some(waiter) = self.current_run.waiters.get_mut(&call) else { return };
 
-        // `breaker` is the switch for step 1. An event stream that has already begun has no such switch, and needs
+        // `body_cutter` is the switch for step 1. An event stream that has already begun has no such switch, and needs
         // none: its client already has a part of the response.
-        let Some(breaker) = &waiter.breaker else { return };
-        breaker.trip();
+        let Some(body_cutter) = &waiter.body_cutter else { return };
+        body_cutter.trip();
 
         // The simulator keeps the lost response as long as the client waits.
         if let Some(whole_response) = lost_response(&self.simulator, call) {

@@ -34,7 +34,8 @@ impl EngineState {
         hooks: CallHooks,
         responder: Responder,
     ) -> Result<Ticket, Full> {
-        // Some faults replace the response, for example with a 502 page. Ask first, because step 4 uses the fault up.
+        // Some faults replace a lost response, for example with a 502 page. The waiter uses this substitute only if its
+        // response is lost. Look it up now, because step 4 may use the fault up.
         let substitute_response = self.next_substitute_response();
         let waiter = Waiter::new(responder, hooks, self.simulator.now(), substitute_response);
 
@@ -84,8 +85,8 @@ impl EngineState {
             self.current_run.key_places.add(key);
         }
 
-        // A request is only assumed to write if the lab has no evidence, and the user has not declared it a write with
-        // `--match`. The report warns if there are several kinds, such as `POST /login` and `POST /orders`.
+        // Without evidence or `--match`, the lab merely assumes that a request writes. The report warns if it has
+        // assumed that for several kinds of request, such as `POST /login` and `POST /orders`.
         let is_only_assumed_to_write =
             self.write_detection() == WriteDetection::NoEvidence && !call.identity.is_declared_write();
         if is_only_assumed_to_write {
@@ -93,9 +94,11 @@ impl EngineState {
         }
     }
 
-    /// Tells the simulator whether this call gets the fault, which should not be wasted on a request such as a login.
+    /// Step 2: tells the simulator whether this call gets the fault, which should not be wasted on a request such as a
+    /// login.
     fn aim_fault(&mut self, call: &Call) {
         let Some(ledger_state) = &self.ledger_state else { return };
+        // A fault that is planned for other calls, such as calls 2 and 3, is injected as written.
         if aim::is_fault_meant_for_first_write(&self.setup) {
             let write_detection = self.write_detection();
             let ledger = &ledger_state.ledger;
@@ -103,7 +106,7 @@ impl EngineState {
         }
     }
 
-    /// Finds the call's task by its `identity`: the caller, route, key and payload.
+    /// Step 3: finds the call's task by its `identity`: the caller, route, key and payload.
     fn assign_task(&mut self, call: &Call) {
         let Some(ledger) = self.ledger() else { return };
         let task = ledger.add_call(&call.identity);
@@ -113,7 +116,7 @@ impl EngineState {
         self.refresh_task_limit();
     }
 
-    /// Returns the call's number, counted from 1.
+    /// Step 4. Returns the call's number, counted from 1.
     fn send_to_simulator(&mut self, call: Call, hooks: &CallHooks) -> Result<u32, Full> {
         // A repeated `PUT /files/a` only overwrites the file. To see that, the mock must know which URL a call changes.
         if let Some(UrlWrite::Resource(write)) = call.url_write {

@@ -30,7 +30,7 @@ impl EngineState {
                     let Some(client) = self.current_run.lookup_responders.remove(&lookup) else { continue };
                     // `found` is `None` if the mock answered with an error.
                     let response = found.map(|matches| {
-                        // The simulator masks the secrets in each charge, but the client needs the real values.
+                        // The simulator holds only masked arguments, but the client needs the real values.
                         let first_page = matches.first.into_iter().filter_map(|id| self.unmasked_charge(id)).collect();
                         let total_matches = matches.count;
                         (total_matches, first_page)
@@ -74,8 +74,9 @@ impl EngineState {
                 OnConnectionBreak::Reset => return,
                 // The lab's HTTP server will cut this response off in the middle of its body.
                 OnConnectionBreak::SendTruncated(whole_response) => whole_response,
-                // The real service broke off its own response, so the proxy relays the part that arrived. `refused` is
-                // false, because the service did accept the connection.
+                // The real service broke off its own response. Pass `Broken` on instead of resetting the connection, so
+                // that the proxy relays the part that arrived. The service did accept the connection, so `refused` is
+                // false.
                 OnConnectionBreak::RelayUpstreamBytes => Response::Broken { refused: false },
             },
             intact => intact,
@@ -94,11 +95,12 @@ impl EngineState {
         _ = waiter.responder.send(Ok((response, charge)));
     }
 
-    /// Records whether the call was rejected, succeeded, or left its effect unknown. The lab's own `Ledger` tracks
-    /// calls as well as effects, because a request that follows a failure may be a retry.
+    /// Records whether the call was rejected, succeeded, or left its effect unknown, even if its client has left. The
+    /// lab needs to know, because a request that follows a failure may be a retry.
     fn record_call_result(&mut self, call: u32, simulated: Response) {
         // A run is closed once its client has finished. A success after that comes too late for the client to see.
         let succeeded = matches!(simulated, Response::Success { .. }) && !self.current_run.is_closed;
+        // This is the lab's own list of calls and effects. Only a deprecated mode runs without it.
         let Some(ledger) = self.ledger() else { return };
         if matches!(simulated, Response::Refused(_)) {
             ledger.reject_call(call_index(call));
@@ -110,8 +112,8 @@ impl EngineState {
     /// Records that a response has reached a client that was still connected.
     fn record_seen_by_client(&mut self, call: u32, simulated: Response, sent_at: Time) {
         match simulated {
-            // The lab aims its fault at the first POST, which may only be a login. A success shows that the client has
-            // got past that request, so the lab may inject the fault again, into the order that follows.
+            // A success may let the lab inject its fault again. If the fault only hit a login, the client has now got
+            // past that login, and its order can be tested next.
             Response::Success { .. } => self.current_run.fault_aim.record_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(

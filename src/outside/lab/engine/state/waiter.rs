@@ -18,7 +18,7 @@ pub(super) struct Waiter {
     /// What the client gets if a fault loses its response, such as a gateway's 502.
     pub substitute: Option<LostResponseSubstitute>,
     /// Cuts the response's body short, for the fault `broken-response`. `None` outside an HTTP handler, as over stdio.
-    pub breaker: Option<ResponseBreaker>,
+    pub body_cutter: Option<ResponseBreaker>,
     pub on_connection_break: OnConnectionBreak,
 }
 
@@ -29,7 +29,7 @@ pub(super) type Responder = oneshot::Sender<Result<ChargeResponse, CallError>>;
 pub(super) enum OnConnectionBreak {
     /// A connection reset, without any response.
     Reset,
-    /// The beginning of this response. The waiter's `breaker` cuts the body short while it is being sent.
+    /// The beginning of this response. The waiter's `body_cutter` cuts the body short while it is being sent.
     SendTruncated(Response),
     /// The bytes that a real service sent to the lab's proxy before it broke off its own response.
     RelayUpstreamBytes,
@@ -47,8 +47,8 @@ impl Waiter {
             hooks,
             sent_at,
             substitute,
-            // The HTTP server gives each request's handler a breaker, as a task-local value.
-            breaker: ResponseBreaker::current(),
+            // The HTTP server gives each request's handler its own, as a task-local value.
+            body_cutter: ResponseBreaker::current(),
             on_connection_break: OnConnectionBreak::Reset,
         }
     }

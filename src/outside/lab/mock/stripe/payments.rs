@@ -26,6 +26,8 @@ use crate::lab::mock::identity::{Payer, charge_call};
 
 /// The `customer` argument in the ledger if a request names no customer.
 pub(super) const GUEST: &str = "no customer";
+/// The `object` argument in the ledger for `POST /v1/charges`.
+const DIRECT_CHARGE: &str = "charge";
 /// The `object` argument in the ledger for a payment intent that was created with `confirm=true`.
 pub(super) const PAID_ON_CREATION: &str = "payment_intent";
 
@@ -53,7 +55,7 @@ impl Account {
                 None => StripeError::missing("source"),
             });
         }
-        self.check_card_and_build_payment("charge", params)
+        self.check_card_and_build_payment(DIRECT_CHARGE, params)
     }
 
     /// `POST /v1/payment_intents` with `confirm=true`. After a decline the intent exists, and can be confirmed again.
@@ -147,7 +149,7 @@ impl StripeMock {
             (Response::Refused(Refusal::Status { .. }), Some(id)) => {
                 let error = StripeError::unexpected_state("confirm", self.account().render_current_intent(&id)?);
                 // Return the error response as `Ok`. The engine has already recorded this rejection, and the caller
-                // would record an `Err` a second time.
+                // would record an `Err` a second time. Only a `ConnectionReset` has no response.
                 return error.response().ok_or(StripeError::ConnectionReset);
             }
             _ => return Err(StripeError::Service(ApiError::from_service(result))),
@@ -159,7 +161,8 @@ impl StripeMock {
                 self.account().render_paid_intent(&charge, Settlement::initial(&charge))
             }
             Some(charge) => self.account().render_charge(&charge, Settlement::initial(&charge)),
-            // A crash has stored the key without a charge. There is no Stripe object to show, so send `{"done": true}`.
+            // A simulated crash of the service has left the key without a charge. There is no Stripe object to show, so
+            // send `{"done": true}`.
             None => api::response_body(&ApiResponse::Made(None, replayed)),
         };
         let mut response = self.expanded_response(object, params);

@@ -199,7 +199,8 @@ impl StdioProxy {
         let request = tool.request(&self.count_session.lock(), pending.id, &[]);
         self.send_to_server(request.text).await;
         let response = pending.response.await.map_err(|_| no_response().message)?;
-        Ok(CountTool::read_count(&response, &self.interceptor.engine.options().pointer)?)
+        let count_json_pointer = &self.interceptor.engine.options().pointer;
+        Ok(CountTool::read_count(&response, count_json_pointer)?)
     }
 
     async fn relay_server(self: Arc<Self>, mut lines: Receiver<Line>) {
@@ -250,7 +251,8 @@ impl StdioProxy {
         }
     }
 
-    /// Closes the lab's standard output, which ends the run. Requests in flight are still delivered.
+    /// Closes the lab's standard output. `StdioLab` notices that, and ends the engine's run. Requests in flight are
+    /// still delivered.
     fn disconnect_client(&self) {
         self.client.send_replace(None);
     }

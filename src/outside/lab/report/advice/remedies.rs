@@ -11,8 +11,7 @@
 //! - `AnyPath`: the mock of `--any-path`, which accepts any request, and so can stand in for a vendor's API.
 //! - `Upstream`: a real service behind the lab's proxy.
 //!
-//! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs. A
-//! hint never blames an option that the user did not pass.
+//! A hint must work: any option that it names is allowed in this set-up, and comes with the options that it needs.
 
 use retryscope_core::model::SimDuration;
 
@@ -73,7 +72,8 @@ impl AdviceContext<'_> {
         }
     }
 
-    /// How to give an SDK an error that it can parse. The mock payment API has formats of its own.
+    /// For an SDK that may have failed to parse an injected error. The mock payment API needs no such hint, because its
+    /// errors already have that API's format.
     pub(super) fn error_body_hint(&self, problem: Problem) -> Option<&'static str> {
         if self.service == ServiceKind::PaymentMock || !self.may_not_understand_error(problem) {
             return None;
@@ -98,6 +98,7 @@ impl AdviceContext<'_> {
         }
         match self.options.match_option {
             MatchOption::Omitted => "If the write is not a POST, select it with --match.",
+            // `NoCommandLine` means that the lab is used as a library, whose caller may also have selected requests.
             MatchOption::Passed | MatchOption::NoCommandLine => "Check --match.",
         }
     }
@@ -149,16 +150,18 @@ impl AdviceContext<'_> {
     pub(super) fn lengthen_delay_hint(&self) -> String {
         let Some(TestShortfall::ClientOutlastedDelay(delay)) = self.shortfall else { return String::new() };
 
-        // Suggest half the delay as a timeout, rounded down to whole seconds if it is that long.
+        // Suggest about half the delay as a timeout: 4 s for a delay of 9 s, or 450 ms for one of 900 ms.
         let half_ms = delay.as_ms() / 2;
-        let limit = SimDuration::ms(if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) }).human();
+        let limit_ms = if half_ms >= 1_000 { half_ms - half_ms % 1_000 } else { half_ms.max(1) };
+        let limit = SimDuration::ms(limit_ms).human();
         let shorten = format!("make the client give up within {limit} in the test, for example with a shorter timeout");
 
-        // `--time-scale 0.1` shortens every fault to a tenth. Suggest the full length only if the client may give up,
-        // because few clients outlast the other faults, such as an outage, at their full length.
+        // `--time-scale 1` restores the full length of every fault under test, including any outage. Most clients run
+        // out of retries during a full outage. So suggest that value only under `--at-most-once`, which allows a task
+        // to stay undone.
         let are_faults_shortened = self.time_scale < 1.0;
-        let may_client_give_up = self.options.at_most_once;
-        if are_faults_shortened && may_client_give_up {
+        let is_undone_task_allowed = self.options.at_most_once;
+        if are_faults_shortened && is_undone_task_allowed {
             format!("Use --time-scale 1, so that the delay has its full length. Or {shorten}.")
         } else {
             format!("Raise --time-scale until the delay is longer than the client waits. Or {shorten}.")
@@ -177,8 +180,10 @@ impl AdviceContext<'_> {
 
 /// Keys and operation IDs.
 ///
-/// `--key NAME` names the task field, which holds the operation ID. If the name suggests an idempotency key, the lab
-/// may also read the key from there. So `--key order_id` tells tasks apart, and `--key idempotency_key` does both.
+/// `--key NAME` has two uses:
+///
+/// - `--key order_id` names the task field, which holds the operation ID, and so tells tasks apart.
+/// - If the name suggests an idempotency key, as in `--key idempotency_key`, the lab may also read the key from there.
 ///
 /// `--contract` says how a mock treats keys. With `--contract keyed`, the `AnyPath` mock honours keys, and also
 /// deduplicates by the operation ID. A *vendor's contract*, such as `square`, reads the key where that vendor's API
@@ -216,14 +221,14 @@ impl AdviceContext<'_> {
         self.misplaced_key_advice.as_deref().unwrap_or_default()
     }
 
-    /// The alternative to moving the key. If the client sends `Idempotency-Key`, and the user has passed `--key
-    /// X-Request-Id`, then the option may be wrong instead of the client.
+    /// Follows `move_key_hint`, such as "The key in X does not count. Send the key in Y." If the user chose Y with
+    /// `--key`, then that option may be wrong instead of the client. The word "there" in this hint means X.
     ///
     /// Changing `--key` cannot help with the mock payment API or with a vendor's contract, because each has its own
     /// rule for where the key belongs.
     pub(super) const fn other_key_place_hint(&self) -> &'static str {
-        if self.options.key.is_some() && !self.has_vendor_contract && !matches!(self.service, ServiceKind::PaymentMock)
-        {
+        let has_own_rule = self.has_vendor_contract || matches!(self.service, ServiceKind::PaymentMock);
+        if self.options.key.is_some() && !has_own_rule {
             "If the API does read it there, change --key to the name of that place."
         } else {
             ""
@@ -278,7 +283,7 @@ impl AdviceContext<'_> {
         format!("If the API has no keys, do not resend: report unknown{test}.")
     }
 
-    /// Follows the advice to turn off retries and report unknown.
+    /// Follows the advice to turn off retries and report unknown, and says how to test such a client.
     pub(super) fn at_most_once_hint(&self) -> String {
         self.missing_at_most_once_options().map(|options| format!("Test that with {options}.")).unwrap_or_default()
     }

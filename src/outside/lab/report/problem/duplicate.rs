@@ -10,6 +10,8 @@
 //! | The key `a`, and arrived together | `KeyNotLocked` |
 //! | The key `a`, and the first failed after its effect | `KeyReleased` |
 //! | No idempotency keys, but the operation ID 7 both times | `SameOperationId` |
+//! | Keys, but the mock's contract takes none | `KeylessApi`, or `CopiedToKeylessApi` if the network made the copy |
+//! | No sign of being a retry or a copy | `UnexplainedEffects` |
 //!
 //! An operation ID is the value of a field that the user has chosen to identify tasks, such as `order_id`.
 

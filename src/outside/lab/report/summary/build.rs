@@ -25,11 +25,7 @@ use crate::lab::report::suite::SuiteResult;
 impl RunSummary {
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        // `result` has the client's report only as text, so take the typed value from the engine. If the client
-        // reported only after `result` was made, ignore that report, so that the summary agrees with `result`.
-        let engine_report = engine.inspect(|simulator, _now| simulator.report_so_far()).map(|(_time, report)| report);
-        let client_report = if result.report.is_some() { engine_report } else { None };
-
+        let client_report = typed_client_report(engine, &result);
         let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, client_report) };
         if let Some(judgement) = engine.judgement() {
             summary.copy_evidence(&judgement);
@@ -47,8 +43,8 @@ impl RunSummary {
             summary.baseline = judgement.baseline_for_later_runs;
         }
 
-        // This must come last. If the client is a test suite, `failure()` returns the suite's result once `suite` is
-        // set, but the steps above need the run's own result.
+        // If the client is a test suite, add its result last. From then on, `failure()` describes the whole suite
+        // instead of this run.
         summary.suite = SuiteResult::of(engine, &summary);
         summary
     }
@@ -78,7 +74,7 @@ impl RunSummary {
 
     fn copy_evidence(&mut self, judgement: &Judgement) {
         let Judgement { assessment, shortfall, .. } = judgement;
-        // Each of these two fields is a `Source`: either `Observed` or `Inferred`.
+        // These say how the lab told the tasks apart, and how it learned of the effects: `Observed` or `Inferred`.
         self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
         self.doubts = assessment.doubts.iter().copied().collect();
         self.untested_tasks.clone_from(&judgement.untested_tasks);
@@ -97,7 +93,7 @@ impl RunSummary {
         if self.result.trouble.is_some() {
             return;
         }
-        // The run may become a table row, so prepare advice even if it would pass as a single run.
+        // Prepare advice if the run would fail as a table row, even if it passes as a single run.
         if self.failure_in_fault_table().is_some() {
             let problem = engine.inspect(|simulator, _| Problem::of(self, judgement, simulator, engine.options()));
             self.advice = problem.map(|problem| problem.advice(context));
@@ -127,6 +123,13 @@ impl RunSummary {
         let fallback_advice = Problem::Shortfall(TestShortfall::FailsWithoutFault).advice(context);
         self.unchecked_completion = Some(UncheckedCompletion { fallback_advice });
     }
+}
+
+/// The client's report, which `result` has only as text. A report that came after `result` was made is ignored, so that
+/// the summary agrees with `result`.
+fn typed_client_report(engine: &Engine, result: &LabResult) -> Option<Report> {
+    let (_time, report) = engine.inspect(|simulator, _now| simulator.report_so_far())?;
+    result.report.is_some().then_some(report)
 }
 
 impl ExpectedEffects {

@@ -7,19 +7,15 @@
 //! |---|---|---|---|
 //! | A task without an effect | Fails | Passes, unless reported as "completed" | Fails |
 //! | A task that took effect, but was reported as "failed" | Passes | Fails | Fails |
-//! | An injected delay that provoked no retry | Passes | Fails | Fails |
+//! | An injected delay that was too short to provoke a retry | Passes | Fails | Fails |
 //!
 //! For example, a request is lost, and the client reports "unknown" without resending. That fails by default, and
 //! passes with `--at-most-once`.
 //!
-//! `--strict` also requires that a fault touched every task. And a scenario file can demand an outcome, even a
-//! duplicate. That demand is passed in as `scenario_expect`.
+//! `--strict` also requires that a fault touched every task.
 //!
-//! Two kinds of finding are already in the summary:
-//!
-//! - A *violation* breaks a rule of `--at-most-once`. Each "Fails" in that column is a violation, and so is a false
-//!   "completed".
-//! - A *shortfall* is a reason why the run tested too little, such as a fault that only hit a login.
+//! A scenario file can expect a particular outcome, even a duplicate. The parameter `scenario_expect` holds that
+//! expectation, which then replaces the rule of exactly one effect.
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::Expect;
@@ -38,30 +34,25 @@ impl RunSummary {
         self.failure_ignoring_suite(scenario_expect)
     }
 
-    /// The first reason that applies: a defective retry, a violation, a wrong result, a shortfall, or `--strict`.
+    /// Why this one run fails. If there are several reasons, the first one below is returned.
     pub(in crate::lab::report) fn failure_ignoring_suite(&self, scenario_expect: Option<&Expect>) -> Option<String> {
-        // Report a defective retry, unless an unexpected duplicate takes priority. `result_failure` then reports that.
-        let duplicate_takes_priority = self.is_duplicate() && scenario_expect.is_none();
-        if !duplicate_takes_priority && let Some(defect) = self.request_facts.retry_defect() {
+        // A defective retry fails the run. An unexpected duplicate is worse, so it is left for `outcome_failure`.
+        let is_unexpected_duplicate = self.is_duplicate() && scenario_expect.is_none();
+        if !is_unexpected_duplicate && let Some(defect) = self.request_facts.retry_defect() {
             return Some(defect.reason());
         }
+
+        // The engine has already checked the rules of `--at-most-once`, such as that the client's report is true.
         if let Some(violation) = self.at_most_once_violation {
             return Some(format!("--at-most-once: {}", violation.reason()));
         }
 
-        let result_failure = match scenario_expect {
-            // The outcome must match, even under `--at-most-once`.
-            Some(expect) => self.result.failure(Some(expect)),
-            // A run that passes `--at-most-once` is excused from having an effect.
-            None if self.passes_at_most_once == Some(true) => None,
-            // Every other run needs exactly one effect per task.
-            None => self.result.failure(None),
-        };
-        if result_failure.is_some() {
-            return result_failure;
+        if let Some(reason) = self.outcome_failure(scenario_expect) {
+            return Some(reason);
         }
 
-        // Every shortfall fails here, except a delay that provoked no retry. That delay did at least hit the write.
+        // A *shortfall* is a reason why the run tested too little. It fails the run here if the write may not have been
+        // tested at all, as when the fault only hit a login.
         if let Some(shortfall) = self.shortfall
             && shortfall.may_leave_write_untested()
         {
@@ -70,8 +61,15 @@ impl RunSummary {
         self.strict_failure(scenario_expect)
     }
 
-    /// Sets `passes_at_most_once`, while the summary is built. `failure` uses that flag only to excuse a missing
-    /// effect. The excuse requires that nothing else is wrong.
+    /// Checks that the run has the outcome that its scenario expects, or by default exactly one effect per task.
+    fn outcome_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
+        // `--at-most-once` relaxes only the default. An explicit expectation must always be met.
+        let is_missing_effect_excused = scenario_expect.is_none() && self.passes_at_most_once == Some(true);
+        if is_missing_effect_excused { None } else { self.result.failure(scenario_expect) }
+    }
+
+    /// Records whether the run satisfies `--at-most-once`: no task took effect twice, and nothing else is wrong. This
+    /// is called while the summary is built, if the user passed that option.
     pub(super) fn judge_at_most_once(&mut self) {
         let LabResult { verdict, attempts, refused, cut_off: was_client_stopped, .. } = &self.result;
         let has_allowed_verdict = match verdict {

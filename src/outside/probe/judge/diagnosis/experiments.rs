@@ -42,6 +42,7 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
     }
 
     // Without a count, the responses must tell a run from a replay. `{"ok": true}` every time does not.
+    // `learn_comparison` finds out which fields of a response identify a result.
     let comparison = observations.learn_comparison();
     let has_count = observations.counted_effects(trial).is_some();
     let shows_which_ran =
@@ -166,14 +167,14 @@ fn are_probably_different(comparison: &ResponseComparison, one: &Reply, other: &
 /// refuse the other copies meanwhile. Two mistakes let a second copy run:
 ///
 /// - `ClaimNotAtomic`: two copies both found the key free, before either had marked it.
-/// - `RefusalFreesOrOverwritesKey`: refusing one copy freed the key for the next.
+/// - `RefusalFreesOrOverwritesKey`: refusing one copy freed the key for the next, or overwrote its record.
 pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
     // If no copy was refused, no refusal can have freed the key.
     if !race.with_role(Role::Copy).any(counts_as_refused) {
         return Cause::ClaimNotAtomic;
     }
     let proven_cause = observations.staggered_trials.iter().find_map(|trial| staggered_cause(trial, observations));
-    proven_cause.unwrap_or(Cause::NonAtomicClaimOrRefusalFreesKey)
+    proven_cause.unwrap_or(Cause::ClaimNotAtomicOrRefusalFreesKey)
 }
 
 /// A *staggered* trial tells the two mistakes apart. It starts a request, and sends two copies in turn while that

@@ -40,6 +40,7 @@ impl Diagnosis<'_> {
 
     /// Whether the cause could have produced the responses of the trial in which `check` failed.
     fn fits_responses(&self, cause: Cause, check: Check, defect: Defect) -> bool {
+        // The trial is the evidence for the cause, so no cause is named without it.
         let Some(trial) = self.failed_trial(check) else { return false };
         let last_request = trial.last();
         match cause {
@@ -59,7 +60,8 @@ impl Diagnosis<'_> {
             Cause::ResponseIncomplete => {
                 let got_different_result = defect == Defect::OtherResult;
                 // An error counts only in the check named `replay`, which retries at once. After a wait or a restart,
-                // the error could come from an expired login instead.
+                // the error could come from an expired login instead. The check has failed, so any reply counts as
+                // wrong.
                 let got_error_at_once = check == Check::Replay && last_request.reply().is_some();
                 got_different_result || got_error_at_once
             }

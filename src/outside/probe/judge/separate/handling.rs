@@ -40,8 +40,8 @@ impl Judge<'_> {
             return Ok(Handling::Replayed);
         }
 
-        // The control is missing only if Ann's request failed, which leaves nothing to test.
-        let control = control.ok_or_else(|| self.new_operation_failed_finding())?;
+        // The control is missing only if the first request failed, which leaves nothing to test.
+        let control = control.ok_or_else(|| self.first_request_failed_finding())?;
         // Without a successful control, a refusal may only mean that Bob's request is invalid.
         let Some(control_reply) = control.first().success() else {
             return Err(unknown(format!(
@@ -102,7 +102,8 @@ impl Judge<'_> {
         }
 
         if self.count_shows_second_effect() {
-            // Bob's request wrote. It can only have been a replay if this service is known to write when it replays.
+            // Bob's request wrote. It can only have been a replay if this service is known to write when it replays,
+            // for example by running its handler and then returning the stored response.
             return self.writes_on_ordinary_retry();
         }
         true

@@ -44,7 +44,7 @@ impl Judge<'_> {
             fail(Defect::RefusedWrite, format!("a request without a key got {status}, but took effect"))
         } else if !self.observations.accepts_new_operations() {
             // The service also refused new orders that had a key, so this refusal says nothing about the missing one.
-            self.new_operation_failed_finding()
+            self.first_request_failed_finding()
         } else if book.is_refused_with(400) {
             pass(format!("a key is required: a request without one gets {status}"))
         } else {
@@ -58,7 +58,7 @@ impl Judge<'_> {
     /// control after the lamp, so `None` is not expected. `Err` is a finding too, so that `?` can return it early.
     pub(in crate::probe::judge) fn judge_two_keyless_requests(&self, control: Option<&Trial>) -> RuleResult<Finding> {
         // The book must get a success. It need not have an effect, because that success may be a replay.
-        let book_reply = self.trial.first().success().ok_or_else(|| self.new_operation_failed_finding())?;
+        let book_reply = self.trial.first().success().ok_or_else(|| self.first_request_failed_finding())?;
         let lamp = self.trial.last();
         if self.counted_more_than(2) {
             return Ok(unknown(TOO_MANY_EFFECTS));
