@@ -73,7 +73,7 @@ impl Error {
     }
 
     /// Whether a required field is missing.
-    pub fn is_missing_field(&self) -> bool {
+    pub fn is_missing(&self) -> bool {
         self.kind == ErrorKind::MissingField
     }
 
